@@ -13,6 +13,7 @@ import io.tidemark.member.concurrent.MemberExecutors;
 import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.member.config.MemberEnvironment;
 import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.member.datadir.FenceFile;
 import io.tidemark.member.datadir.IncarnationFile;
 import io.tidemark.member.datadir.InstanceFile;
 import io.tidemark.member.datadir.MemberStorage;
@@ -40,6 +41,7 @@ import io.tidemark.member.status.RaftStatus;
 import io.tidemark.member.status.StatusReporter;
 import io.tidemark.member.store.LocalReplica;
 import io.tidemark.member.store.LocalStore;
+import io.tidemark.member.timeline.PeerView;
 import io.tidemark.member.timeline.TimelineMonitor;
 import io.tidemark.raftcore.RaftEventListener;
 import io.tidemark.raftcore.config.RaftLimits;
@@ -64,7 +66,6 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -225,22 +226,23 @@ public final class RaftMember implements AutoCloseable {
                 executors,
                 storage.timelineFile(),
                 this::terminateAfterRemoval));
-    BooleanSupplier hasLeader = () -> node.leader() != null;
     this.timelineMonitor =
         new TimelineMonitor(
             config,
             storage.timelineFile(),
             new TimelineMonitor.Dependencies(
                 membership::voters,
+                id -> node.group().confState().voters().contains(id),
+                membership::hasRemoved,
                 node::term,
-                hasLeader,
+                () -> node.leader() != null,
                 fatal("joining the cluster"),
-                this::terminateAfterRemoval));
+                this::terminateAfterFence));
     this.prober =
         new PeerProber(
             config,
             membership::peers,
-            hasLeader,
+            node,
             timelineMonitor,
             rpc,
             log.peerMetrics(),
@@ -422,7 +424,8 @@ public final class RaftMember implements AutoCloseable {
 
   /**
    * Blocks until this member has published its name and client URLs to the cluster and has applied
-   * that entry. A leader has then also tried to raise the feature level.
+   * that entry. A leader has then also tried to raise the feature level, and no peer that responds
+   * has fenced this member.
    *
    * @return false if the timeout elapsed first
    */
@@ -503,7 +506,9 @@ public final class RaftMember implements AutoCloseable {
       Futures.logFailure(
           backgroundTasks
               .checkFeatureLevel()
-              .whenComplete((checked, failure) -> published.countDown()));
+              .whenComplete(
+                  (checked, failure) ->
+                      executors.prober.execute(() -> prober.whenNotFenced(published::countDown))));
       startDeferredWork();
     } else {
       executors.retryLater(this::publish);
@@ -526,6 +531,11 @@ public final class RaftMember implements AutoCloseable {
         this::sampleLeadership);
     backgroundTasks.start();
     executors.prober.execute(this::probeAtStart);
+    var unused =
+        executors.prober.schedule(
+            prober::stopAwaitingSilentPeers,
+            config.electionTimeout().toNanos(),
+            TimeUnit.NANOSECONDS);
     MemberExecutors.schedulePeriodic(
         executors.prober, PeerProber.INTERVAL.toMillis(), prober::tick);
     executors.schedulePeriodic(
@@ -587,6 +597,17 @@ public final class RaftMember implements AutoCloseable {
   /** Called on the timer thread. */
   private void terminateAfterRemoval() {
     terminate("removed", () -> errorHandler.onRemoved(config.name()));
+  }
+
+  /** Rejects requests first, because recording the fence waits for the disk. */
+  private void terminateAfterFence(PeerView survivor) {
+    String operation =
+        "probing " + survivor.peer().peerUrls() + " on timeline " + survivor.timeline();
+    terminate(
+        "fenced",
+        () ->
+            errorHandler.onFatalError(
+                config.name(), operation, FenceFile.record(config.memberDirectory(), timeline())));
   }
 
   private <T extends Throwable> Consumer<T> fatal(String operation) {

@@ -164,7 +164,7 @@ class DisasterRecoveryIT {
 
     // This member restarts with its old data directory. Only a process has a log of its own.
     cluster.member(2).startProgram();
-    assertEquals(0, cluster.member(2).awaitExit(TimeoutScale.scale(TIMEOUT)), cluster::logs);
+    assertEquals(1, cluster.member(2).awaitExit(TimeoutScale.scale(TIMEOUT)), cluster::logs);
     String last = cluster.member(2).recentOutput();
     assertTrue(last.contains("has been permanently removed from the cluster"), last);
 

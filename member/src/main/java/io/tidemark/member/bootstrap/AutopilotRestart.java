@@ -3,8 +3,10 @@ package io.tidemark.member.bootstrap;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.common.io.DurableFiles;
 import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.member.datadir.FenceFile;
 import io.tidemark.member.datadir.InstanceFile;
 import io.tidemark.member.datadir.MembersFile;
+import io.tidemark.member.timeline.FenceRules;
 import io.tidemark.member.timeline.PeerView;
 import io.tidemark.member.timeline.TimelineRules;
 import io.tidemark.raftcore.WrongClusterException;
@@ -17,12 +19,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The checks before a member with {@code --autopilot} opens a data directory that has an identity.
- * Each blocks the starting thread for one round of requests to the listed members.
+ * {@link ForceNewCluster} shares some. A round of requests to the listed members blocks the
+ * starting thread.
  */
 final class AutopilotRestart {
   private static final Logger LOG = LoggerFactory.getLogger(AutopilotRestart.class);
@@ -50,8 +54,8 @@ final class AutopilotRestart {
     TimelineRules rules = rules(stored);
     List<PeerView> views = askAbout(stored, client);
     boolean removed =
-        views.stream()
-            .filter(view -> rules.isOnSameTimeline(view) || rules.isSupersededBy(view))
+        Stream.concat(
+                views.stream().filter(rules::isOnSameTimeline), findFence(stored, views).stream())
             .anyMatch(
                 view -> view.response().getRemoved() && !view.response().getInConfiguration());
     if (!removed) {
@@ -105,12 +109,28 @@ final class AutopilotRestart {
   }
 
   /**
+   * Looks for a fence without the store. The files do not tell whether a member was removed, or
+   * whether one that joined has voted, so those cases wait until the running member has decided
+   * them.
+   */
+  static Optional<PeerView> findFence(RaftMemberConfig stored, List<PeerView> views)
+      throws IOException {
+    Path directory = stored.memberDirectory();
+    boolean fenced = FenceFile.isFenced(directory, stored.directory().timeline());
+    List<PeerInfo> members = MembersFile.open(directory, stored.initialMembers()).members();
+    return new FenceRules(
+            stored.directory(),
+            id -> fenced || stored.initialMembers().stream().anyMatch(member -> member.id() == id),
+            id -> !fenced && members.stream().noneMatch(member -> member.id() == id))
+        .findFence(views, fenced);
+  }
+
+  /**
    * Fails if {@code --force-new-cluster} would split a cluster that works, for example because the
    * flag was left set after a recovery.
    */
-  static void requireNoLeader(RaftMemberConfig stored, InitialClusterClient client)
-      throws IOException {
-    for (PeerView view : askAbout(stored, client)) {
+  static void requireNoLeader(RaftMemberConfig stored, List<PeerView> views) throws IOException {
+    for (PeerView view : views) {
       if (rules(stored).isOnSameTimeline(view) && view.response().getHasLeader()) {
         throw new IOException(
             ("--force-new-cluster is refused, because member %s has a leader; nothing was changed."
@@ -124,7 +144,7 @@ final class AutopilotRestart {
     return new TimelineRules(stored.clusterId(), stored.memberId(), stored.directory());
   }
 
-  private static List<PeerView> askAbout(RaftMemberConfig stored, InitialClusterClient client) {
+  static List<PeerView> askAbout(RaftMemberConfig stored, InitialClusterClient client) {
     DescribeClusterRequest request =
         DescribeClusterRequest.newBuilder().setMemberId(stored.memberId()).build();
     return PeerView.of(client.describe(client.peers(), request, CLUSTER_CHECK_TIMEOUT));

@@ -10,6 +10,7 @@ import io.tidemark.member.datadir.StorageOpener;
 import io.tidemark.member.datadir.TimelineFile;
 import io.tidemark.member.datadir.WalDirectory;
 import io.tidemark.member.store.LocalReplica;
+import io.tidemark.member.timeline.PeerView;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.PeerInfo;
@@ -31,7 +32,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Implements {@code --force-new-cluster}: turns a member of a cluster that has lost its quorum into
  * a single-member cluster. The member keeps its data, its member ID and the cluster ID; all other
- * members are marked as removed, and the cluster begins a new timeline.
+ * members are marked as removed, and the cluster begins a new timeline. A voter also fences the old
+ * one.
  *
  * <p>The whole Raft log is applied, including entries that this member never saw committed, because
  * the lost quorum may have acknowledged them. No data is deleted from the store, and the log is
@@ -49,8 +51,8 @@ public final class ForceNewCluster {
    *
    * @param configured the configuration from the flags
    * @return the configuration to start with, or empty if the data directory holds no member
-   * @throws IOException if the member is running or was removed, if its files are unusable, or with
-   *     {@code --autopilot}, if a listed member has a leader
+   * @throws IOException if the member is running or was removed, if its files are unusable, if a
+   *     listed member has fenced it, or with {@code --autopilot}, if a listed member has a leader
    */
   public static Optional<RaftMemberConfig> apply(RaftMemberConfig configured) throws IOException {
     Path directory = configured.memberDirectory();
@@ -61,15 +63,8 @@ public final class ForceNewCluster {
     }
     RaftMemberConfig stored =
         MemberIdentityFile.storedConfig(directory, storedIds.get(), configured);
-    if (configured.backgroundTasks().autopilot() != null) {
-      try (InitialClusterClient client =
-          new InitialClusterClient(configured, PeerAddressMapper.fromSystemProperty())) {
-        AutopilotRestart.requireNoLeader(stored, client);
-      }
-    }
-    RaftMemberConfig config =
-        singleMemberConfig(configured, storedIds.get())
-            .withDirectory(stored.directory().forked(DirectoryIdentity.newTimeline()));
+    requireNoOtherCluster(configured, stored);
+    RaftMemberConfig config = singleMemberConfig(configured, storedIds.get());
     // The store may not have applied the first log entry yet, which needs the initial cluster.
     InitialCluster initialCluster = stored.initialCluster();
 
@@ -85,12 +80,35 @@ public final class ForceNewCluster {
         new PeerTransport(config.name(), config.peerTls()).close();
         LocalReplica replica =
             LogReplayer.openStore(directory, initialCluster, config.mvccLimits(), config.name());
-        AppliedPosition position = replayAndRemovePeers(log, config, replica);
+        AppliedPosition position = replayAndRemovePeers(log, stored, config, replica);
         log.resetToSingleMember(position, config.memberId());
       }
     }
+    config = config.withDirectory(TimelineFile.open(directory, config.clusterId()).identity());
     MemberIdentityFile.write(directory, config);
     return Optional.of(config);
+  }
+
+  /**
+   * Two forced members never call each other, so this is the only chance to prevent two clusters.
+   */
+  private static void requireNoOtherCluster(RaftMemberConfig configured, RaftMemberConfig stored)
+      throws IOException {
+    try (InitialClusterClient client =
+        new InitialClusterClient(configured, PeerAddressMapper.fromSystemProperty())) {
+      List<PeerView> views = AutopilotRestart.askAbout(stored, client);
+      if (configured.backgroundTasks().autopilot() != null) {
+        AutopilotRestart.requireNoLeader(stored, views);
+      }
+      Optional<PeerView> survivor = AutopilotRestart.findFence(stored, views);
+      if (survivor.isPresent()) {
+        throw new IOException(
+            ("--force-new-cluster is refused, because member %s runs a cluster that was already"
+                    + " forced from this one; nothing was changed. Add this member to that cluster with"
+                    + " an empty data directory, or stop that cluster for good first")
+                .formatted(survivor.get().peer().name()));
+      }
+    }
   }
 
   /** Returns a configuration with the stored IDs and this member as the only initial member. */
@@ -109,7 +127,8 @@ public final class ForceNewCluster {
 
   /** Applies the log, removes all other members from the store, and closes the replica. */
   private static AppliedPosition replayAndRemovePeers(
-      OfflineLog log, RaftMemberConfig config, LocalReplica replica) throws IOException {
+      OfflineLog log, RaftMemberConfig stored, RaftMemberConfig config, LocalReplica replica)
+      throws IOException {
     try {
       AppliedPosition before = replica.applied();
       LogReplayer.replay(log, replica);
@@ -130,7 +149,7 @@ public final class ForceNewCluster {
       }
       Path directory = config.memberDirectory();
       // Leave the timeline first, so that a changed store can never meet the old members.
-      TimelineFile.write(directory, config.directory());
+      TimelineFile.write(directory, fork(stored, members));
       // The new timeline may reuse terms.
       Files.deleteIfExists(directory.resolve(LeaderHistory.FILE_NAME));
       Files.deleteIfExists(directory.resolve(AppliedPositionFile.FILE_NAME));
@@ -152,6 +171,21 @@ public final class ForceNewCluster {
     } finally {
       replica.close();
     }
+  }
+
+  /** Returns the next identity. The member table is empty until the first entry is applied. */
+  private static DirectoryIdentity fork(RaftMemberConfig stored, List<Member> members) {
+    long self = stored.memberId();
+    boolean voter =
+        members.isEmpty()
+            ? stored.isInitialMember()
+            : members.stream().anyMatch(member -> member.getID() == self && !member.getIsLearner());
+    return stored
+        .directory()
+        .forked(
+            DirectoryIdentity.newTimeline(),
+            voter ? self : DirectoryIdentity.NO_VOTER,
+            voter && members.size() == 1);
   }
 
   private static List<Member> members(LocalReplica replica) {

@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -24,7 +25,11 @@ import java.util.random.RandomGenerator;
  * @param id random; 0 for a directory that release 0.1.0 created
  * @param origin a checksum of the backup from which the cluster was restored; 0 if it began empty
  * @param timeline the ID of the timeline; empty until the initial members have agreed on one
- * @param parent the timeline that {@code --force-new-cluster} ended to begin this one, or empty
+ * @param parent the ancestor whose members of release 0.2.0 must stop, or empty. That release knows
+ *     no other ancestors.
+ * @param ancestors the timelines that {@code --force-new-cluster} left on the way to this one,
+ *     oldest first. Each maps to the ID of the voter that fenced it, {@link #NO_VOTER} or {@link
+ *     #UNKNOWN_MEMBER}.
  * @param initialDirectories the IDs of the directories that began the timeline, by member ID
  * @param admittedDirectories the same for the other initial members: the first directory of each
  *     that asked this one to be admitted
@@ -34,16 +39,34 @@ public record DirectoryIdentity(
     long origin,
     String timeline,
     String parent,
+    Map<String, Long> ancestors,
     Map<Long, Long> initialDirectories,
     Map<Long, Long> admittedDirectories) {
+  /** The forced member was a learner or a read replica, and has set no fence. */
+  public static final long NO_VOTER = 0;
+
+  /** Release 0.2.0 forced the member, and recorded neither its ID nor whether it voted. */
+  public static final long UNKNOWN_MEMBER = -1;
+
+  /**
+   * Beyond this number, only timelines with other members are recorded, so that a flag that stays
+   * set does not grow the list. No ancestor is ever dropped.
+   */
+  private static final int ANCESTORS_ALWAYS_RECORDED = 16;
+
   public DirectoryIdentity {
+    ancestors = new LinkedHashMap<>(ancestors);
+    if (!parent.isEmpty()) {
+      ancestors.putIfAbsent(parent, UNKNOWN_MEMBER);
+    }
+    ancestors = Collections.unmodifiableMap(ancestors);
     initialDirectories = Collections.unmodifiableMap(new TreeMap<>(initialDirectories));
     admittedDirectories = Collections.unmodifiableMap(new TreeMap<>(admittedDirectories));
   }
 
   /** Returns the identity of a new, empty directory. */
   public static DirectoryIdentity create(RandomGenerator random) {
-    return new DirectoryIdentity(random.nextLong() | 1, 0, "", "", Map.of(), Map.of());
+    return new DirectoryIdentity(random.nextLong() | 1, 0, "", "", Map.of(), Map.of(), Map.of());
   }
 
   /**
@@ -52,7 +75,13 @@ public record DirectoryIdentity(
    */
   public static DirectoryIdentity ofFirstRelease(long clusterId) {
     return new DirectoryIdentity(
-        0, 0, "19700101T000000.000Z-" + Long.toHexString(clusterId), "", Map.of(), Map.of());
+        0,
+        0,
+        "19700101T000000.000Z-" + Long.toHexString(clusterId),
+        "",
+        Map.of(),
+        Map.of(),
+        Map.of());
   }
 
   /** Returns the identity of the directory of a responding process. */
@@ -61,12 +90,14 @@ public record DirectoryIdentity(
       return ofFirstRelease(response.getClusterId());
     }
     DataDirectory directory = response.getDirectory();
-
+    Map<String, Long> ancestors = new LinkedHashMap<>();
+    directory.getAncestorsList().forEach(a -> ancestors.put(a.getTimeline(), a.getFencedBy()));
     return new DirectoryIdentity(
         directory.getId(),
         directory.getOrigin(),
         directory.getTimeline(),
         directory.getParentTimeline(),
+        ancestors,
         toMap(directory.getInitialDirectoriesList()),
         toMap(directory.getAdmittedDirectoriesList()));
   }
@@ -91,7 +122,13 @@ public record DirectoryIdentity(
   /** Returns a copy for a directory that is restored from the backup with this checksum. */
   public DirectoryIdentity restoredFrom(long checksum) {
     return new DirectoryIdentity(
-        id, checksum | 1L << 63, timeline, parent, initialDirectories, admittedDirectories);
+        id,
+        checksum | 1L << 63,
+        timeline,
+        parent,
+        ancestors,
+        initialDirectories,
+        admittedDirectories);
   }
 
   /** Returns a copy on the timeline of another directory. */
@@ -101,25 +138,43 @@ public record DirectoryIdentity(
         other.origin,
         other.timeline,
         other.parent,
+        other.ancestors,
         other.initialDirectories,
         other.admittedDirectories);
   }
 
   /** Returns a copy on a new timeline that begins with the given directories. */
   public DirectoryIdentity onNewTimeline(String newTimeline, Map<Long, Long> directories) {
-    return new DirectoryIdentity(id, origin, newTimeline, "", directories, Map.of());
+    return new DirectoryIdentity(id, origin, newTimeline, "", Map.of(), directories, Map.of());
   }
 
-  /** Returns a copy on a new timeline that continues the history of this directory alone. */
-  public DirectoryIdentity forked(String newTimeline) {
-    return new DirectoryIdentity(id, origin, newTimeline, timeline, Map.of(), Map.of());
+  /**
+   * Returns a copy on a new timeline that continues the history of this directory alone.
+   *
+   * @param fencedBy the ID of the local member if it votes on the current timeline, or {@link
+   *     #NO_VOTER}
+   * @param alone whether it knows no other member of that timeline
+   */
+  public DirectoryIdentity forked(String newTimeline, long fencedBy, boolean alone) {
+    Map<String, Long> left = new LinkedHashMap<>(ancestors);
+    if (hasTimeline() && (!alone || left.size() < ANCESTORS_ALWAYS_RECORDED)) {
+      left.put(timeline, fencedBy);
+    }
+    String newParent = fencedBy != NO_VOTER && (!alone || ancestors.isEmpty()) ? timeline : parent;
+    return new DirectoryIdentity(id, origin, newTimeline, newParent, left, Map.of(), Map.of());
+  }
+
+  /** Returns the oldest ancestor, or an empty string if there is none. */
+  public String firstAncestor() {
+    return ancestors.keySet().stream().findFirst().orElse("");
   }
 
   /** Returns a copy that has admitted a directory of another initial member. */
   public DirectoryIdentity admitting(long memberId, long directoryId) {
     Map<Long, Long> admitted = new TreeMap<>(admittedDirectories);
     admitted.put(memberId, directoryId);
-    return new DirectoryIdentity(id, origin, timeline, parent, initialDirectories, admitted);
+    return new DirectoryIdentity(
+        id, origin, timeline, parent, ancestors, initialDirectories, admitted);
   }
 
   /**
@@ -131,7 +186,9 @@ public record DirectoryIdentity(
   }
 
   public DataDirectory toProto() {
-    return DataDirectory.newBuilder()
+    DataDirectory.Builder proto = DataDirectory.newBuilder();
+    ancestors.forEach((left, by) -> proto.addAncestorsBuilder().setTimeline(left).setFencedBy(by));
+    return proto
         .setId(id)
         .setOrigin(origin)
         .setTimeline(timeline)

@@ -33,6 +33,7 @@ public final class MemberStorage implements AutoCloseable {
       DurableFiles.createDirectories(RatisNode.storageDirectory(member));
       MemberIdentityFile.verifyOrCreate(member, config);
       this.timelineFile = TimelineFile.open(member, config.clusterId());
+      FenceFile.requireNotFenced(member, timelineFile.timeline());
       this.replica = openStore(member, config, metrics);
       opened.add("store", this::closeStore);
       if (wal != null) {

@@ -5,6 +5,7 @@ import io.tidemark.member.config.DirectoryIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -12,12 +13,13 @@ import java.util.TreeMap;
 
 /**
  * Stores the {@link DirectoryIdentity} in the data directory. A directory of release 0.1.0 has no
- * such file.
+ * such file. The ancestors have a file of their own, so that release 0.2.0 can read the rest.
  *
  * <p>{@link #update} must be called by one thread at a time; the other methods are thread-safe.
  */
 public final class TimelineFile {
   public static final String FILE_NAME = "timeline";
+  private static final String ANCESTORS_FILE_NAME = "ancestors";
   private static final String VERSION = "1";
 
   private final Path directory;
@@ -54,18 +56,48 @@ public final class TimelineFile {
       }
       return Optional.of(
           new DirectoryIdentity(
-              parseId(fields[1]), parseId(fields[2]), fields[3], fields[4], initial, admitted));
+              parseId(fields[1]),
+              parseId(fields[2]),
+              fields[3],
+              fields[4],
+              readAncestors(directory, fields[3]),
+              initial,
+              admitted));
     } catch (NumberFormatException | ArrayIndexOutOfBoundsException e) {
       throw new IOException(file + " contains an invalid ID", e);
     }
+  }
+
+  private static Map<String, Long> readAncestors(Path directory, String timeline)
+      throws IOException {
+    Path file = directory.resolve(ANCESTORS_FILE_NAME);
+    Map<String, Long> ancestors = new LinkedHashMap<>();
+    try {
+      for (String line : Files.notExists(file) ? List.<String>of() : TextFiles.readLines(file)) {
+        String[] fields = line.split(" ", -1);
+        ancestors.put(fields[0], parseId(fields[1]));
+      }
+    } catch (NumberFormatException | ArrayIndexOutOfBoundsException e) {
+      throw new IOException(file + " contains an invalid ID", e);
+    }
+    // After a crash between the writes of the two files, the member has not left its timeline.
+    ancestors.remove(timeline);
+    return ancestors;
   }
 
   private static long parseId(String text) {
     return Long.parseUnsignedLong(text, 16);
   }
 
-  /** Writes the file atomically and fsyncs it. */
+  /** Stores an identity atomically and durably. */
   public static void write(Path directory, DirectoryIdentity identity) throws IOException {
+    StringBuilder ancestors = new StringBuilder();
+    identity.ancestors().forEach((left, by) -> ancestors.append("%s %x\n".formatted(left, by)));
+    if (ancestors.isEmpty()) {
+      Files.deleteIfExists(directory.resolve(ANCESTORS_FILE_NAME));
+    } else {
+      DurableFiles.writeAtomically(directory.resolve(ANCESTORS_FILE_NAME), ancestors.toString());
+    }
     StringBuilder text =
         new StringBuilder(
             "%s %x %x %s %s\n"

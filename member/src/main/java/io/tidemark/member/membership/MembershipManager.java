@@ -377,6 +377,11 @@ public final class MembershipManager implements ClusterAdmin, AutoCloseable {
         && !group.confState().contains(id);
   }
 
+  /** Returns whether a member has been removed from the member table. */
+  public boolean hasRemoved(long id) {
+    return removedIds.contains(id);
+  }
+
   /** Completes all pending waits for membership changes. */
   @Override
   public void close() {

@@ -22,7 +22,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,13 +46,15 @@ public final class PeerProber {
 
   private final RaftMemberConfig config;
   private final Supplier<List<PeerInfo>> members;
-  private final BooleanSupplier hasLeader;
+  private final RatisNode node;
   private final TimelineMonitor timelineMonitor;
   private final MemberRpc rpc;
   private final PeerMetrics peerMetrics;
   private final Executor executor;
   private final Map<Long, Probe> probes = new ConcurrentHashMap<>();
   private final long startNanos = System.nanoTime();
+  private boolean awaitsSilentPeers = true;
+  private @Nullable Runnable onNotFenced;
 
   /**
    * Creates a prober.
@@ -63,14 +64,14 @@ public final class PeerProber {
   public PeerProber(
       RaftMemberConfig config,
       Supplier<List<PeerInfo>> members,
-      BooleanSupplier hasLeader,
+      RatisNode node,
       TimelineMonitor timelineMonitor,
       MemberRpc rpc,
       PeerMetrics peerMetrics,
       Executor executor) {
     this.config = config;
     this.members = members;
-    this.hasLeader = hasLeader;
+    this.node = node;
     this.timelineMonitor = timelineMonitor;
     this.rpc = rpc;
     this.peerMetrics = peerMetrics;
@@ -107,7 +108,8 @@ public final class PeerProber {
             .setClusterId(config.clusterId())
             .setMemberId(config.memberId())
             .setTimeline(timeline())
-            .setHasLeader(hasLeader.getAsBoolean())
+            .setFirstAncestor(timelineMonitor.rules().directory().firstAncestor())
+            .setHasLeader(node.leader() != null)
             .addAllRecipientUrls(recipient.urlStrings());
     all.stream()
         .filter(member -> member.id() == config.memberId())
@@ -157,17 +159,44 @@ public final class PeerProber {
     return System.nanoTime() - nanos < silenceTimeout(config).toNanos();
   }
 
+  /**
+   * Runs an action once each current peer has been probed, unless one has fenced this member.
+   * Called once, when the member has caught up with a leader.
+   */
+  public void whenNotFenced(Runnable action) {
+    onNotFenced = action;
+    tick();
+    reportResponses();
+  }
+
+  /** Ends the time in which the check for a fence waits for the first probe of every peer. */
+  public void stopAwaitingSilentPeers() {
+    awaitsSilentPeers = false;
+    reportResponses();
+  }
+
   private void reportResponses() {
+    boolean complete = true;
     Map<PeerInfo, DescribeClusterResponse> responses = new LinkedHashMap<>();
     for (PeerInfo member : members.get()) {
       Probe probe = probes.get(member.id());
       if (probe != null && probe.lastResponse != null) {
         responses.put(member, probe.lastResponse);
       } else if (member.id() != config.memberId() && (probe == null || !probe.completed)) {
-        return;
+        complete = false;
       }
     }
-    timelineMonitor.check(responses);
+    boolean upToDate = onNotFenced != null || node.readyLeaderTerm() >= 0;
+    if ((!complete && awaitsSilentPeers) || timelineMonitor.checkFence(responses, upToDate)) {
+      return;
+    }
+    if (onNotFenced != null) {
+      onNotFenced.run();
+      onNotFenced = null;
+    }
+    if (complete) {
+      timelineMonitor.check(responses);
+    }
   }
 
   private final class Probe {

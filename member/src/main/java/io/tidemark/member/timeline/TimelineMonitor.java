@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -38,21 +39,25 @@ public final class TimelineMonitor {
   private String loggedReason = "";
 
   @GuardedBy("this")
-  private boolean superseded;
+  private boolean fenced;
 
   /**
    * The state of the local member.
    *
    * @param voters supplies the voting members, which may include the local one
+   * @param isVoter tests whether a member ID is a voter of the Raft configuration
+   * @param isRemoved tests whether a member ID has been removed from the member table
    * @param stop stops the member with an error
-   * @param onRemoved stops the member because it has been removed
+   * @param onFenced stops the member for good, because of the given peer
    */
   public record Dependencies(
       Supplier<List<PeerInfo>> voters,
+      LongPredicate isVoter,
+      LongPredicate isRemoved,
       LongSupplier term,
       BooleanSupplier hasLeader,
       Consumer<IOException> stop,
-      Runnable onRemoved) {}
+      Consumer<PeerView> onFenced) {}
 
   public TimelineMonitor(RaftMemberConfig config, TimelineFile file, Dependencies member) {
     this.config = config;
@@ -77,9 +82,7 @@ public final class TimelineMonitor {
    */
   public synchronized void check(Map<PeerInfo, DescribeClusterResponse> responses) {
     List<PeerView> peers = PeerView.of(responses);
-    // This also applies with a leader, or the recovered cluster and the old one would both serve.
-    peers.stream().filter(rules()::isSupersededBy).findFirst().ifPresent(this::onSuperseded);
-    if (superseded || member.hasLeader().getAsBoolean()) {
+    if (fenced || member.hasLeader().getAsBoolean()) {
       return;
     }
     List<PeerInfo> voters = member.voters().get();
@@ -118,19 +121,22 @@ public final class TimelineMonitor {
     }
   }
 
-  private synchronized void onSuperseded(PeerView survivor) {
-    if (!superseded) {
-      superseded = true;
-      LOG.atWarn()
-          .addKeyValue("local-member-id", Long.toHexString(config.memberId()))
-          .addKeyValue("timeline", file.timeline())
-          .addKeyValue("peer-id", Long.toHexString(survivor.peer().id()))
-          .addKeyValue("peer-timeline", survivor.timeline())
-          .log(
-              "a peer has forced a new cluster, which removed this member; move its data directory"
-                  + " aside, because it may have acknowledged writes that the peer lacks");
-      member.onRemoved().run();
+  /**
+   * Stops the member if its timeline is fenced, and returns whether it is. This also applies with a
+   * leader, or the recovered cluster and the old one would both serve.
+   *
+   * @param upToDate whether the local member table is known to be current
+   */
+  public synchronized boolean checkFence(
+      Map<PeerInfo, DescribeClusterResponse> responses, boolean upToDate) {
+    if (!fenced) {
+      Optional<PeerView> survivor =
+          new FenceRules(file.identity(), member.isVoter(), member.isRemoved())
+              .findFence(PeerView.of(responses), upToDate);
+      fenced = survivor.isPresent();
+      survivor.ifPresent(member.onFenced());
     }
+    return fenced;
   }
 
   private synchronized void admit(DescribeClusterRequest request) {

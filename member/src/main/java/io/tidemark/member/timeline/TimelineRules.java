@@ -227,7 +227,8 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
    * @param size the number of members, including the local one
    */
   public Optional<String> checkMajority(List<PeerView> views, int size) {
-    List<PeerView> others = largestOtherTimeline(views);
+    List<PeerView> others =
+        largestOtherTimeline(views.stream().filter(this::canOutnumber).toList());
     // Half of the members are enough if their cluster works without this one.
     int votes =
         2 * others.size()
@@ -250,15 +251,27 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
   }
 
   /**
+   * A cluster that was forced from the local one stops it only by a fence, however large it has
+   * grown. Members that the local cluster has fenced stop themselves once they reach it.
+   */
+  private boolean canOutnumber(PeerView view) {
+    return !view.directory().ancestors().containsKey(directory.timeline())
+        && directory.ancestors().getOrDefault(view.timeline(), DirectoryIdentity.NO_VOTER)
+            == DirectoryIdentity.NO_VOTER;
+  }
+
+  /**
    * Returns the error if a caller shows that a single-member cluster was bootstrapped by a member
    * that lost its data: a cluster with the same flags has a leader, and counts on this peer URL. A
-   * restore or {@code --force-new-cluster} supersedes such a cluster on purpose.
+   * restore or {@code --force-new-cluster} supersedes such a cluster on purpose, and a caller that
+   * was forced from the local timeline shows no loss.
    */
   public Optional<String> checkCallerOfSoleVoter(
       DescribeClusterRequest.Caller caller, List<String> localPeerUrls) {
     boolean superseded =
         directory.origin() == 0
-            && directory.parent().isEmpty()
+            && directory.ancestors().isEmpty()
+            && !caller.getFirstAncestor().equals(directory.timeline())
             && caller.getHasLeader()
             && caller.getClusterId() == clusterId
             && !caller.getTimeline().equals(directory.timeline())
@@ -272,11 +285,6 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
   /** Returns whether a peer is on the same timeline. */
   public boolean isOnSameTimeline(PeerView view) {
     return directory.hasTimeline() && view.timeline().equals(directory.timeline());
-  }
-
-  /** Returns whether {@code --force-new-cluster} has taken a peer from the local timeline. */
-  public boolean isSupersededBy(PeerView view) {
-    return directory.hasTimeline() && view.directory().parent().equals(directory.timeline());
   }
 
   private String mismatch(String others, long otherClusterId, String otherTimeline) {

@@ -70,10 +70,7 @@ final class ForceNewClusterTest {
       // A removed member that restarts is ignored, and stops once it learns of its removal.
       int other = leader == 1 ? 1 : 2;
       cluster.start(other);
-      long removedId = cluster.initialMembers().get(other).id();
-      TestCluster.await(
-          "the restarted member to detect its removal", () -> cluster.removed.contains(removedId));
-      cluster.stop(other);
+      cluster.awaitFenced(other);
       assertEquals(++revision, cluster.putSync(0, "k0", "still alone"));
 
       // The survivor restarts with its original flags.
@@ -112,8 +109,7 @@ final class ForceNewClusterTest {
       int leader = cluster.awaitLeader(0);
       assertEquals(revision + 1, cluster.putSync(leader, "k", "among themselves"));
       assertTrue(cluster.start(0).awaitReady(READY));
-      TestCluster.await(
-          "the old members to stop in spite of their quorum", () -> cluster.removed.size() == 2);
+      cluster.awaitFenced(1, 2);
 
       assertEquals(revision + 2, cluster.putSync(0, "k", "still alone"));
       assertEquals("still alone", cluster.read(0, "k"));

@@ -126,9 +126,19 @@ public final class TestCluster extends LocalCluster {
     return start(i, initialMemberConfig(i));
   }
 
-  /** Starts an initial member with {@code --force-new-cluster}. */
+  /** Starts a member with {@code --force-new-cluster}. */
   public RaftMember forceNewCluster(int i) throws IOException {
-    return start(i, ForceNewCluster.apply(initialMemberConfig(i)).orElseThrow());
+    return start(i, ForceNewCluster.apply(config(allMembers().get(i), allMembers())).orElseThrow());
+  }
+
+  /** Waits until the members have failed because of a fence, takes those errors, and stops them. */
+  public void awaitFenced(int... fenced) {
+    for (int i : fenced) {
+      String error = allMembers().get(i).name() + " probing .* a voter has fenced timeline .*";
+      await("the fence of member " + i, () -> fatalErrors.stream().anyMatch(e -> e.matches(error)));
+      fatalErrors.removeIf(e -> e.matches(error));
+      abort(i);
+    }
   }
 
   /** Returns the configuration that the flags of an initial member would produce. */
@@ -250,8 +260,11 @@ public final class TestCluster extends LocalCluster {
   }
 
   public Path directoryOf(int i) {
-    List<PeerInfo> all = Stream.concat(initialMembers().stream(), addedMembers.stream()).toList();
-    return directory.resolve(all.get(i).name());
+    return directory.resolve(allMembers().get(i).name());
+  }
+
+  private List<PeerInfo> allMembers() {
+    return Stream.concat(initialMembers().stream(), addedMembers.stream()).toList();
   }
 
   public List<RaftMember> runningMembers() {

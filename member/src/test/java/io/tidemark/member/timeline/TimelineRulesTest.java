@@ -23,7 +23,13 @@ final class TimelineRulesTest {
 
   private static DirectoryIdentity directory(long id, long origin, String timeline) {
     return new DirectoryIdentity(
-        id, origin, timeline, "", Map.of(), timeline.isEmpty() ? Map.of() : Map.of(1L, 1L));
+        id,
+        origin,
+        timeline,
+        "",
+        Map.of(),
+        Map.of(),
+        timeline.isEmpty() ? Map.of() : Map.of(1L, 1L));
   }
 
   private static PeerView peer(long id, long origin, String timeline) {
@@ -42,7 +48,7 @@ final class TimelineRulesTest {
   @Test
   void onlyDirectoriesFromOneBackupBeginATimelineTogether() {
     assertEquals(
-        new DirectoryIdentity(1, 7, "T", "", Map.of(1L, 1L, 3L, 3L), Map.of()),
+        new DirectoryIdentity(1, 7, "T", "", Map.of(), Map.of(1L, 1L, 3L, 3L), Map.of()),
         decide(directory(1, 7, ""), peer(2, 8, ""), peer(3, 7, "")).identity());
     assertNull(decide(directory(1, 7, ""), peer(2, 8, ""), peer(3, 0, "")).identity());
   }

@@ -168,8 +168,8 @@ final class TimelineTest {
         cluster.stop(i);
       }
       assertNotEquals(before, cluster.forceNewCluster(0).timeline());
-      long removed = cluster.start(1).status().memberId();
-      TestCluster.await("the removal", () -> cluster.removed.contains(removed));
+      cluster.start(1);
+      cluster.awaitFenced(1);
       assertEquals(2, cluster.putSync(0, "k", "1"));
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
@@ -283,13 +283,21 @@ final class TimelineTest {
         DirectoryIdentity.ofFirstRelease(0xC), TimelineFile.open(directory, 0xC).identity());
     Map<DirectoryIdentity, String> golden =
         Map.of(
-            new DirectoryIdentity(0xA, 0, "", "", Map.of(), Map.of()), "1 a 0  \n",
-            new DirectoryIdentity(-1, 0xB, "new", "old", Map.of(1L, -1L), Map.of(2L, 0xCL)),
+            new DirectoryIdentity(0xA, 0, "", "", Map.of(), Map.of(), Map.of()), "1 a 0  \n",
+            new DirectoryIdentity(
+                    -1, 0xB, "new", "old", Map.of("old", 0xDL), Map.of(1L, -1L), Map.of(2L, 0xCL)),
                 "1 ffffffffffffffff b new old\ninitial 1 ffffffffffffffff\nadmitted 2 c\n");
     for (Map.Entry<DirectoryIdentity, String> entry : golden.entrySet()) {
       TimelineFile.write(directory, entry.getKey());
       assertEquals(entry.getValue(), Files.readString(directory.resolve("timeline")));
       assertEquals(Optional.of(entry.getKey()), TimelineFile.read(directory));
     }
+    TimelineFile.write(
+        directory,
+        new DirectoryIdentity(1, 0, "b", "c", Map.of(), Map.of(), Map.of())
+            .forked("a", DirectoryIdentity.NO_VOTER, false)
+            .forked("d", 0xE, false));
+    assertEquals(
+        "c ffffffffffffffff\nb 0\na e\n", Files.readString(directory.resolve("ancestors")));
   }
 }

@@ -38,6 +38,8 @@ public final class DataDirValidator {
    */
   private static final Set<String> FILES_BEFORE_IDENTITY =
       Set.of(
+          "ancestors",
+          "ancestors.new",
           "timeline",
           "timeline.new",
           "initial-cluster",

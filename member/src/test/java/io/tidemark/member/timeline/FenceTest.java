@@ -1,0 +1,207 @@
+package io.tidemark.member.timeline;
+
+import static io.tidemark.member.membership.ClusterMembershipTest.addUnchecked;
+import static io.tidemark.member.membership.ClusterMembershipTest.applyChange;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.member.RaftMember;
+import io.tidemark.member.config.DirectoryIdentity;
+import io.tidemark.member.datadir.TimelineFile;
+import io.tidemark.member.testing.TestCluster;
+import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.member.MemberChange;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests which real members {@code --force-new-cluster} stops, and that they stay stopped. */
+@Timeout(120)
+final class FenceTest {
+  private static final Duration READY = Duration.ofSeconds(30);
+
+  @TempDir Path directory;
+
+  private TestCluster start(int size) throws InterruptedException {
+    return new TestCluster(directory, size, RaftLimits.defaults(1 << 20), Duration.ofMillis(500))
+        .withTimelines()
+        .startAll();
+  }
+
+  private static void add(TestCluster cluster, long id, boolean learner, List<PeerInfo> members)
+      throws Exception {
+    PeerInfo added = cluster.allocateMember(id);
+    applyChange(cluster.member(0), addUnchecked(added, learner));
+    assertTrue(cluster.join(added, members).awaitReady(READY));
+    assertTrue(cluster.member(0).admin().awaitMemberChange(addUnchecked(added, learner)).join());
+  }
+
+  private static void force(TestCluster cluster, int member) throws Exception {
+    cluster.abort(member);
+    assertTrue(cluster.forceNewCluster(member).awaitReady(READY));
+  }
+
+  private static void assertFencedWithoutServing(TestCluster cluster, int... members)
+      throws Exception {
+    List<RaftMember> started = new ArrayList<>();
+    for (int member : members) {
+      started.add(cluster.start(member));
+    }
+    cluster.awaitFenced(members);
+    for (RaftMember member : started) {
+      assertFalse(member.awaitReady(Duration.ZERO));
+    }
+    assertEquals(List.of(), List.copyOf(cluster.removed));
+  }
+
+  @Test
+  void fenceOutlastsInterruptedAndRepeatedForcingAndRestarts() throws Exception {
+    try (TestCluster cluster = start(3)) {
+      cluster.putSync(0, "k", "old");
+      List.of(0, 1, 2).forEach(cluster::abort);
+      Path survivor = cluster.directoryOf(0).resolve("member");
+      // Each obstacle ends an attempt at a later step.
+      for (String file :
+          List.of(
+              "ancestors.new",
+              "timeline.new",
+              "leader-history",
+              "initial-cluster.new",
+              "identity.new")) {
+        Files.deleteIfExists(survivor.resolve(file));
+        Path obstacle = Files.createDirectories(survivor.resolve(file).resolve("obstacle"));
+        assertThrows(IOException.class, () -> cluster.forceNewCluster(0), file);
+        DirectoryIdentity identity = TimelineFile.read(survivor).orElseThrow();
+        assertFalse(identity.ancestors().containsKey(identity.timeline()), file);
+        Files.delete(obstacle);
+        Files.delete(survivor.resolve(file));
+      }
+      force(cluster, 0);
+      force(cluster, 0);
+      assertEquals(3, cluster.putSync(0, "k", "new"));
+      String refusal = assertThrows(IOException.class, () -> cluster.forceNewCluster(1)).toString();
+      assertTrue(refusal.contains("already forced from this one"), refusal);
+      assertFencedWithoutServing(cluster, 1, 2);
+
+      cluster.stop(0);
+      for (int old : List.of(1, 2)) {
+        Path file = cluster.directoryOf(old).resolve("member/fenced");
+        String error =
+            assertThrows(UncheckedIOException.class, () -> cluster.start(old)).toString();
+        assertTrue(error.endsWith("delete " + file), error);
+        Files.delete(file);
+        cluster.start(old);
+      }
+      assertTrue(cluster.member(1).awaitReady(READY));
+      assertEquals("old", cluster.read(1, "k"));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
+    }
+  }
+
+  @Test
+  void fencesPassToMembersThatJoinAndAFencedMemberCanBeTheNextSurvivor() throws Exception {
+    try (TestCluster cluster = start(2)) {
+      cluster.abort(1);
+      force(cluster, 0);
+      add(cluster, 0xB0, false, cluster.initialMembers().subList(0, 1));
+      force(cluster, 2);
+      cluster.awaitFenced(0);
+      assertEquals(
+          List.of(cluster.initialMembers().get(0).id(), 0xB0L),
+          List.copyOf(
+              TimelineFile.read(cluster.directoryOf(2).resolve("member"))
+                  .orElseThrow()
+                  .ancestors()
+                  .values()));
+
+      cluster.stop(2);
+      force(cluster, 0);
+      assertFencedWithoutServing(cluster, 1);
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
+    }
+  }
+
+  @Test
+  void learnerStopsNoVoterHoweverOftenItIsForced() throws Exception {
+    try (TestCluster cluster = start(1)) {
+      add(cluster, 0xB0, true, cluster.initialMembers());
+      for (int i = 0; i < 2; i++) {
+        force(cluster, 1);
+        // A member probes its peers before it is ready.
+        cluster.abort(0);
+        assertTrue(cluster.start(0).awaitReady(READY));
+        assertEquals(2 + i, cluster.putSync(0, "k", "v"));
+      }
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
+    }
+  }
+
+  @Tag("long")
+  @Test
+  void voterFencesAMemberThatMissedItsPromotion() throws Exception {
+    try (TestCluster cluster = start(3)) {
+      add(cluster, 0xB0, true, cluster.initialMembers());
+      cluster.putSync(2, "k", "v");
+      cluster.stop(2);
+      cluster.putSync(0, "k", "v");
+      cluster
+          .member(0)
+          .proposals()
+          .propose(new Command.ChangeMembers(new MemberChange.Promote(0xB0, false)))
+          .join();
+      TestCluster.await("the promotion", cluster.member(3).statusReporter()::isVoterOrReadReplica);
+      List.of(0, 1).forEach(cluster::abort);
+      force(cluster, 3);
+      assertFencedWithoutServing(cluster, 2);
+    }
+  }
+
+  @Tag("long")
+  @Test
+  void removedVoterStopsNoMemberThatMissedItsRemoval() throws Exception {
+    try (TestCluster cluster = start(5)) {
+      List.of(3, 4).forEach(cluster::stop);
+      cluster.putSync(0, "k", "v");
+      MemberChange removal = new MemberChange.Remove(cluster.initialMembers().get(4).id(), false);
+      cluster.member(0).proposals().propose(new Command.ChangeMembers(removal)).join();
+      force(cluster, 4);
+      assertTrue(cluster.start(3).awaitReady(READY));
+      assertEquals(3, cluster.putSync(3, "k", "v"));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
+    }
+  }
+
+  /** A sole voter elects itself at once, so only the wait for the probe holds it back. */
+  @Test
+  void memberServesOnlyAfterWaitingOneElectionTimeoutForASilentPeer() throws Exception {
+    try (TestCluster cluster = start(1)) {
+      PeerInfo silent = cluster.allocateMember(0xB0);
+      applyChange(cluster.member(0), addUnchecked(silent, true));
+      cluster.stop(0);
+      try (ServerSocket socket = new ServerSocket()) {
+        socket.bind(
+            new InetSocketAddress(
+                InetAddress.getLoopbackAddress(), silent.peerUrls().get(0).getPort()));
+        long start = System.nanoTime();
+        // The probe itself times out after five seconds.
+        assertTrue(cluster.start(0).awaitReady(Duration.ofSeconds(4)));
+        assertTrue(System.nanoTime() - start >= Duration.ofMillis(500).toNanos());
+      }
+    }
+  }
+}
