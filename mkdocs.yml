@@ -127,3 +127,4 @@ nav:
           - 16. Continuous backup: adr/0016-continuous-backup.md
           - 17. Libraries for the JVM: adr/0017-jvm-libraries.md
           - 18. Timelines: adr/0018-timelines.md
+          - 19. Elections: adr/0019-elections.md

@@ -47,8 +47,7 @@ public final class ElectionLogger {
     if (self.equals(newLeader)) {
       logRole(Role.LEADER, newTerm);
     } else if (campaigning) {
-      // Ratis reports pre-candidates as candidates. Tell them apart by the term, which only a real
-      // candidate increments.
+      // Only a real candidate increments the term.
       logRole(
           newTerm == term && role != Role.CANDIDATE ? Role.PRE_CANDIDATE : Role.CANDIDATE, newTerm);
     } else {

@@ -180,7 +180,6 @@ public final class ReplicatedLog implements AutoCloseable {
    * called at least once per heartbeat interval.
    */
   public void tick() {
-    node.failureDetector().tick();
     node.leadershipTransfers().checkQuorum();
     node.leadershipTransfers().checkLogStall();
     electionLogger.sample(node);

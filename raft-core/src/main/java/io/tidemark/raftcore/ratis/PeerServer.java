@@ -39,6 +39,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
@@ -119,6 +120,8 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     return withEventLoop(builder)
         .withChildOption(ChannelOption.ALLOCATOR, ByteBufAllocator.DEFAULT)
         .protocolNegotiator(connectionLimiter)
+        .permitKeepAliveTime(5, TimeUnit.SECONDS) // etcd's --grpc-keepalive-min-time
+        .permitKeepAliveWithoutCalls(true)
         .maxInboundMessageSize(PeerTransport.MAX_MESSAGE_BYTES)
         .flowControlWindow(PeerTransport.FLOW_CONTROL_WINDOW_BYTES)
         // Reject the standard encodings, with which any client could bypass the limits on wire

@@ -22,9 +22,9 @@ import io.tidemark.raftcore.peer.PeerServices;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.ratis.config.RatisProperties;
 import io.tidemark.raftcore.ratis.config.TidemarkRpcFactory;
-import io.tidemark.raftcore.ratis.election.LeaderFailureDetector;
+import io.tidemark.raftcore.ratis.election.ElectionManager;
+import io.tidemark.raftcore.ratis.election.ElectionTimer;
 import io.tidemark.raftcore.ratis.election.LeadershipTransferManager;
-import io.tidemark.raftcore.ratis.election.PreVoteThrottle;
 import io.tidemark.raftcore.ratis.handler.AppendEntriesHandler;
 import io.tidemark.raftcore.ratis.handler.ApplyBacklog;
 import io.tidemark.raftcore.ratis.handler.RaftRequestValidator;
@@ -64,6 +64,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -124,11 +125,12 @@ public final class RatisNode {
   private final LocalRequestFactory requests;
   private final LeadershipTransferManager leadershipTransfers;
   private final LeaderCommitTracker leaderCommitTracker;
-  private final LeaderFailureDetector failureDetector;
+  private final ElectionTimer electionTimer;
   private final ReadIndexCoordinator readIndexCoordinator;
   private final RatisGroup ratisGroup;
   private final ExecutorService snapshotFsyncExecutor;
   private final Supplier<Boolean> closeOnce = Suppliers.memoize(this::closeServer);
+  private volatile @Nullable ElectionManager elections;
   private volatile boolean readReplica;
 
   /**
@@ -193,15 +195,9 @@ public final class RatisNode {
             appenders,
             config.heartbeatInterval(),
             config.electionTimeout());
+    this.electionTimer = new ElectionTimer(division, this::isRefused, config);
     this.leaderCommitTracker =
-        new LeaderCommitTracker(division, leadership, this::replicaSilenceNanos);
-    this.failureDetector =
-        new LeaderFailureDetector(
-            division,
-            this::isRefused,
-            peerServer.blockingExecutor(),
-            config.heartbeatInterval(),
-            config.electionTimeout());
+        new LeaderCommitTracker(division, leadership, electionTimer::silenceNanos);
     this.readIndexCoordinator = new ReadIndexCoordinator(leadership);
     this.ratisGroup = new RatisGroup(this, division, appenders, config.electionTimeout());
     appenders.attach(readIndexCoordinator);
@@ -248,21 +244,25 @@ public final class RatisNode {
             division,
             leadership,
             new ApplyBacklog(appliedIndex, MemoryBudget.Heap.current().applyBacklogBytes()),
-            failureDetector);
-    VoteHandler votes =
-        new VoteHandler(
-            validator,
+            electionTimer);
+    ElectionManager electionManager =
+        new ElectionManager(
+            division,
+            leadership,
+            electionTimer,
             fence,
-            new PreVoteThrottle(config.electionTimeout()),
-            failureDetector,
-            fsyncVote);
+            config.electionTimeout(),
+            fsyncVote,
+            e -> events.onFatalError("electing a leader", e));
+    elections = electionManager;
+    VoteHandler votes = new VoteHandler(validator, fence, electionManager);
     SnapshotHandler snapshotChunks =
         new SnapshotHandler(
             validator,
             fence,
             newSnapshotReceiver(truncationGuard, events),
             this::term,
-            failureDetector::onLeaderContact);
+            electionTimer::onLeaderContact);
     List<ServerServiceDefinition> others = new ArrayList<>(services.publicServices());
     groupServices.forEach(service -> others.add(ServerInterceptors.intercept(service, timeline)));
     peerServer.setServices(
@@ -281,6 +281,7 @@ public final class RatisNode {
           flushTracker.onFlushStarted();
           appliedPositionFile.advance(store.applied());
         });
+    electionManager.start();
   }
 
   private SnapshotReceiver newSnapshotReceiver(
@@ -442,9 +443,9 @@ public final class RatisNode {
     return readReplica;
   }
 
-  /** A voter notices the loss of its leader, but Ratis keeps that of a non-voter forever. */
+  /** A voter notices the loss of its leader, but a learner keeps its leader, as in etcd. */
   private long replicaSilenceNanos() {
-    return readReplica ? failureDetector.silenceNanos() : 0;
+    return readReplica ? electionTimer.silenceNanos() : 0;
   }
 
   /**
@@ -467,7 +468,8 @@ public final class RatisNode {
 
   /** Returns whether this member is a candidate or pre-candidate. */
   public boolean isCandidate() {
-    return division.getInfo().isCandidate();
+    ElectionManager started = elections;
+    return started != null && started.isCampaigning();
   }
 
   /** Returns whether Ratis has started and is not closing. */
@@ -495,7 +497,7 @@ public final class RatisNode {
 
   /** Returns whether this member is a learner, which Ratis calls a listener. */
   public boolean isLearner() {
-    return division.getInfo().isListener();
+    return ratisGroup.confState().learners().contains(config.memberId());
   }
 
   /** Returns the tracker of the leader's commit index as seen by this member. */
@@ -506,10 +508,6 @@ public final class RatisNode {
   /** Returns the manager of leadership transfers and step-downs. */
   public LeadershipTransferManager leadershipTransfers() {
     return leadershipTransfers;
-  }
-
-  public LeaderFailureDetector failureDetector() {
-    return failureDetector;
   }
 
   /** Returns the channels that this member needs as a candidate and as the leader. */
@@ -596,6 +594,7 @@ public final class RatisNode {
 
   private boolean closeServer() {
     expectClose();
+    Optional.ofNullable(elections).ifPresent(ElectionManager::stop);
     boolean logClosed =
         new RatisServerCloser(division, server, stateMachine::logWorker, peerServer::close).run();
 

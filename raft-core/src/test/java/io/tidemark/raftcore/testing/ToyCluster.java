@@ -1,9 +1,11 @@
 package io.tidemark.raftcore.testing;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.config.RaftNodeConfig;
+import io.tidemark.raftcore.configuration.ReplicationGroup;
 import io.tidemark.raftcore.fixtures.LocalCluster;
 import io.tidemark.raftcore.node.ReplicatedLog;
 import io.tidemark.raftcore.peer.SubmitResult;
@@ -14,13 +16,18 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** A cluster of replicated logs in this JVM, each with a {@link ToyStateMachine}. */
 public final class ToyCluster extends LocalCluster {
@@ -36,6 +43,7 @@ public final class ToyCluster extends LocalCluster {
   private final Duration electionTimeout;
   private final List<PeerInfo> peers = new CopyOnWriteArrayList<>(initialMembers());
   private final Map<Integer, ToyNode> running = new ConcurrentHashMap<>();
+  private volatile @Nullable ToyNetwork network;
 
   public ToyCluster(Path directory, int size) {
     this(directory, size, ELECTION_TIMEOUT);
@@ -75,7 +83,8 @@ public final class ToyCluster extends LocalCluster {
             electionTimeout,
             limits);
     PeerAddressBook addressBook =
-        new PeerAddressBook(new TimelineHeader(() -> TIMELINE, TIMELINE), address -> address);
+        new PeerAddressBook(
+            new TimelineHeader(() -> TIMELINE, TIMELINE), address -> route(i, address));
     peers.forEach(peer -> addressBook.put(RatisNode.peerId(peer.id()), peer.peerUrls()));
     try {
       ToyNode node = new ToyNode(config, addressBook, newMetrics(i), fatalErrors::add);
@@ -84,6 +93,68 @@ public final class ToyCluster extends LocalCluster {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /** Routes all peer traffic through proxies. Must be called before any node starts. */
+  public ToyNetwork useNetwork() {
+    ToyNetwork created = new ToyNetwork();
+    network = created;
+    return created;
+  }
+
+  private HostPort route(int from, HostPort address) {
+    ToyNetwork proxies = network;
+    for (int to = 0; proxies != null && to < peers.size(); to++) {
+      if (peer(to).peerUrls().get(0).getPort() == address.port()) {
+        return proxies.route(from, to, address, running.containsKey(to));
+      }
+    }
+    return address;
+  }
+
+  /** Waits for a ready leader, and returns the one with the highest term. */
+  public int awaitLatestLeader() {
+    int[] found = {-1};
+    await(
+        "a ready leader",
+        () -> {
+          found[0] =
+              runningNodes().stream()
+                  .filter(i -> node(i).readyLeaderTerm() >= 0)
+                  .max(Comparator.comparingLong(i -> node(i).term()))
+                  .orElse(-1);
+          return found[0] >= 0;
+        });
+    return found[0];
+  }
+
+  /**
+   * Commits a configuration. As in a member, a leader that it removes transfers leadership first.
+   */
+  public void configure(Set<Integer> voters, Set<Integer> learners) {
+    await(
+        "the voters " + voters + " and the learners " + learners,
+        () -> {
+          int leader = awaitLatestLeader();
+          ReplicationGroup group = node(leader).group();
+          if (!voters.contains(leader)) {
+            group.transferLeadership(ids(voters)).join();
+            return false;
+          }
+          return group
+              .setConfiguration(ids(voters), ids(learners))
+              .completeOnTimeout(false, REQUEST_TIMEOUT_NANOS, TimeUnit.NANOSECONDS)
+              .join();
+        });
+  }
+
+  public Set<Long> ids(Set<Integer> nodes) {
+    return nodes.stream().map(this::id).collect(Collectors.toSet());
+  }
+
+  @Override
+  public PeerInfo peer(int i) {
+    return peers.get(i);
   }
 
   /** Starts a node that is not in the configuration yet, and returns its index. */
@@ -213,6 +284,7 @@ public final class ToyCluster extends LocalCluster {
   @Override
   public void close() {
     runningNodes().forEach(this::abort);
+    Optional.ofNullable(network).ifPresent(ToyNetwork::close);
     super.close();
   }
 }

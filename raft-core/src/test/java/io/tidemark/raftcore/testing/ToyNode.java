@@ -21,6 +21,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.slf4j.LoggerFactory;
 
 /** The smallest application of a {@link ReplicatedLog}: a {@link ToyStateMachine} and a clock. */
 final class ToyNode implements RaftEventListener {
@@ -97,6 +98,7 @@ final class ToyNode implements RaftEventListener {
 
   @Override
   public void onFatalError(String operation, Throwable cause) {
+    LoggerFactory.getLogger(ToyNode.class).error("fatal error while {}", operation, cause);
     fatalErrors.accept(log.node().id() + " " + operation + ": " + cause);
   }
 }

@@ -18,8 +18,7 @@ import org.apache.ratis.util.TimeDuration;
 
 /**
  * Builds the Ratis properties of a member. {@code docs/internals/ratis.md} gives the reason for
- * each. They include the heartbeat interval and the randomized election timeout (etcd's {@code
- * HeartbeatTick} and {@code ElectionTick}).
+ * each.
  */
 public final class RatisProperties {
   private static final long MIB = 1 << 20;
@@ -32,7 +31,7 @@ public final class RatisProperties {
 
   private RatisProperties() {}
 
-  /** Returns the properties for a member. A sole voter gets a shorter first election timeout. */
+  /** Returns the properties for a member. */
   public static RaftProperties of(RaftNodeConfig config, Path storageDir) {
     // Override the getter: in a string property, Ratis would split the path at commas and expand
     // ${...}.
@@ -45,7 +44,7 @@ public final class RatisProperties {
                 : super.getFiles(name, defaultValue);
           }
         };
-    configureTimeouts(p, config.electionTimeout(), config.soleVoter());
+    configureTimeouts(p, config.electionTimeout());
     configureLog(p, config);
     configureReplication(p, config);
     configureSnapshots(p);
@@ -54,30 +53,11 @@ public final class RatisProperties {
     return p;
   }
 
-  /**
-   * Returns the upper bound of Ratis's randomized election timeout, 1.5 T for an election timeout
-   * T.
-   *
-   * <p>Ratis does not restart its timer on a heartbeat: it sleeps for a randomized timeout and
-   * campaigns only if no message arrived during the whole sleep, which takes up to 3 T. {@code
-   * LeaderFailureDetector} campaigns earlier, so the timer matters only if that has failed.
-   */
-  public static Duration randomizedTimeoutMax(Duration electionTimeout) {
-    return electionTimeout.multipliedBy(3).dividedBy(2);
-  }
-
-  private static void configureTimeouts(
-      RaftProperties p, Duration electionTimeout, boolean soleVoter) {
+  /** Ratis holds no elections, but its leader derives the timeouts for followers from these. */
+  private static void configureTimeouts(RaftProperties p, Duration electionTimeout) {
     long timeout = electionTimeout.toMillis();
     RaftServerConfigKeys.Rpc.setTimeoutMin(p, millis(timeout));
-    RaftServerConfigKeys.Rpc.setTimeoutMax(
-        p, millis(randomizedTimeoutMax(electionTimeout).toMillis()));
-    // Shorten the first timeout, like etcd's --initial-election-tick-advance. Pre-vote protects an
-    // existing leader.
-    long firstTimeout = Math.max(2, soleVoter ? timeout / 10 : timeout);
-    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(p, millis(firstTimeout / 2));
-    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(p, millis(firstTimeout));
-    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(p, millis(2 * timeout));
+    RaftServerConfigKeys.Rpc.setTimeoutMax(p, millis(timeout * 3 / 2));
     RaftServerConfigKeys.setCloseThreshold(p, TimeDuration.valueOf(10, TimeUnit.DAYS));
   }
 
@@ -133,10 +113,6 @@ public final class RatisProperties {
     RaftConfigKeys.Rpc.setType(p, new TidemarkRpcType());
     // PeerServer replaces the settings of Ratis's gRPC server, but Ratis still validates this one.
     GrpcConfigKeys.setMessageSizeMax(p, size(PeerTransport.MAX_MESSAGE_BYTES));
-    // Size 0 disables Ratis's own event loop groups.
-    GrpcConfigKeys.Server.setBossGroupSize(p, 0);
-    GrpcConfigKeys.Server.setWorkerGroupSize(p, 0);
-    GrpcConfigKeys.Client.setWorkerGroupSize(p, 0);
   }
 
   private static long roundUpToMib(long bytes) {

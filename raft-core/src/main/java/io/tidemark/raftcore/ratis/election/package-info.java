@@ -1,10 +1,10 @@
 /**
- * Elections and leadership changes: durable votes, pre-vote throttling, CheckQuorum and leadership
- * transfer.
+ * Elections and leadership changes: the election timer, pre-votes and votes, CheckQuorum and
+ * leadership transfer.
  *
- * <p>Ratis itself campaigns ({@code LeaderElection}) and decides whether to grant a vote or a
- * pre-vote ({@code VoteContext}), including the check that the candidate's log is up to date. In
- * etcd-raft these are {@code campaign}, {@code MsgVote}, {@code MsgPreVote} and {@code isUpToDate}.
+ * <p>Ratis keeps the term, the vote and the role. This package decides when they change, by the
+ * rules of etcd-raft's {@code campaign}, {@code MsgVote}, {@code MsgPreVote} and {@code isUpToDate}
+ * (ADR 19).
  */
 @NullMarked
 package io.tidemark.raftcore.ratis.election;

@@ -3,7 +3,7 @@ package io.tidemark.raftcore.ratis.handler;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
-import io.tidemark.raftcore.ratis.election.LeaderFailureDetector;
+import io.tidemark.raftcore.ratis.election.ElectionTimer;
 import io.tidemark.raftcore.ratis.replication.DivergenceDetector;
 import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
 import io.tidemark.raftcore.ratis.rpc.TermFence;
@@ -22,7 +22,7 @@ public final class AppendEntriesHandler {
   private final RaftServer.Division division;
   private final DivisionLeadership leadership;
   private final ApplyBacklog backlog;
-  private final LeaderFailureDetector failureDetector;
+  private final ElectionTimer electionTimer;
 
   /**
    * Whether the log is open and its flush index is guarded. Until then, nothing is acknowledged.
@@ -37,14 +37,14 @@ public final class AppendEntriesHandler {
       RaftServer.Division division,
       DivisionLeadership leadership,
       ApplyBacklog backlog,
-      LeaderFailureDetector failureDetector) {
+      ElectionTimer electionTimer) {
     this.validator = validator;
     this.fence = fence;
     this.divergence = divergence;
     this.division = division;
     this.leadership = leadership;
     this.backlog = backlog;
-    this.failureDetector = failureDetector;
+    this.electionTimer = electionTimer;
   }
 
   /** Must be called once Ratis has started. */
@@ -70,8 +70,8 @@ public final class AppendEntriesHandler {
 
     /**
      * Returns whether the next request cannot block, and may run on the event loop. The first
-     * request of a new leader fsyncs the term, a truncation fsyncs the durable index, and a
-     * candidate waits for its election to end, which depends on the event loops of other members.
+     * request of a new leader fsyncs the term, a truncation fsyncs the durable index, and a deposed
+     * leader waits for its appenders to stop.
      */
     boolean isNonBlocking() {
       return leadership.isFollowerInTerm(term);
@@ -79,15 +79,12 @@ public final class AppendEntriesHandler {
 
     @Override
     void onRequest(AppendEntriesRequestProto request) {
-      failureDetector.onLeaderContact();
+      electionTimer.onLeaderContact(request.getLeaderTerm());
       String conflict = divergence.findConflict(division, request);
       if (conflict != null) {
         abort(Status.FAILED_PRECONDITION.withDescription("the logs have diverged: " + conflict));
         divergence.stopMember(conflict);
         return;
-      }
-      if (term < 0) {
-        failureDetector.onStreamOpened(request.getLeaderTerm());
       }
       term = request.getLeaderTerm();
       if (started && request.getServerRequest().getCallId() == CommitNotifications.CALL_ID) {
@@ -110,7 +107,7 @@ public final class AppendEntriesHandler {
     @Override
     void onEnd() {
       if (term >= 0) {
-        failureDetector.onStreamClosed(term);
+        electionTimer.onStreamClosed(term);
       }
     }
 

@@ -10,6 +10,7 @@ import io.grpc.Status;
 import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.ratis.rpc.TermFence;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.jspecify.annotations.Nullable;
 
@@ -54,8 +55,8 @@ abstract class RaftCall<Q extends MessageLite, R extends MessageLite>
   }
 
   /**
-   * Handles a request whose header is valid, with {@link #forward}, {@link #skip} or {@link
-   * #abort}.
+   * Handles a request whose header is valid, with {@link #forward}, {@link #respond}, {@link #skip}
+   * or {@link #abort}.
    */
   abstract void onRequest(Q request);
 
@@ -77,12 +78,20 @@ abstract class RaftCall<Q extends MessageLite, R extends MessageLite>
     return responded;
   }
 
-  /** Lets Ratis process a request, on this thread. */
+  /** Lets Ratis process a request of a stream, on this thread. */
   final void forward(Q request) {
-    if (unary) {
-      ratis.onHalfClose(); // it has the request already, and processes it now
-    } else {
-      ratis.onMessage(request);
+    ratis.onMessage(request);
+  }
+
+  /** Completes a unary call without Ratis. The handler throws if the log has been closed. */
+  final void respond(Supplier<R> handler) {
+    try {
+      R response = handler.get();
+      responses.sendHeaders(new Metadata());
+      responses.sendMessage(response);
+      responses.close(Status.OK, new Metadata());
+    } catch (RuntimeException e) {
+      abort(Status.UNAVAILABLE.withDescription(e.toString()));
     }
   }
 

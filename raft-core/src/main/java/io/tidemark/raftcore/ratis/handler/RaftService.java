@@ -22,8 +22,6 @@ import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
-import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.jspecify.annotations.Nullable;
 
@@ -74,13 +72,20 @@ public final class RaftService {
     return ServerServiceDefinition.builder(RaftServerProtocolServiceGrpc.SERVICE_NAME)
         .addMethod(wrap(ratis, getAppendEntriesMethod(), this::newAppendEntriesStream))
         .addMethod(
-            wrap(ratis, getRequestVoteMethod(), (call, metadata) -> votes.new Call(call, metadata)))
+            wrap(
+                ratis,
+                getRequestVoteMethod(),
+                (call, metadata) -> votes.new RequestVote(call, metadata)))
         .addMethod(
             wrap(
                 ratis,
                 getInstallSnapshotMethod(),
                 (call, metadata) -> snapshots.new Stream(call, metadata)))
-        .addMethod(wrap(ratis, getStartLeaderElectionMethod(), this::newStartElectionCall))
+        .addMethod(
+            wrap(
+                ratis,
+                getStartLeaderElectionMethod(),
+                (call, metadata) -> votes.new TimeoutNow(call, metadata)))
         .build();
   }
 
@@ -101,20 +106,6 @@ public final class RaftService {
     AppendEntriesHandler.Stream stream = appendEntries.new Stream(call, metadata);
     Objects.requireNonNull(unstarted.remove(metadata)).stream = stream;
     return stream;
-  }
-
-  /** The last step of a leadership transfer; etcd-raft's {@code MsgTimeoutNow}. */
-  private RaftCall<StartLeaderElectionRequestProto, StartLeaderElectionReplyProto>
-      newStartElectionCall(
-          ServerCall<StartLeaderElectionRequestProto, StartLeaderElectionReplyProto> call,
-          Metadata metadata) {
-    return new RaftCall<>(
-        validator, call, metadata, StartLeaderElectionRequestProto::getServerRequest) {
-      @Override
-      void onRequest(StartLeaderElectionRequestProto request) {
-        forward(request);
-      }
-    };
   }
 
   /** Returns the executor for a call of any service on the peer port. */

@@ -6,6 +6,7 @@ import io.grpc.Status;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.raftcore.ratis.rpc.TermFence;
 import io.tidemark.raftcore.ratis.snapshot.SnapshotReceiver;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -18,14 +19,14 @@ import org.slf4j.spi.LoggingEventBuilder;
 /**
  * Handles InstallSnapshot streams, and logs and counts them. Blocks on disk I/O. Thread-safe.
  *
- * @param onLeaderContact called for each valid request
+ * @param onLeaderContact called with the term of each valid request
  */
 public record SnapshotHandler(
     RaftRequestValidator validator,
     TermFence fence,
     SnapshotReceiver receiver,
     LongSupplier currentTerm,
-    Runnable onLeaderContact) {
+    LongConsumer onLeaderContact) {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotHandler.class);
 
   /** One transfer. Its lock guards the fields that describe it. */
@@ -46,7 +47,7 @@ public record SnapshotHandler(
 
     @Override
     void onRequest(InstallSnapshotRequestProto request) {
-      onLeaderContact.run();
+      onLeaderContact.accept(request.getLeaderTerm());
       recordChunk(request);
       transfer.receive(
           request,
@@ -59,6 +60,7 @@ public record SnapshotHandler(
         abort(Status.ABORTED.withDescription("the sender's term is stale"));
       } else {
         forward(request);
+        onLeaderContact.accept(request.getLeaderTerm()); // the leader has been waiting for the disk
       }
     }
 

@@ -3,64 +3,75 @@ package io.tidemark.raftcore.ratis.handler;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
-import io.tidemark.raftcore.ratis.election.LeaderFailureDetector;
-import io.tidemark.raftcore.ratis.election.PreVoteThrottle;
+import io.tidemark.raftcore.ratis.election.ElectionManager;
 import io.tidemark.raftcore.ratis.rpc.TermFence;
-import io.tidemark.raftcore.ratis.rpc.VoteLogger;
+import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.CodeInjectionForTesting;
 
-/**
- * Handles RequestVote, for votes and pre-votes. Blocks on disk I/O. Thread-safe.
- *
- * @param fsyncVote makes the term and vote durable, and throws if it cannot
- */
+/** Handles RequestVote and StartLeaderElection. Blocks on disk I/O. Thread-safe. */
 public record VoteHandler(
-    RaftRequestValidator validator,
-    TermFence fence,
-    PreVoteThrottle preVotes,
-    LeaderFailureDetector failureDetector,
-    Runnable fsyncVote) {
-  private static final Status THROTTLED =
-      Status.ABORTED.withDescription(
-          "pre-vote rejected: the candidate was already granted pre-votes in this term and"
-              + " did not start an election");
-
-  final class Call extends RaftCall<RequestVoteRequestProto, RequestVoteReplyProto> {
-    private volatile RequestVoteRequestProto vote = RequestVoteRequestProto.getDefaultInstance();
-
-    Call(ServerCall<RequestVoteRequestProto, RequestVoteReplyProto> call, Metadata metadata) {
+    RaftRequestValidator validator, TermFence fence, ElectionManager elections) {
+  final class RequestVote extends RaftCall<RequestVoteRequestProto, RequestVoteReplyProto> {
+    RequestVote(
+        ServerCall<RequestVoteRequestProto, RequestVoteReplyProto> call, Metadata metadata) {
       super(validator, call, metadata, RequestVoteRequestProto::getServerRequest);
     }
 
     @Override
     void onRequest(RequestVoteRequestProto request) {
-      vote = request;
-      if (!request.getPreVote()) {
-        runFenced(fence, request.getCandidateTerm(), () -> forward(request));
-      } else if (preVotes.isThrottled(candidate(), request.getCandidateTerm(), System.nanoTime())) {
-        abort(THROTTLED);
+      if (!elections.isRunning()) {
+        abort(Status.UNAVAILABLE.withDescription("the member is starting or stopping"));
+      } else if (request.getPreVote()) {
+        respond(() -> vote(request));
       } else {
-        forward(request);
+        runFenced(fence, request.getCandidateTerm(), () -> respond(() -> vote(request)));
       }
+    }
+
+    private RequestVoteReplyProto vote(RequestVoteRequestProto request) {
+      RaftRpcRequestProto header = request.getServerRequest();
+      CodeInjectionForTesting.execute(
+          "RaftServerImpl.requestVote",
+          header.getReplyId().toStringUtf8(),
+          header.getRequestorId().toStringUtf8());
+      return elections.onRequestVote(request).mergeServerReply(replyTo(header).build()).build();
+    }
+  }
+
+  final class TimeoutNow
+      extends RaftCall<StartLeaderElectionRequestProto, StartLeaderElectionReplyProto> {
+    TimeoutNow(
+        ServerCall<StartLeaderElectionRequestProto, StartLeaderElectionReplyProto> call,
+        Metadata metadata) {
+      super(validator, call, metadata, StartLeaderElectionRequestProto::getServerRequest);
     }
 
     @Override
-    RequestVoteReplyProto onResponse(RequestVoteReplyProto reply) {
-      failureDetector.onVote(vote.getPreVote(), reply.getServerReply().getSuccess());
-      if (reply.getServerReply().getSuccess()) {
-        if (vote.getPreVote()) {
-          preVotes.recordGrant(candidate(), vote.getCandidateTerm(), System.nanoTime());
-        } else {
-          fsyncVote.run();
-        }
-      }
-      VoteLogger.logVote(vote, reply);
-      return reply;
+    void onRequest(StartLeaderElectionRequestProto request) {
+      RaftRpcRequestProto header = request.getServerRequest();
+      RaftPeerId sender = RaftPeerId.valueOf(header.getRequestorId());
+      TermIndex lastEntry = TermIndex.valueOf(request.getLeaderLastEntry());
+      respond(
+          () ->
+              StartLeaderElectionReplyProto.newBuilder()
+                  .setServerReply(
+                      replyTo(header).setSuccess(elections.onTimeoutNow(sender, lastEntry)))
+                  .build());
     }
+  }
 
-    private String candidate() {
-      return vote.getServerRequest().getRequestorId().toStringUtf8();
-    }
+  private static RaftRpcReplyProto.Builder replyTo(RaftRpcRequestProto header) {
+    return RaftRpcReplyProto.newBuilder()
+        .setRequestorId(header.getRequestorId())
+        .setReplyId(header.getReplyId())
+        .setRaftGroupId(header.getRaftGroupId())
+        .setCallId(header.getCallId());
   }
 }

@@ -117,8 +117,7 @@ final class AppendEntriesRequestFactory {
         AppendEntriesRequestProto.newBuilder()
             .setLeaderTerm(term)
             .setLeaderCommit(Math.min(committed, verifiedIndex))
-            // Set initializing for non-voters only. The flag keeps a Ratis node in STARTING, where
-            // it neither votes nor campaigns; a promoted learner must see it cleared.
+            // The flag keeps a new member of release 0.2.0 from campaigning; later ones ignore it.
             .setInitializing(!progressFix.isVoter(appender.getFollowerId()))
             .addCommitInfos(CommitInfoProto.newBuilder().setServer(self).setCommitIndex(committed));
     if (previous != null) {

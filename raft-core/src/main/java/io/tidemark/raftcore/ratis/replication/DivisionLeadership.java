@@ -38,9 +38,9 @@ public final class DivisionLeadership implements LeadershipView {
   }
 
   /**
-   * Returns whether this member is a voting follower of the leader of {@code term} and its last
-   * entry is from that term. That leader's requests then cause neither a term change nor a log
-   * truncation, both of which fsync.
+   * Returns whether this member is a follower of the leader of {@code term} and its last entry is
+   * from that term. That leader's requests then cause neither a term change nor a log truncation,
+   * both of which fsync.
    */
   public boolean isFollowerInTerm(long term) {
     DivisionInfo info = division.getInfo();

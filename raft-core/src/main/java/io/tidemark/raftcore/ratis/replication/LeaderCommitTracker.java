@@ -3,7 +3,6 @@ package io.tidemark.raftcore.ratis.replication;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
-import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
@@ -19,8 +18,7 @@ public final class LeaderCommitTracker {
   /**
    * Creates the tracker.
    *
-   * @param silenceNanos supplies the time without leader contact where Ratis does not track it, and
-   *     otherwise 0
+   * @param silenceNanos supplies the time without leader contact
    */
   public LeaderCommitTracker(
       RaftServer.Division division, DivisionLeadership leadership, LongSupplier silenceNanos) {
@@ -68,8 +66,7 @@ public final class LeaderCommitTracker {
   private @Nullable Observation observeAsFollower(long now) {
     DivisionInfo info = division.getInfo();
     RaftPeerId leader = info.getLeaderId();
-    RoleInfoProto role = info.getRoleInfoProto();
-    if (leader == null || !role.hasFollowerInfo()) {
+    if (leader == null) {
       return null;
     }
     long commit =
@@ -78,9 +75,7 @@ public final class LeaderCommitTracker {
             .mapToLong(CommitInfoProto::getCommitIndex)
             .max()
             .orElse(leadership.commitIndex());
-    long elapsed = role.getFollowerInfo().getLeaderInfo().getLastRpcElapsedTimeMs();
     return new Observation(
-        Math.max(commit, leadership.commitIndex()),
-        now - Math.max(Duration.ofMillis(elapsed).toNanos(), silenceNanos.getAsLong()));
+        Math.max(commit, leadership.commitIndex()), now - silenceNanos.getAsLong());
   }
 }

@@ -9,10 +9,10 @@ import org.apache.ratis.server.RaftServerConfigKeys;
  * Prevents Raft messages of different terms from being processed concurrently.
  *
  * <p>Ratis validates an AppendEntries request under its server lock, but appends the entries after
- * releasing the lock; a candidate even waits for its own election to end in between. In that window
- * the member could vote for a candidate that lacks entries which the member then acknowledges, or
- * the delayed append could truncate the entries of a newer leader. The fence makes a message wait
- * until all messages of other terms have been processed. Thread-safe.
+ * releasing the lock; a deposed leader even waits for its appenders to stop in between. In that
+ * window the member could vote for a candidate that lacks entries which the member then
+ * acknowledges, or the delayed append could truncate the entries of a newer leader. The fence makes
+ * a message wait until all messages of other terms have been processed. Thread-safe.
  */
 public final class TermFence {
   /**

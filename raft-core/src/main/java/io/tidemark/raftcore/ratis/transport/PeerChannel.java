@@ -47,6 +47,9 @@ final class PeerChannel extends ManagedChannel {
   /** A follower's channels to the other voters are idle until the next election. */
   private static final int KEEPALIVE_SECONDS = 2;
 
+  /** TCP cannot detect a connection that has stalled in a proxy. gRPC pings no more often. */
+  private static final int PING_SECONDS = 10;
+
   private static final PeerScheme PLAINTEXT = new PeerScheme(false, false);
   private static final Executor CALLBACKS = DaemonThreads.cachedPool("tidemark-peer-replies");
 
@@ -128,6 +131,8 @@ final class PeerChannel extends ManagedChannel {
             .withOption(ChannelOption.ALLOCATOR, ByteBufAllocator.DEFAULT)
             .proxyDetector(address -> null)
             .disableRetry()
+            .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
+            .keepAliveTimeout(PING_SECONDS, TimeUnit.SECONDS)
             .compressorRegistry(PeerCompression.COMPRESSORS)
             .flowControlWindow(PeerTransport.FLOW_CONTROL_WINDOW_BYTES)
             .maxInboundMessageSize(PeerTransport.MAX_MESSAGE_BYTES);

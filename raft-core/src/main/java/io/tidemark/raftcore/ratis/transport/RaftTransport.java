@@ -1,7 +1,6 @@
 package io.tidemark.raftcore.ratis.transport;
 
 import io.grpc.ManagedChannel;
-import io.tidemark.raftcore.ratis.rpc.VoteLogger;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -9,7 +8,6 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.grpc.server.GrpcServices;
-import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -25,7 +23,6 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.util.CodeInjectionForTesting;
 
 /**
  * The RPC layer that Ratis sees: the server of Ratis's gRPC transport, with this member's own
@@ -82,9 +79,7 @@ public final class RaftTransport implements GrpcServices {
 
   @Override
   public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) {
-    CodeInjectionForTesting.execute(GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST, null, null, request);
-    VoteLogger.logSent(request);
-    return stub(request.getServerRequest()).requestVote(request);
+    throw new UnsupportedOperationException("the elections of Ratis are paused");
   }
 
   @Override

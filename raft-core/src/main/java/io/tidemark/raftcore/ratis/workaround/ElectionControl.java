@@ -1,60 +1,144 @@
 package io.tidemark.raftcore.ratis.workaround;
 
-import java.time.Duration;
-import java.util.Optional;
-import java.util.concurrent.TimeUnit;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.util.TimeDuration;
+import org.apache.ratis.server.impl.ServerImplUtils;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.LifeCycle;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The two operations of etcd-raft's {@code Node} that Ratis does not offer: {@code ForgetLeader}
- * and {@code Campaign}. Neither affects safety. Thread-safe; both wait for Ratis's server lock.
+ * Pauses Ratis's own elections, and exposes the state transitions of an election. A caller that
+ * changes the state must hold Ratis's server lock, which is the monitor of the division. The
+ * queries are thread-safe.
  */
 public final class ElectionControl {
   private static final String SERVER = "server.impl.RaftServerImpl";
-  private static final RatisReflection GET_STATE = RatisReflection.method(SERVER, "getState");
-  private static final RatisReflection GET_ROLE = RatisReflection.method(SERVER, "getRole");
-  private static final RatisReflection CHANGE_TO_CANDIDATE =
-      RatisReflection.method(SERVER, "changeToCandidate", boolean.class);
-  private static final RatisReflection SET_LEADER =
+  private static final String STATE = "server.impl.ServerState";
+  private static final String ROLE = "server.impl.RoleInfo";
+  private static final RatisReflection CHANGE_TO_FOLLOWER =
       RatisReflection.method(
-          "server.impl.ServerState", "setLeader", RaftPeerId.class, Object.class);
-  private static final RatisReflection GET_FOLLOWER_STATE =
-      RatisReflection.method("server.impl.RoleInfo", "getFollowerState");
-  private static final RatisReflection MAY_CAMPAIGN =
-      RatisReflection.method("server.impl.FollowerState", "roleChangeChecking", TimeDuration.class);
+          SERVER,
+          "changeToFollower",
+          long.class,
+          boolean.class,
+          boolean.class,
+          Object.class,
+          AtomicBoolean.class);
+  private static final RatisReflection CHANGE_TO_LEADER =
+      RatisReflection.method(SERVER, "changeToLeader");
+  private static final RatisReflection SET_LEADER =
+      RatisReflection.method(STATE, "setLeader", RaftPeerId.class, Object.class);
+  private static final RatisReflection GRANT_VOTE =
+      RatisReflection.method(STATE, "grantVote", RaftPeerId.class);
+  private static final RatisReflection SET_CONFIGURATION =
+      RatisReflection.method(STATE, "setRaftConf", RaftConfiguration.class);
+  private static final RatisReflection PERSIST = RatisReflection.method(STATE, "persistMetadata");
+  private static final RatisReflection VOTED_FOR = RatisReflection.method(STATE, "getVotedFor");
+  private static final RatisReflection LAST_ENTRY = RatisReflection.method(STATE, "getLastEntry");
+  private static final RatisReflection OWN_PEER = RatisReflection.method(STATE, "getCurrentPeer");
+  private static final RatisReflection PAUSE =
+      RatisReflection.method(ROLE, "setLeaderElectionPause", boolean.class);
+  private static final RatisReflection STOP_TIMER =
+      RatisReflection.method(ROLE, "shutdownFollowerState");
+  private static final RatisReflection SET_ROLE =
+      RatisReflection.method(ROLE, "transitionRole", RaftPeerRole.class);
 
   private final RaftServer.Division division;
+  private final Object state;
+  private final Object role;
+  private final AtomicReference<?> installedSnapshot;
 
+  /** Must be called before Ratis starts; its public API pauses elections only afterwards. */
   public ElectionControl(RaftServer.Division division) {
     this.division = division;
-  }
-
-  /** Makes a follower of this leader grant pre-votes, until it hears from a leader again. */
-  public void forgetLeader(RaftPeerId leader) {
-    synchronized (division) {
-      if (leader.equals(division.getInfo().getLeaderId())) {
-        SET_LEADER.invoke(GET_STATE.invoke(division), null, "the leader is not running");
-      }
-    }
+    this.state = RatisReflection.getField(division, "state");
+    this.role = RatisReflection.getField(division, "role");
+    this.installedSnapshot =
+        (AtomicReference<?>) RatisReflection.getField(state, "latestInstalledSnapshot");
+    PAUSE.invoke(role, true);
   }
 
   /**
-   * Starts an election with a pre-vote, under the conditions of Ratis's own timer.
-   *
-   * @param minSilence the time that must have passed since the last message or granted vote
-   * @return false if it has not, if this member is not a follower, or if it is appending entries
+   * Makes a member that has just started an ordinary follower. Ratis starts a learner as a
+   * listener, and a new member in the state STARTING, and only a leader could end either.
    */
-  public boolean campaign(Duration minSilence) {
-    TimeDuration timeout = TimeDuration.valueOf(minSilence.toNanos(), TimeUnit.NANOSECONDS);
-    synchronized (division) {
-      Optional<?> follower = (Optional<?>) GET_FOLLOWER_STATE.invoke(GET_ROLE.invoke(division));
-      if (follower.isEmpty() || !(Boolean) MAY_CAMPAIGN.invoke(follower.get(), timeout)) {
-        return false;
-      }
-      CHANGE_TO_CANDIDATE.invoke(division, false);
-      return true;
+  public void startAsFollower() {
+    setRole(RaftPeerRole.FOLLOWER);
+    ((LifeCycle) RatisReflection.getField(division, "lifeCycle"))
+        .compareAndTransition(LifeCycle.State.STARTING, LifeCycle.State.RUNNING);
+  }
+
+  /** Returns the vote of the current term, or null. */
+  public @Nullable RaftPeerId votedFor() {
+    return VOTED_FOR.invoke(state) instanceof RaftPeerId id && !id.toString().isEmpty() ? id : null;
+  }
+
+  /**
+   * Returns the last entry of the log or of a snapshot, or (0, 0). Ratis overlooks a snapshot that
+   * has replaced the log until the state machine has loaded it.
+   */
+  public TermIndex lastEntry() {
+    return Stream.of(LAST_ENTRY.invoke(state), installedSnapshot.get(), TermIndex.valueOf(0, 0))
+        .filter(Objects::nonNull)
+        .map(TermIndex.class::cast)
+        .max(Comparator.naturalOrder())
+        .orElseThrow();
+  }
+
+  /** Returns whether this member was a voter in the last configuration that contained it. */
+  public boolean wasVoter() {
+    return OWN_PEER.invoke(state) instanceof RaftPeer self
+        && self.getStartupRole() == RaftPeerRole.FOLLOWER;
+  }
+
+  /** Leaves a follower without a leader until the next message from one. */
+  public void forgetLeader() {
+    SET_LEADER.invoke(state, null, "election");
+  }
+
+  /**
+   * Becomes a follower, and writes the term and vote to disk. Throws if that fails.
+   *
+   * @param term at least the current term
+   * @param vote the member to vote for, or null to cast no vote
+   */
+  public void setHardState(long term, @Nullable RaftPeerId vote) {
+    CHANGE_TO_FOLLOWER.invoke(division, term, false, true, "election", new AtomicBoolean());
+    if (vote != null && !vote.equals(votedFor())) {
+      GRANT_VOTE.invoke(state, vote);
     }
+    PERSIST.invoke(state);
+  }
+
+  /** Becomes the leader of the current term, in which a quorum must have voted for this member. */
+  public void becomeLeader() {
+    // The leader's first entry ends joint consensus. Adopt it early: Ratis fails to create the
+    // appenders if a member is a learner in one half and a voter in the other.
+    RaftConfiguration current = division.getRaftConf();
+    SET_CONFIGURATION.invoke(
+        state,
+        ServerImplUtils.newRaftConfiguration(
+            List.copyOf(current.getCurrentPeers(RaftPeerRole.FOLLOWER)),
+            List.copyOf(current.getCurrentPeers(RaftPeerRole.LISTENER)),
+            division.getRaftLog().getNextIndex(),
+            List.of(),
+            List.of()));
+    setRole(RaftPeerRole.CANDIDATE);
+    CHANGE_TO_LEADER.invoke(division);
+  }
+
+  private void setRole(RaftPeerRole newRole) {
+    STOP_TIMER.invoke(role);
+    SET_ROLE.invoke(role, newRole);
   }
 }

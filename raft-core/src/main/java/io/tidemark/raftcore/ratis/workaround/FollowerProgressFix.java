@@ -14,8 +14,6 @@ import org.apache.ratis.server.raftlog.RaftLog;
  * learner, even after promotion, or a member whose appender was restarted. As a result:
  *
  * <ul>
- *   <li>A promoted learner keeps receiving the {@code initializing} flag, and neither votes nor
- *       campaigns.
  *   <li>Adding another member waits for a learner that is down.
  *   <li>When that addition fails, the leader stops replicating to all followers that are not
  *       marked.

@@ -15,16 +15,15 @@ import java.util.concurrent.ExecutionException;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
-import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the race that {@code TermFence} prevents. A previously silent leader sends entry 2 to a
- * real member that has started to campaign. The member accepts the entry, but appends it only after
- * its election has ended, and the next term starts in between.
+ * Tests the race that {@code TermFence} prevents. A new leader sends an entry to a real member that
+ * was the leader before. The member accepts the entry, but appends it only after its appenders have
+ * stopped, and the next term starts in between.
  */
 @Timeout(120)
 final class DelayedAppendEntriesTest {
@@ -32,93 +31,112 @@ final class DelayedAppendEntriesTest {
 
   @Test
   void deniesVoteToCandidateThatLacksAcknowledgedEntries() throws Exception {
-    try (Candidate member = new Candidate()) {
+    try (DeposedLeader member = new DeposedLeader()) {
       CompletableFuture<AppendEntriesReplyProto> late = member.sendDelayedEntry();
 
       RequestVoteReplyProto vote =
           member
               .next
-              .requestVote(1, 1)
+              .requestVote(member.term, member.last)
               .exceptionally(rejected -> RequestVoteReplyProto.getDefaultInstance())
               .get();
-      member.endElection();
+      member.releaseAppenders();
 
-      assertEquals(2, late.get().getMatchIndex());
+      assertEquals(member.last + 1, late.get().getMatchIndex());
       assertFalse(vote.getServerReply().getSuccess());
     }
   }
 
   @Test
   void doesNotTruncateEntriesOfNextLeader() throws Exception {
-    try (Candidate member = new Candidate()) {
+    try (DeposedLeader member = new DeposedLeader()) {
       CompletableFuture<AppendEntriesReplyProto> late = member.sendDelayedEntry();
 
-      boolean rejected = member.next.append(1, 2, 3).handle((reply, e) -> e != null).get();
-      member.endElection();
+      boolean rejected =
+          member
+              .next
+              .append(member.term, member.last + 1, member.last + 2)
+              .handle((reply, e) -> e != null)
+              .get();
+      member.releaseAppenders();
       late.get();
       if (rejected) {
-        assertEquals(3, member.next.append(1, 2, 3).get().getMatchIndex());
+        assertEquals(
+            member.last + 2,
+            member
+                .next
+                .append(member.term, member.last + 1, member.last + 2)
+                .get()
+                .getMatchIndex());
       }
 
-      assertTrue(member.next.hasEntry(3));
+      assertTrue(member.next.hasEntry(member.last + 2));
     }
   }
 
   /** Ratis would respond with NOT_LEADER, but still adopt the snapshot's configuration. */
   @Test
   void rejectsSnapshotChunkOfOldTerm() throws Exception {
-    try (Candidate member = new Candidate()) {
-      assertEquals(0, member.next.append(0, 0, 0).get().getMatchIndex());
+    try (ToyCluster cluster = new ToyCluster(directory, 3);
+        FakeRaftPeer old = new FakeRaftPeer(cluster, 1, 1, 0);
+        FakeRaftPeer next = new FakeRaftPeer(cluster, 2, 2, 0)) {
+      cluster.start(0);
+      assertEquals(0, next.append(0, 0, 0).get().getMatchIndex());
 
-      Throwable rejection = assertThrows(ExecutionException.class, member.old.sendChunk()::get);
+      Throwable rejection = assertThrows(ExecutionException.class, old.sendChunk()::get);
 
       assertEquals("the sender's term is stale", Status.fromThrowable(rejection).getDescription());
     }
   }
 
-  /**
-   * The first of three initial members, with its RequestVote RPCs blocked until {@link
-   * #endElection}.
-   */
-  private final class Candidate implements AutoCloseable {
+  /** The leader of two running members, whose appenders block until {@link #releaseAppenders}. */
+  private final class DeposedLeader implements AutoCloseable {
     final FakeRaftPeer old;
     final FakeRaftPeer next;
-    private final ToyCluster cluster;
-    private final CompletableFuture<Void> voteRequested = new CompletableFuture<>();
+    final long term;
+    final long last;
+    private final ToyCluster cluster = new ToyCluster(directory, 3, Duration.ofSeconds(3));
+    private final int leader;
+    private final CompletableFuture<Void> blocked = new CompletableFuture<>();
     private final CompletableFuture<Boolean> released = new CompletableFuture<>();
 
-    Candidate() {
-      cluster = new ToyCluster(directory, 3, Duration.ofSeconds(3));
+    DeposedLeader() {
       cluster.start(0);
-      old = new FakeRaftPeer(cluster, 1, 1, 0);
-      next = new FakeRaftPeer(cluster, 2, 2, 0);
+      cluster.start(1);
+      leader = cluster.awaitLatestLeader();
+      term = cluster.node(leader).term();
+      last = cluster.node(leader).group().lastIndex();
+      old = new FakeRaftPeer(cluster, 1 - leader, term + 1, leader);
+      next = new FakeRaftPeer(cluster, 2, term + 2, leader);
     }
 
     CompletableFuture<AppendEntriesReplyProto> sendDelayedEntry() throws Exception {
-      assertEquals(1, old.append(0, 0, 1).get().getMatchIndex());
       CodeInjectionForTesting.put(
           GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST,
           (local, remote, request) -> {
-            if (request[0] instanceof RequestVoteRequestProto) {
-              voteRequested.complete(null);
+            if (Thread.currentThread().getName().contains("LogAppenderDaemon")) {
+              blocked.complete(null);
               released.join();
             }
             return false;
           });
-      voteRequested.get();
-      CompletableFuture<AppendEntriesReplyProto> late = old.append(1, 2, 2);
+      blocked.get();
+      cluster.abort(1 - leader);
+      CompletableFuture<AppendEntriesReplyProto> late = old.append(term, last + 1, last + 1);
       ToyCluster.await(
-          "the member to follow the old leader", () -> cluster.node(0).leader() != null);
+          "the member to follow",
+          () -> cluster.peerId(1 - leader).equals(cluster.node(leader).leader()));
+      assertFalse(late.isDone());
       return late;
     }
 
-    void endElection() {
+    void releaseAppenders() {
       released.complete(true);
     }
 
     @Override
     public void close() {
-      endElection();
+      releaseAppenders();
       CodeInjectionForTesting.remove(GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST);
       old.close();
       next.close();

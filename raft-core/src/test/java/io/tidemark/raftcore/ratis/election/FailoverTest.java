@@ -3,9 +3,12 @@ package io.tidemark.raftcore.ratis.election;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.raftcore.fixtures.FakeRaftPeer;
 import io.tidemark.raftcore.testing.ToyCluster;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,10 +24,18 @@ final class FailoverTest {
   @ValueSource(ints = {3, 5})
   void leaderThatHasExitedIsReplacedInOneTermBeforeTheTimeout(int size, @TempDir Path directory)
       throws Exception {
+    Deque<FakeRaftPeer> abandoned = new ArrayDeque<>();
     try (ToyCluster cluster = new ToyCluster(directory, size, ELECTION_TIMEOUT).startAll()) {
       for (int alive = size; alive > size / 2 + 1; alive--) {
         int leader = cluster.awaitLeader(-1);
         long term = cluster.node(leader).term();
+        // Streams that the leader abandoned during an outage stay open on its followers.
+        for (int follower : cluster.runningNodes()) {
+          if (follower != leader) {
+            abandoned.add(new FakeRaftPeer(cluster, leader, term, follower));
+            assertTrue(abandoned.getLast().hasEntry(FakeRaftPeer.NO_INDEX));
+          }
+        }
         long startNanos = System.nanoTime();
         int lines = cluster.append(leader, "before " + alive);
 
@@ -41,6 +52,8 @@ final class FailoverTest {
                 cluster.runningNodes().stream()
                     .allMatch(i -> cluster.stateMachine(i).lines().size() > lines));
       }
+    } finally {
+      abandoned.forEach(FakeRaftPeer::close);
     }
   }
 }

@@ -1,4 +1,4 @@
-package io.tidemark.raftcore.ratis.rpc;
+package io.tidemark.raftcore.ratis.election;
 
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -6,13 +6,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Logs vote requests and votes with the messages of etcd's Raft library. */
-public final class VoteLogger {
+final class VoteLogger {
   private static final Logger LOG = LoggerFactory.getLogger(VoteLogger.class);
 
   private VoteLogger() {}
 
   /** Logs a request that this member sends as a candidate. */
-  public static void logSent(RequestVoteRequestProto request) {
+  static void logSent(RequestVoteRequestProto request) {
     LOG.info(
         "{} [logterm: {}, index: {}] sent {} request to {} at term {}",
         candidate(request),
@@ -24,7 +24,7 @@ public final class VoteLogger {
   }
 
   /** Logs this member's response to a candidate. */
-  public static void logVote(RequestVoteRequestProto request, RequestVoteReplyProto reply) {
+  static void logVote(RequestVoteRequestProto request, RequestVoteReplyProto reply) {
     LOG.info(
         reply.getServerReply().getSuccess()
             ? "{} cast {} for {} [logterm: {}, index: {}] at term {}"

@@ -1,0 +1,132 @@
+package io.tidemark.raftcore.ratis.election;
+
+import static io.tidemark.raftcore.fixtures.LocalCluster.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.raftcore.testing.ToyCluster;
+import io.tidemark.raftcore.testing.ToyNetwork;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Scenarios in which an election needs every member that is left. */
+@Timeout(120)
+final class BareMajorityTest {
+  @TempDir Path directory;
+
+  @Test
+  void learnerThatMissedItsPromotionVotes() {
+    try (ToyCluster cluster = new ToyCluster(directory, 2).startAll()) {
+      int learner = cluster.startNewNode();
+      cluster.configure(Set.of(0, 1), Set.of(learner));
+      cluster.awaitLines(learner, cluster.append(0, "before"));
+      cluster.stop(learner);
+      cluster.configure(Set.of(0, 1, learner), Set.of());
+      cluster.abort(cluster.awaitLatestLeader());
+      cluster.start(learner);
+
+      assertEquals(2, cluster.append(learner, "after"));
+    }
+  }
+
+  @Test
+  void memberWithEmptyLogVotes() {
+    try (ToyCluster cluster = new ToyCluster(directory, 3, Duration.ofMillis(400))) {
+      cluster.start(0);
+      cluster.start(1);
+      cluster.awaitLines(1, cluster.append(0, "before"));
+      cluster.abort(cluster.awaitLatestLeader());
+      cluster.start(2);
+
+      assertEquals(2, cluster.append(2, "after"));
+    }
+  }
+
+  /** The leader dies in joint consensus, and the member in one half only has the longest log. */
+  @ParameterizedTest(name = "promoted: {0}")
+  @ValueSource(booleans = {true, false})
+  void memberThatIsBeingPromotedOrRemovedCampaigns(boolean promoted) {
+    try (ToyCluster cluster = new ToyCluster(directory, 3)) {
+      ToyNetwork network = cluster.useNetwork();
+      int subject = cluster.startAll().startNewNode();
+      Set<Integer> three = Set.of(0, 1, 2);
+      Set<Integer> four = Set.of(0, 1, 2, subject);
+      cluster.configure(promoted ? three : four, promoted ? Set.of(subject) : Set.of());
+      cluster.append(0, "before");
+      four.forEach(node -> cluster.awaitLines(node, 1));
+      int leader = cluster.awaitLatestLeader();
+
+      network.block((from, to) -> to == leader);
+      var unused =
+          cluster
+              .node(leader)
+              .group()
+              .setConfiguration(cluster.ids(promoted ? four : three), Set.of());
+      await(
+          "joint consensus",
+          () -> four.stream().noneMatch(node -> cluster.node(node).group().confState().isStable()));
+      network.block((from, to) -> from == leader && to != subject);
+      long last = cluster.node(subject).group().lastIndex();
+      var unacknowledged = cluster.node(leader).submit(ByteString.copyFromUtf8("longest"));
+      await("the longest log", () -> cluster.node(subject).group().lastIndex() > last);
+      assertFalse(unacknowledged.isDone());
+      cluster.abort(leader);
+
+      int survivor = (leader + 1) % 3;
+      cluster.append(survivor, "after");
+      assertEquals(List.of("before", "longest", "after"), cluster.read(survivor));
+      assertEquals(
+          cluster.ids(promoted ? four : three),
+          cluster.node(survivor).group().confState().voters());
+    }
+  }
+
+  @Test
+  void onlySurvivorWithTheLastEntryWinsInItsFirstTurn() {
+    Duration timeout = Duration.ofSeconds(2);
+    try (ToyCluster cluster = new ToyCluster(directory, 5, timeout)) {
+      ToyNetwork network = cluster.useNetwork();
+      int leader = cluster.startAll().awaitLatestLeader();
+      List<Integer> followers = IntStream.range(0, 5).filter(i -> i != leader).boxed().toList();
+      long term = cluster.node(leader).term();
+      network.block((from, to) -> from == leader && followers.indexOf(to) < 2);
+      cluster.append(leader, "last");
+
+      long startNanos = System.nanoTime();
+      network.connectOnly(Set.copyOf(followers.subList(0, 3)));
+      int next = followers.get(2);
+      await("the next leader", () -> cluster.node(next).readyLeaderTerm() > term);
+
+      Duration took = Duration.ofNanos(System.nanoTime() - startNanos);
+      assertTrue(took.compareTo(timeout.multipliedBy(2)) < 0, took::toString);
+      assertEquals(term + 1, cluster.node(next).term());
+    }
+  }
+
+  /** A proxy acknowledges the bytes, so TCP notices nothing. */
+  @Test
+  @Tag("long")
+  void connectionsThatStallForGoodAreReplaced() {
+    try (ToyCluster cluster = new ToyCluster(directory, 3)) {
+      ToyNetwork network = cluster.useNetwork();
+      cluster.startAll().append(0, "before");
+
+      network.stallConnections();
+
+      for (int node = 0; node < 3; node++) {
+        assertEquals(2 + node, cluster.append(node, "through " + node));
+      }
+    }
+  }
+}
