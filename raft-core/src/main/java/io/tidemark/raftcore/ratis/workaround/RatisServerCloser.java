@@ -5,6 +5,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.AwaitToRun;
 import org.apache.ratis.util.DataBlockingQueue;
 import org.jspecify.annotations.Nullable;
@@ -12,15 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes a Ratis server on a separate thread, working around a deadlock and two delays.
+ * Closes a Ratis server on a separate thread, working around a deadlock and a delay.
  *
  * <ul>
  *   <li>Ratis holds the log's write lock while it waits for the cache eviction thread, which may be
- *       waiting for that lock. This class interrupts the closing thread when its stack trace shows
- *       that wait.
+ *       waiting for that lock. This class stops that thread first.
  *   <li>An idle log worker checks for shutdown only once a second. This class interrupts its wait.
- *   <li>After the log, Ratis takes seconds to close its connections. This class lets that finish in
- *       the background.
  * </ul>
  */
 public final class RatisServerCloser {
@@ -77,13 +75,6 @@ public final class RatisServerCloser {
 
   private void unblock(Thread closer) {
     for (StackTraceElement frame : closer.getStackTrace()) {
-      if (frame.getClassName().equals(AwaitToRun.class.getName())) {
-        LOG.atInfo()
-            .addKeyValue("local-member-id", division.getId())
-            .log("closing the Raft log is blocked by its cache eviction thread; unblocking it");
-        closer.interrupt();
-        return;
-      }
       if (frame.getClassName().equals(LOG_WORKER_CLASS) && frame.getMethodName().equals("close")) {
         wakeIdleWorker();
         return;
@@ -111,15 +102,23 @@ public final class RatisServerCloser {
     return false;
   }
 
+  private void stopCacheEviction() {
+    RaftLog log;
+    try {
+      log = division.getRaftLog();
+    } catch (IllegalStateException e) {
+      return; // the log was never opened
+    }
+    ((AwaitToRun) RatisReflection.getField(log, "cacheEviction")).close();
+  }
+
   private void close() {
     try {
+      stopCacheEviction();
       division.close();
     } finally {
       logClosed.countDown();
     }
-    // Clear any interrupt that unblock() sent to break the deadlock, so that it does not disturb
-    // the rest of the shutdown.
-    Thread.interrupted();
     try {
       server.close();
     } catch (IOException e) {

@@ -1,0 +1,96 @@
+package io.tidemark.raftcore.ratis.workaround;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.tidemark.raftcore.testing.RatisInternals;
+import io.tidemark.raftcore.testing.ToyCluster;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.util.AwaitToRun;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+/** Tests that closing a node neither deadlocks nor waits for Ratis's timeouts. */
+@Timeout(120)
+final class RatisServerCloserTest {
+  @TempDir Path directory;
+
+  @Test
+  void closesWhileCacheEvictionNeedsTheLogLock() throws Exception {
+    try (ToyCluster cluster =
+        new ToyCluster(directory, 1, ToyCluster.SMALL_LIMITS, ToyCluster.ELECTION_TIMEOUT)
+            .startAll()) {
+      cluster.append(0, "x".repeat(32 << 10)); // the open segment alone exceeds the cache
+      RaftLog log = RatisInternals.division(cluster.node(0)).getRaftLog();
+      var lock = (ReentrantReadWriteLock) RatisInternals.field(log, "lock");
+      var eviction = (AwaitToRun) RatisInternals.field(log, "cacheEviction");
+      var daemon = (AtomicReference<?>) RatisInternals.field(eviction, "daemon");
+      var evictor = (Thread) Objects.requireNonNull(daemon.get());
+      Object worker = RatisInternals.field(log, "fileLogWorker");
+      var workerThread = (ExecutorService) RatisInternals.field(worker, "workerThreadExecutor");
+
+      CompletableFuture<Boolean> closed;
+      lock.readLock().lock();
+      try {
+        closed = CompletableFuture.supplyAsync(cluster.node(0)::close);
+        ToyCluster.await("the closing thread to wait for the lock", lock::hasQueuedThreads);
+        ToyCluster.await(
+            "the eviction thread to wait behind it, or to end",
+            () -> {
+              eviction.signal();
+              return lock.hasQueuedThread(evictor) || !evictor.isAlive();
+            });
+      } finally {
+        lock.readLock().unlock();
+      }
+
+      assertTrue(closed.get(), "the log was not closed");
+      assertTrue(workerThread.isTerminated(), "the log worker has outlived its write buffer");
+    }
+  }
+
+  @Test
+  void interruptsAnIdleLogWorker() {
+    var logger =
+        (Logger)
+            LoggerFactory.getLogger(
+                "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogWorker");
+    ListAppender<ILoggingEvent> records = new ListAppender<>();
+    records.list = new CopyOnWriteArrayList<>();
+    records.start();
+    logger.addAppender(records);
+    logger.setAdditive(false);
+    logger.setLevel(Level.INFO);
+    try (ToyCluster cluster = new ToyCluster(directory, 1)) {
+      // Repeat, because the worker's poll may happen to time out just as the log closes.
+      ToyCluster.await(
+          "a shutdown that interrupts the log worker",
+          () -> {
+            cluster.startAll().stop(0);
+            return records.list.stream()
+                .map(ILoggingEvent::getMessage)
+                .anyMatch(
+                    message -> message.contains("was interrupted, exiting. There are 0 tasks"));
+          });
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
+    } finally {
+      logger.setLevel(null);
+      logger.setAdditive(true);
+      logger.detachAppender(records);
+    }
+  }
+}
