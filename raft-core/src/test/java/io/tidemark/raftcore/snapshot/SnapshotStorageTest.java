@@ -6,14 +6,32 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.FutureTask;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the size of a directory that is modified concurrently. */
+/** Tests the copy of a snapshot, and the size of a directory that is modified concurrently. */
 class SnapshotStorageTest {
   @TempDir Path directory;
+
+  @Test
+  void copyOmitsTheChecksumFilesOfRatis() throws IOException {
+    Path received = Files.createDirectory(directory.resolve("received"));
+    for (String name : List.of("CURRENT", "CURRENT.md5", "7.sst", "7.sst.md5")) {
+      Files.createFile(received.resolve(name));
+    }
+    Path store = directory.resolve("store");
+
+    SnapshotFiles.copy(received, store);
+
+    try (Stream<Path> files = Files.list(store)) {
+      assertEquals(
+          List.of(store.resolve("7.sst"), store.resolve("CURRENT")), files.sorted().toList());
+    }
+  }
 
   @Test
   void directorySizeToleratesConcurrentRenames() throws Exception {

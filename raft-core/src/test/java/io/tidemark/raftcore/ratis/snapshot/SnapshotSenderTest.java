@@ -3,8 +3,11 @@ package io.tidemark.raftcore.ratis.snapshot;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.google.common.collect.Lists;
 import io.grpc.stub.StreamObserver;
+import io.tidemark.raftcore.testing.ToyCluster;
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -94,6 +97,24 @@ class SnapshotSenderTest {
     request.getLastRaftConfigurationLogEntryProtoBuilder().setIndex(configurationIndex);
     send(List.of(request.build()), chunk -> reply(InstallSnapshotResult.SUCCESS));
     assertEquals(expectedIndex, sent.get(0).getLastRaftConfigurationLogEntryProto().getIndex());
+  }
+
+  @Test
+  void keepsNoSentChunkOnTheHeap() throws Exception {
+    List<WeakReference<?>> earlier = new ArrayList<>();
+    send(
+        Lists.transform(FIVE_CHUNKS, chunk -> chunk.toBuilder().setLeaderTerm(1).build()),
+        unused -> {
+          ToyCluster.await(
+              "the earlier chunks to be collected",
+              () -> {
+                System.gc();
+                return earlier.stream().allMatch(chunk -> chunk.get() == null);
+              });
+          earlier.add(new WeakReference<>(sent.remove(0)));
+          reply(InstallSnapshotResult.SUCCESS);
+        });
+    assertEquals(5, earlier.size());
   }
 
   private void reply(InstallSnapshotResult result) {

@@ -60,6 +60,19 @@ class SegmentFileChannelTest {
   }
 
   @Test
+  void doesNotQueryTheFileAfterAWrite() throws IOException {
+    FileChannel file = open("segment");
+    try (FileChannel segment = new SegmentFileChannel(file, true, bytes -> {})) {
+      assertEquals(0, segment.size());
+      segment.write(ByteBuffer.allocate(7));
+      segment.force(false);
+      file.close(); // any further query would fail
+      assertEquals(7, segment.size());
+      assertEquals(7, segment.position());
+    }
+  }
+
+  @Test
   void behavesLikePlainFileChannel() throws IOException {
     Random random = new Random(1);
     try (FileChannel plain = open("plain");

@@ -1,0 +1,181 @@
+package io.tidemark.raftcore.ratis.replication;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.tidemark.raftcore.testing.RatisInternals;
+import io.tidemark.raftcore.testing.ToyCluster;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.apache.ratis.grpc.server.GrpcServicesImpl;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.server.leader.LogAppender;
+import org.apache.ratis.util.CodeInjectionForTesting;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests which threads replicate an entry, and that the leader ignores outdated responses. */
+@Timeout(120)
+final class InlineLogAppenderTest {
+  private static final String RECEIVE = "RaftServerImpl.appendEntries";
+  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
+
+  @TempDir Path directory;
+
+  @AfterEach
+  void removeHook() {
+    CodeInjectionForTesting.remove(GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST);
+  }
+
+  @Test
+  void entryIsSentReceivedAndCommittedWithoutAThreadSwitch() {
+    try (ToyCluster cluster = new ToyCluster(directory, 2).startAll()) {
+      Set<String> missing = ConcurrentHashMap.newKeySet();
+      missing.addAll(List.of("send", "receive", "commit"));
+      Thread proposer = Thread.currentThread();
+      onSend(
+          request -> {
+            if (request.getEntriesCount() > 0 && Thread.currentThread().equals(proposer)) {
+              missing.remove("send");
+            } else if (isOnEventLoop() && isCalledBy("updateCommit")) {
+              missing.remove("commit");
+            }
+          });
+      CodeInjectionForTesting.put(
+          RECEIVE,
+          (local, remote, args) ->
+              ((AppendEntriesRequestProto) args[1]).getEntriesCount() > 0
+                  && isOnEventLoop()
+                  && missing.remove("receive"));
+
+      // The event loop commits an entry only if the leader's fsync ends before the follower's.
+      for (int n = 0; n < 500 && !missing.isEmpty(); n++) {
+        cluster.append(cluster.awaitLeader(-1), "v" + n);
+      }
+      assertEquals(Set.of(), missing);
+    }
+  }
+
+  @Test
+  void rejectionsOfPipelinedRequestsCauseOneRetransmission() {
+    CompletableFuture<Boolean> resumed = new CompletableFuture<>();
+    try (ToyCluster cluster = new ToyCluster(directory, 3, ELECTION_TIMEOUT).startAll()) {
+      int leader = cluster.awaitLeader(-1);
+      int follower = (leader + 1) % 3;
+      String id = cluster.peerId(follower);
+      cluster.append(follower, "first");
+      LogAppender appender = appender(cluster, leader, follower);
+      var stream = (ReplicationStream) RatisInternals.field(appender, "stream");
+      long next = appender.getFollower().getNextIndex();
+      List<Long> callIds = new CopyOnWriteArrayList<>();
+      onSend(
+          request -> {
+            RaftRpcRequestProto header = request.getServerRequest();
+            if (request.getEntriesCount() > 0 && header.getReplyId().toStringUtf8().equals(id)) {
+              callIds.add(header.getCallId());
+            }
+          });
+      CodeInjectionForTesting.put(
+          RECEIVE,
+          (local, remote, args) ->
+              id.equals(local.toString())
+                  && ((AppendEntriesRequestProto) args[1]).getEntriesCount() > 0
+                  && resumed.join());
+      try {
+        for (int n : List.of(1, 2, 3)) {
+          cluster.append(leader, "v" + n);
+          ToyCluster.await("request " + n, () -> callIds.size() == n);
+        }
+        stream.onNext(rejection(callIds.get(0), next));
+        ToyCluster.await("the retransmission", () -> callIds.size() == 4);
+        stream.onNext(rejection(callIds.get(1), next));
+        stream.onNext(rejection(callIds.get(2), next));
+
+        assertEquals(next + 3, appender.getFollower().getNextIndex());
+        assertFalse(stream.hasCapacity());
+        assertEquals(4, callIds.size());
+      } finally {
+        resumed.complete(true);
+      }
+      assertEquals(List.of("first", "v1", "v2", "v3"), cluster.read(follower));
+    }
+  }
+
+  /** Such a response can be on a network thread during the replacement, and has a high call ID. */
+  @Test
+  void responseToAReplacedAppenderConfirmsNoRead() {
+    try (ToyCluster cluster = new ToyCluster(directory, 2, ELECTION_TIMEOUT).startAll()) {
+      int leader = cluster.awaitLeader(-1);
+      int follower = 1 - leader;
+      InlineLogAppender replaced = appender(cluster, leader, follower);
+      AtomicBoolean failed = new AtomicBoolean();
+      onSend(
+          request -> {
+            if (failed.compareAndSet(false, true)) {
+              throw new IllegalStateException("injected appender failure");
+            }
+          });
+      ToyCluster.await(
+          "a new appender", () -> !appender(cluster, leader, follower).equals(replaced));
+      long index = cluster.committedIndex(leader);
+      AppendEntriesReplyProto.Builder ack =
+          AppendEntriesReplyProto.newBuilder().setTerm(cluster.node(leader).term());
+      ack.getServerReplyBuilder().setSuccess(true).setCallId(1_000_000);
+      cluster.isolate(leader);
+      CompletableFuture<Long> read = cluster.node(leader).readIndexCoordinator().readIndex();
+
+      replaced.onReply(ack.build());
+      assertFalse(read.isDone());
+
+      appender(cluster, leader, follower).onReply(ack.build());
+      assertEquals(index, read.getNow(-1L));
+    }
+  }
+
+  private static AppendEntriesReplyProto rejection(long callId, long nextIndex) {
+    AppendEntriesReplyProto.Builder reply =
+        AppendEntriesReplyProto.newBuilder()
+            .setResult(AppendEntriesReplyProto.AppendResult.INCONSISTENCY)
+            .setNextIndex(nextIndex);
+    reply.getServerReplyBuilder().setCallId(callId);
+    return reply.build();
+  }
+
+  private static InlineLogAppender appender(ToyCluster cluster, int leader, int follower) {
+    var registry = (LogAppenderRegistry) RatisInternals.field(cluster.node(leader), "appenders");
+    return (InlineLogAppender)
+        Objects.requireNonNull(registry.get(cluster.peerId(follower))).appender();
+  }
+
+  private static void onSend(Consumer<AppendEntriesRequestProto> hook) {
+    CodeInjectionForTesting.put(
+        GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST,
+        (local, remote, args) -> {
+          if (args[0] instanceof AppendEntriesRequestProto request) {
+            hook.accept(request);
+          }
+          return false;
+        });
+  }
+
+  private static boolean isOnEventLoop() {
+    return isCalledBy("channelRead");
+  }
+
+  private static boolean isCalledBy(String method) {
+    return StackWalker.getInstance()
+        .walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals(method)));
+  }
+}
