@@ -240,14 +240,15 @@ public final class ElectionManager {
   }
 
   /**
-   * One round of pre-votes or votes. It ends when the term, the vote or the leader changes, which
-   * precedes any change of the log and the configuration.
+   * One round of pre-votes or votes. It ends when the term, the vote or the leader changes. A
+   * leader can be forgotten within its term, but its first entry has replaced the configuration.
    */
   private final class Campaign {
     private final boolean preVote;
     private final long term = leadership.term();
     private final @Nullable RaftPeerId votedFor = control.votedFor();
     private final TermIndex lastEntry = control.lastEntry();
+    private final RaftConfiguration configuration = division.getRaftConf();
 
     /**
      * The responses by peer ID. A failed call counts as a rejection. Guarded by the server lock.
@@ -262,12 +263,13 @@ public final class ElectionManager {
       return isRunning()
           && leadership.term() == term
           && leader() == null
+          && configuration.equals(division.getRaftConf())
           && Objects.equals(votedFor, control.votedFor());
     }
 
     void start() {
       latestCampaign = this;
-      for (RaftPeer voter : division.getRaftConf().getAllPeers(RaftPeerRole.FOLLOWER)) {
+      for (RaftPeer voter : configuration.getAllPeers(RaftPeerRole.FOLLOWER)) {
         if (!voter.getId().equals(division.getId())) {
           requestVote(voter.getId());
         }
