@@ -336,7 +336,7 @@ public final class InlineLogAppender extends LogAppenderBase {
    */
   @Override
   public boolean onFollowerTerm(long followerTerm) {
-    return isRunning() && getLeaderState().onFollowerTerm(getFollower(), followerTerm);
+    return isRunning() && progressFix.stepDownIfBehind(getLeaderState(), followerTerm);
   }
 
   private void fail(Throwable cause) {

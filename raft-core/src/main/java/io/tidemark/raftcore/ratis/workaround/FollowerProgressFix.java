@@ -25,6 +25,12 @@ import org.apache.ratis.server.raftlog.RaftLog;
 public final class FollowerProgressFix {
   private static final RatisReflection CATCH_UP =
       RatisReflection.method("server.impl.FollowerInfoImpl", "catchUp");
+  private static final RatisReflection STEP_DOWN =
+      RatisReflection.method(
+          "server.impl.LeaderStateImpl",
+          "submitStepDownEvent",
+          long.class,
+          LeaderState.StepDownReason.class);
 
   private final RaftServer.Division division;
 
@@ -62,6 +68,18 @@ public final class FollowerProgressFix {
     synchronized (followers) {
       RatisReflection.setField(followers, "followerInfos", null);
     }
+  }
+
+  /**
+   * Queues a step-down if a follower has a higher term, and returns whether it did. Ratis ignores
+   * the term of a follower that has not caught up, which then never does.
+   */
+  public boolean stepDownIfBehind(LeaderState leader, long followerTerm) {
+    boolean behind = followerTerm > division.getInfo().getCurrentTerm();
+    if (behind) {
+      STEP_DOWN.invoke(leader, followerTerm, LeaderState.StepDownReason.HIGHER_TERM);
+    }
+    return behind;
   }
 
   /** Marks a follower that has responded as caught up, if it is in the configuration. */
