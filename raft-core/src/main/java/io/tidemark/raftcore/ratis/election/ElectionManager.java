@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.ratis.election;
 
+import io.grpc.Context;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
@@ -204,7 +205,8 @@ public final class ElectionManager {
           }
         });
     if (campaign[0] != null) {
-      campaign[0].start();
+      // gRPC would cancel the requests when the TimeoutNow call that caused them ends.
+      Context.ROOT.run(campaign[0]::start);
     }
     return campaign[0] != null;
   }
