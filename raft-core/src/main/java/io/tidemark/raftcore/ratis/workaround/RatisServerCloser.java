@@ -114,6 +114,9 @@ public final class RatisServerCloser {
 
   private void close() {
     try {
+      synchronized (division) {
+        // Ratis closes without this lock, under which a last vote may still be written.
+      }
       stopCacheEviction();
       division.close();
     } finally {

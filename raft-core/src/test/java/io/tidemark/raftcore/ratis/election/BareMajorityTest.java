@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Scenarios in which an election needs every member that is left. */
 @Timeout(120)
@@ -53,19 +53,23 @@ final class BareMajorityTest {
     }
   }
 
-  /** The leader dies in joint consensus, and the member in one half only has the longest log. */
-  @ParameterizedTest(name = "promoted: {0}")
-  @ValueSource(booleans = {true, false})
-  void memberThatIsBeingPromotedOrRemovedCampaigns(boolean promoted) {
+  /** The leader dies in joint consensus, and only the member with the longest log can win. */
+  @ParameterizedTest(name = "promoted: {0}, has the longest log: {1}")
+  @CsvSource({"true, true", "true, false", "false, true"})
+  void memberThatIsBeingPromotedOrRemovedCampaigns(boolean promoted, boolean hasLongestLog) {
     try (ToyCluster cluster = new ToyCluster(directory, 3)) {
       ToyNetwork network = cluster.useNetwork();
       int subject = cluster.startAll().startNewNode();
       Set<Integer> three = Set.of(0, 1, 2);
       Set<Integer> four = Set.of(0, 1, 2, subject);
       cluster.configure(promoted ? three : four, promoted ? Set.of(subject) : Set.of());
+      cluster.stop(subject); // Ratis gives a learner the role of a listener only at its start
+      cluster.start(subject);
       cluster.append(0, "before");
       four.forEach(node -> cluster.awaitLines(node, 1));
       int leader = cluster.awaitLatestLeader();
+      int survivor = (leader + 1) % 3;
+      int longest = hasLongestLog ? subject : survivor;
 
       network.block((from, to) -> to == leader);
       var unused =
@@ -76,14 +80,13 @@ final class BareMajorityTest {
       await(
           "joint consensus",
           () -> four.stream().noneMatch(node -> cluster.node(node).group().confState().isStable()));
-      network.block((from, to) -> from == leader && to != subject);
-      long last = cluster.node(subject).group().lastIndex();
+      network.block((from, to) -> from == leader && to != longest);
+      long last = cluster.node(longest).group().lastIndex();
       var unacknowledged = cluster.node(leader).submit(ByteString.copyFromUtf8("longest"));
-      await("the longest log", () -> cluster.node(subject).group().lastIndex() > last);
+      await("the longest log", () -> cluster.node(longest).group().lastIndex() > last);
       assertFalse(unacknowledged.isDone());
       cluster.abort(leader);
 
-      int survivor = (leader + 1) % 3;
       cluster.append(survivor, "after");
       assertEquals(List.of("before", "longest", "after"), cluster.read(survivor));
       assertEquals(

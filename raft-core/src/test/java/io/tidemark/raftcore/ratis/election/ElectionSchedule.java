@@ -201,7 +201,7 @@ final class ElectionSchedule {
     }
     majority.stream().filter(node -> !isRunning(node)).forEach(cluster::start);
     if (random.nextInt(3) == 0) {
-      requirePreVotes(pick(majority), members);
+      requirePreVotes(shuffled(majority));
     }
 
     long term = highestTerm();
@@ -217,14 +217,10 @@ final class ElectionSchedule {
   }
 
   /** Once an isolated member has lost its leader, no pre-vote may make it reject another. */
-  private void requirePreVotes(int voter, Set<Integer> members) {
-    String leader = cluster.node(voter).leader();
-    List<Integer> candidates =
-        members.stream()
-            .filter(node -> node != voter && !cluster.peerId(node).equals(leader))
-            .toList();
+  private void requirePreVotes(List<Integer> majority) {
+    int voter = majority.get(0);
     try (FakeRaftPeer candidate =
-        new FakeRaftPeer(cluster, candidates.get(0), highestTerm() + MAX_ELECTIONS, voter)) {
+        new FakeRaftPeer(cluster, majority.get(1), highestTerm() + MAX_ELECTIONS, voter)) {
       await("a pre-vote of " + voter, candidate::grantsPreVote);
       for (int i = 0; i < 3; i++) {
         assertTrue(

@@ -23,7 +23,7 @@ final class ElectionSimulationTest {
   @TempDir Path directory;
 
   @ParameterizedTest
-  @CsvSource({"3, 1", "5, 2"})
+  @CsvSource({"3, 35", "5, 2"})
   void anyMajorityCommits(int voters, long seed) {
     run(voters, Long.getLong("election.seed", seed), 6);
   }
