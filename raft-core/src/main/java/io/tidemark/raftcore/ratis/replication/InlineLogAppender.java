@@ -352,7 +352,9 @@ public final class InlineLogAppender extends LogAppenderBase {
     if (reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
       replicationBackoff.recordSuccess();
       follower.updateCommitIndex(reply.getFollowerCommit());
-      if (follower.updateMatchIndex(reply.getMatchIndex())) {
+      // A snapshot advances the match index too, and a leadership transfer may be waiting for it.
+      if (follower.updateMatchIndex(reply.getMatchIndex())
+          || follower.getMatchIndex() == follower.getSnapshotIndex()) {
         InlineCommitAdvancer.onMatchIndexAdvanced(getServer(), getLeaderState(), follower);
       }
     } else if (reply.getResult() == AppendEntriesReplyProto.AppendResult.NOT_LEADER
