@@ -135,6 +135,7 @@ final class ConfigurationChangeTest {
     cluster.start(2);
 
     await("the snapshot", () -> cluster.stateMachine(2).restores() > 0);
+    await("its configuration", () -> !cluster.node(2).group().confState().isStable());
     assertEquals(group.confState(), cluster.node(2).group().confState());
   }
 
