@@ -2,7 +2,6 @@ package io.tidemark.member.peer;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -224,10 +223,10 @@ final class PeerPortLimitsTest {
         () -> preVote(header(new UUID(1, 2), "abc", id(0))));
 
     for (int i = 1; i <= 64; i++) {
-      assertFalse(preVote(header(group, Integer.toHexString(i), id(0))));
+      assertTrue(preVote(header(group, Integer.toHexString(i), id(0))));
     }
     assertRejected(unknown, () -> preVote(header(group, "fff", id(0))));
-    assertFalse(preVote(header(group, "1", id(0))));
+    assertTrue(preVote(header(group, "1", id(0))));
     assertAcceptsEntries();
     Set<String> series = cluster.member(0).peerMetrics().peerIds();
     assertEquals(64, series.stream().filter(id -> !Set.of(id(1), id(2)).contains(id)).count());

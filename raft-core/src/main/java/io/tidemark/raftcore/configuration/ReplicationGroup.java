@@ -15,7 +15,8 @@ public interface ReplicationGroup {
   ConfState confState();
 
   /**
-   * Replaces the configuration, provided that this member is the leader.
+   * Replaces the configuration, provided that this member is the leader. It is safe to add or
+   * remove only one voter at a time.
    *
    * @return a future with whether the new configuration is in effect; never completes
    *     exceptionally. After a timeout it holds false, although the change may still take effect.

@@ -12,6 +12,7 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.util.CodeInjectionForTesting;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +37,9 @@ import org.slf4j.LoggerFactory;
  * <p>Compare etcd's {@code checkClusterCompatibilityFromHeader} and {@code IsIDRemoved}.
  */
 public final class RaftRequestValidator {
+  /** The injection point at which a test drops a message, before it counts as contact. */
+  public static final String DROP_MESSAGE = "RaftRequestValidator.drop";
+
   private static final Logger LOG = LoggerFactory.getLogger(RaftRequestValidator.class);
   private static final int MAX_UNKNOWN_SENDERS = 64;
   private static final Pattern MEMBER_ID = Pattern.compile("[0-9a-f]{1,16}");
@@ -93,6 +97,9 @@ public final class RaftRequestValidator {
       return "member ID mismatch: the peer URL leads to member " + self;
     }
     String sender = header.getRequestorId().toStringUtf8();
+    if (CodeInjectionForTesting.execute(DROP_MESSAGE, self, sender)) {
+      return "simulated network partition";
+    }
     if (!isKnownMember.test(sender) && !admitUnknown(sender)) {
       return "the sender is not a member of this cluster";
     }

@@ -13,7 +13,6 @@ import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.util.CodeInjectionForTesting;
 
 /** Handles RequestVote and StartLeaderElection. Blocks on disk I/O. Thread-safe. */
 public record VoteHandler(
@@ -37,10 +36,6 @@ public record VoteHandler(
 
     private RequestVoteReplyProto vote(RequestVoteRequestProto request) {
       RaftRpcRequestProto header = request.getServerRequest();
-      CodeInjectionForTesting.execute(
-          "RaftServerImpl.requestVote",
-          header.getReplyId().toStringUtf8(),
-          header.getRequestorId().toStringUtf8());
       return elections.onRequestVote(request).mergeServerReply(replyTo(header).build()).build();
     }
   }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.raftcore.configuration.ReplicationGroup;
 import io.tidemark.raftcore.testing.ToyCluster;
 import io.tidemark.raftcore.testing.ToyNetwork;
 import java.nio.file.Path;
@@ -66,17 +67,21 @@ final class BareMajorityTest {
       cluster.stop(subject); // Ratis gives a learner the role of a listener only at its start
       cluster.start(subject);
       cluster.append(0, "before");
-      four.forEach(node -> cluster.awaitLines(node, 1));
       int leader = cluster.awaitLatestLeader();
+      ReplicationGroup group = cluster.node(leader).group();
+      await(
+          "all acknowledgements",
+          () ->
+              four.stream()
+                  .allMatch(
+                      node ->
+                          node == leader
+                              || group.hasReplicated(cluster.id(node), group.lastIndex())));
       int survivor = (leader + 1) % 3;
       int longest = hasLongestLog ? subject : survivor;
 
       network.block((from, to) -> to == leader);
-      var unused =
-          cluster
-              .node(leader)
-              .group()
-              .setConfiguration(cluster.ids(promoted ? four : three), Set.of());
+      var unused = group.setConfiguration(cluster.ids(promoted ? four : three), Set.of());
       await(
           "joint consensus",
           () -> four.stream().noneMatch(node -> cluster.node(node).group().confState().isStable()));
