@@ -307,7 +307,7 @@ public final class ElectionManager {
 
     private void count(RaftPeerId voter, boolean granted, long voterTerm) {
       try {
-        if (tally(voter, granted, voterTerm) && preVote) {
+        if (poll(voter, granted, voterTerm) && preVote) {
           campaignIf(term, this::isCurrent);
         }
       } catch (RuntimeException e) {
@@ -316,7 +316,7 @@ public final class ElectionManager {
     }
 
     /** Returns whether the round is won. */
-    private boolean tally(RaftPeerId voter, boolean granted, long voterTerm) {
+    private boolean poll(RaftPeerId voter, boolean granted, long voterTerm) {
       synchronized (division) {
         if (!isCurrent()) {
           return false;
