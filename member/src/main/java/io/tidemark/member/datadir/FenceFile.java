@@ -1,10 +1,13 @@
 package io.tidemark.member.datadir;
 
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.io.DurableFiles;
 import io.tidemark.raftcore.WrongClusterException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 
 /**
  * Records that a member's timeline is fenced, so that the member does not start again while the
@@ -16,14 +19,23 @@ public final class FenceFile {
 
   private FenceFile() {}
 
-  /** Records the fence durably, and returns the error with which the member stops. */
+  /**
+   * Records the fence durably, and returns the error with which the member stops. Waits for at most
+   * a second, because a member whose disk has stalled must stop too.
+   */
   public static WrongClusterException record(Path directory, String timeline) {
     WrongClusterException error = error(directory, timeline);
-    try {
-      DurableFiles.writeAtomically(directory.resolve(FILE_NAME), timeline + "\n");
-    } catch (IOException e) {
-      error.addSuppressed(e);
-    }
+    Runnable write =
+        () -> {
+          try {
+            DurableFiles.writeAtomically(directory.resolve(FILE_NAME), timeline + "\n");
+          } catch (IOException e) {
+            error.addSuppressed(e);
+          }
+        };
+    Thread writer = DaemonThreads.create("tidemark-fence-writer", write);
+    writer.start();
+    Uninterruptibles.joinUninterruptibly(writer, Duration.ofSeconds(1));
     return error;
   }
 
