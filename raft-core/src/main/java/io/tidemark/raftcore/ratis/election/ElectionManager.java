@@ -8,6 +8,7 @@ import io.tidemark.raftcore.ratis.rpc.TermFence;
 import io.tidemark.raftcore.ratis.transport.RaftTransport;
 import io.tidemark.raftcore.ratis.workaround.ElectionControl;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -255,7 +256,7 @@ public final class ElectionManager {
     /**
      * The responses by peer ID. A failed call counts as a rejection. Guarded by the server lock.
      */
-    private final Map<String, Boolean> votes = new HashMap<>();
+    private final Map<RaftPeerId, Boolean> votes = new HashMap<>();
 
     Campaign(boolean preVote) {
       this.preVote = preVote;
@@ -271,7 +272,7 @@ public final class ElectionManager {
 
     void start() {
       latestCampaign = this;
-      for (RaftPeer voter : configuration.getAllPeers(RaftPeerRole.FOLLOWER)) {
+      for (RaftPeer voter : configuration.getCurrentPeers()) {
         if (!voter.getId().equals(division.getId())) {
           requestVote(voter.getId());
         }
@@ -315,6 +316,18 @@ public final class ElectionManager {
       }
     }
 
+    /**
+     * Disregards the old half of a joint configuration, whose removed member may be gone. The
+     * halves differ by one voter, so their majorities overlap (section 4.1).
+     */
+    private boolean hasMajority(boolean countPending) {
+      Collection<RaftPeer> voters = configuration.getCurrentPeers();
+      return voters.stream()
+              .filter(voter -> votes.getOrDefault(voter.getId(), countPending))
+              .count()
+          > voters.size() / 2;
+    }
+
     /** Returns whether the round is won. */
     private boolean poll(RaftPeerId voter, boolean granted, long voterTerm) {
       synchronized (division) {
@@ -325,11 +338,11 @@ public final class ElectionManager {
           setHardState(voterTerm, null);
           return false;
         }
-        votes.put(voter.toString(), granted);
-        boolean won = leadership.isQuorum(peer -> votes.getOrDefault(peer, false));
+        votes.put(voter, granted);
+        boolean won = hasMajority(false);
         if (!preVote && won) {
           control.becomeLeader();
-        } else if (!preVote && !leadership.isQuorum(peer -> votes.getOrDefault(peer, true))) {
+        } else if (!preVote && !hasMajority(true)) {
           timer.retry();
         }
         return won;

@@ -56,7 +56,7 @@ final class BareMajorityTest {
 
   /** The leader dies in joint consensus, and only the member with the longest log can win. */
   @ParameterizedTest(name = "promoted: {0}, has the longest log: {1}")
-  @CsvSource({"true, true", "true, false", "false, true"})
+  @CsvSource({"true, true", "true, false", "false, true", "false, false"})
   void memberThatIsBeingPromotedOrRemovedCampaigns(boolean promoted, boolean hasLongestLog) {
     try (ToyCluster cluster = new ToyCluster(directory, 3)) {
       ToyNetwork network = cluster.useNetwork();
@@ -80,16 +80,23 @@ final class BareMajorityTest {
       int survivor = (leader + 1) % 3;
       int longest = hasLongestLog ? subject : survivor;
 
-      network.block((from, to) -> to == leader);
+      // A member that is being removed is needed only by those that have not heard of its removal.
+      Set<Integer> informed = promoted ? four : Set.of(longest);
+      network.block((from, to) -> to == leader || (from == leader && !informed.contains(to)));
       var unused = group.setConfiguration(cluster.ids(promoted ? four : three), Set.of());
       await(
           "joint consensus",
-          () -> four.stream().noneMatch(node -> cluster.node(node).group().confState().isStable()));
+          () ->
+              informed.stream()
+                  .noneMatch(node -> cluster.node(node).group().confState().isStable()));
       network.block((from, to) -> from == leader && to != longest);
       long last = cluster.node(longest).group().lastIndex();
       var unacknowledged = cluster.node(leader).submit(ByteString.copyFromUtf8("longest"));
       await("the longest log", () -> cluster.node(longest).group().lastIndex() > last);
       assertFalse(unacknowledged.isDone());
+      if (!informed.contains(subject)) {
+        cluster.abort(subject);
+      }
       cluster.abort(leader);
 
       cluster.append(survivor, "after");
