@@ -49,6 +49,8 @@ class PeerDnsIT {
    */
   private static final Duration THREE_ELECTION_TIMEOUTS = Duration.ofSeconds(3);
 
+  private static final Duration DNS_CACHE_TTL = Duration.ofSeconds(1);
+
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
   @TempDir Path directory;
 
@@ -104,6 +106,20 @@ class PeerDnsIT {
     members.get(moved).start();
     awaitServing(moved);
     awaitServing(1 - moved);
+
+    // The follower notices that the leader has exited, although it cannot look up its name.
+    StatusResponse status = clients.get(0).status().orThrow();
+    int leader = status.getLeader() == status.getHeader().getMemberId() ? 0 : 1;
+    Files.createFile(directory.resolve("m" + leader + ".test.hang"));
+    long expired = System.nanoTime() + DNS_CACHE_TTL.toNanos();
+    while (System.nanoTime() - expired < 0) {
+      clients.get(leader).put("key", "v").orThrow();
+    }
+    members.get(leader).kill();
+    members
+        .get(1 - leader)
+        .output()
+        .awaitLine("the leader's exit", line -> line.contains("refuses new ones"), TIMEOUT);
   }
 
   private MemberSpec spec(int member, String listenAddress) {

@@ -16,11 +16,11 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A channel gets only the addresses of URLs with the scheme that it dials, so a TLS URL is never
  * dialed in plaintext. {@link PeerChannel} provides the channels for other schemes.
  *
- * <p>All state is confined to the channel's synchronization context.
+ * <p>Only the channel's synchronization context changes the state.
  */
 final class PeerNameResolver extends NameResolver {
   private static final Executor DNS_EXECUTOR = DaemonThreads.cachedPool("tidemark-peer-dns");
@@ -45,7 +45,7 @@ final class PeerNameResolver extends NameResolver {
   private final String peerId;
   private final PeerScheme scheme;
   private final Executor syncContext;
-  private final Map<String, List<InetAddress>> resolved = new HashMap<>();
+  private final Map<String, List<InetAddress>> resolved = new ConcurrentHashMap<>();
   private final Set<String> inFlight = new HashSet<>();
   private @Nullable Listener2 listener;
   private @Nullable Throwable lastFailure;
@@ -109,6 +109,10 @@ final class PeerNameResolver extends NameResolver {
   @Override
   public void start(Listener2 newListener) {
     listener = newListener;
+    // The connection that tests whether a leader has exited must not wait for a lookup.
+    addressBook.resolvers().stream()
+        .filter(other -> other.peerId.equals(peerId))
+        .forEach(other -> resolved.putAll(other.resolved));
     addressBook.resolvers().add(this);
     refresh();
   }
