@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.raftcore.fixtures.FakeRaftPeer;
-import io.tidemark.raftcore.testing.RatisInternals;
+import io.tidemark.raftcore.ratis.workaround.RatisInternals;
 import io.tidemark.raftcore.testing.ToyCluster;
 import java.nio.file.Path;
 import java.time.Duration;

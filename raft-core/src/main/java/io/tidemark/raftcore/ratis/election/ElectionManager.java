@@ -8,7 +8,6 @@ import io.tidemark.raftcore.ratis.rpc.TermFence;
 import io.tidemark.raftcore.ratis.transport.RaftTransport;
 import io.tidemark.raftcore.ratis.workaround.ElectionControl;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -256,7 +255,7 @@ public final class ElectionManager {
     /**
      * The responses by peer ID. A failed call counts as a rejection. Guarded by the server lock.
      */
-    private final Map<RaftPeerId, Boolean> votes = new HashMap<>();
+    private final Map<String, Boolean> votes = new HashMap<>();
 
     Campaign(boolean preVote) {
       this.preVote = preVote;
@@ -321,11 +320,8 @@ public final class ElectionManager {
      * halves differ by one voter, so their majorities overlap (section 4.1).
      */
     private boolean hasMajority(boolean countPending) {
-      Collection<RaftPeer> voters = configuration.getCurrentPeers();
-      return voters.stream()
-              .filter(voter -> votes.getOrDefault(voter.getId(), countPending))
-              .count()
-          > voters.size() / 2;
+      return DivisionLeadership.majority(
+          configuration.getCurrentPeers(), peer -> votes.getOrDefault(peer, countPending));
     }
 
     /** Returns whether the round is won. */
@@ -338,7 +334,7 @@ public final class ElectionManager {
           setHardState(voterTerm, null);
           return false;
         }
-        votes.put(voter, granted);
+        votes.put(voter.toString(), granted);
         boolean won = hasMajority(false);
         if (!preVote && won) {
           control.becomeLeader();

@@ -99,7 +99,8 @@ public final class DivisionLeadership implements LeadershipView {
         .toList();
   }
 
-  private boolean majority(Collection<RaftPeer> voters, Predicate<String> acknowledged) {
+  /** Returns whether the peer IDs of more than half of the voters match the predicate. */
+  public static boolean majority(Collection<RaftPeer> voters, Predicate<String> acknowledged) {
     long count = voters.stream().map(peer -> peer.getId().toString()).filter(acknowledged).count();
     return count > voters.size() / 2;
   }

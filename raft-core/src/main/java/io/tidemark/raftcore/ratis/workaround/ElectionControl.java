@@ -13,6 +13,7 @@ import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.impl.ServerImplUtils;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
@@ -44,7 +45,6 @@ public final class ElectionControl {
       RatisReflection.method(STATE, "setRaftConf", RaftConfiguration.class);
   private static final RatisReflection PERSIST = RatisReflection.method(STATE, "persistMetadata");
   private static final RatisReflection VOTED_FOR = RatisReflection.method(STATE, "getVotedFor");
-  private static final RatisReflection LAST_ENTRY = RatisReflection.method(STATE, "getLastEntry");
   private static final RatisReflection OWN_PEER = RatisReflection.method(STATE, "getCurrentPeer");
   private static final RatisReflection PAUSE =
       RatisReflection.method(ROLE, "setLeaderElectionPause", boolean.class);
@@ -88,7 +88,13 @@ public final class ElectionControl {
    * has replaced the log until the state machine has loaded it.
    */
   public TermIndex lastEntry() {
-    return Stream.of(LAST_ENTRY.invoke(state), installedSnapshot.get(), TermIndex.valueOf(0, 0))
+    TermIndex logged = division.getRaftLog().getLastEntryTermIndex();
+    SnapshotInfo snapshot = division.getStateMachine().getLatestSnapshot();
+    return Stream.of(
+            logged,
+            snapshot == null ? null : snapshot.getTermIndex(),
+            installedSnapshot.get(),
+            TermIndex.valueOf(0, 0))
         .filter(Objects::nonNull)
         .map(TermIndex.class::cast)
         .max(Comparator.naturalOrder())

@@ -3,7 +3,7 @@ package io.tidemark.raftcore.ratis.replication;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.tidemark.raftcore.testing.RatisInternals;
+import io.tidemark.raftcore.ratis.workaround.RatisInternals;
 import io.tidemark.raftcore.testing.ToyCluster;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -7,7 +7,6 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.tidemark.raftcore.testing.RatisInternals;
 import io.tidemark.raftcore.testing.ToyCluster;
 import java.nio.file.Path;
 import java.util.List;
