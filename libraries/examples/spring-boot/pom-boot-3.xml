@@ -19,7 +19,7 @@
       <dependency>
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-bom</artifactId>
-        <version>0.2.1-SNAPSHOT</version>
+        <version>0.3.0-SNAPSHOT</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

@@ -69,7 +69,7 @@ class UpgradeRemediesIT {
     Build.current().upTo(FeatureLevel.LEVEL_1).install(cluster.member(0));
     failToStart(
         cluster.member(0),
-        "start this member with Tidemark 0.2 or a later release that supports level 2");
+        "start this member with Tidemark 0.3 or a later release that supports level 3");
     Build.current().install(cluster.member(0));
     cluster.restart(0);
     assertHasKey(cluster.client(0));
@@ -81,8 +81,8 @@ class UpgradeRemediesIT {
     ProcessCluster cluster = startWithKey(clusters, ClusterSpec.of(1));
     assertFails(
         ctl(cluster, 0, "downgrade enable 3.6"),
-        "give a Tidemark release such as 0.2, or move to etcd by restoring a snapshot");
-    assertSucceeds(ctl(cluster, 0, "downgrade enable 0.2"));
+        "give a Tidemark release such as 0.3, or move to etcd by restoring a snapshot");
+    assertSucceeds(ctl(cluster, 0, "downgrade enable 0.3"));
     Path backup = cluster.directory().resolve("backup.db");
     assertSucceeds(ctl(cluster, 0, "snapshot save " + backup));
     assertHasKey(clusters.start(ClusterSpec.of(1, Product.ETCD).restoredFrom(backup)).client(0));

@@ -91,10 +91,10 @@ class UpgradeVolumeLossIT {
   @Test
   void oldReleaseRefusesARecoveredDirectory() {
     recover();
-    Await.until("level 2", TIMEOUT, () -> cluster.metrics(0).get("tidemark_feature_level") == 2);
+    Await.until("level 3", TIMEOUT, () -> cluster.metrics(0).get("tidemark_feature_level") == 3);
     cluster.kill(0);
     first.install(cluster.member(0));
-    failToStart(cluster.member(0), "start this member with Tidemark 0.2");
+    failToStart(cluster.member(0), "start this member with Tidemark 0.3");
     start(Set.of(0), current);
     assertHasKey(cluster.client(0));
   }

@@ -123,7 +123,7 @@ class LargeProposalsTest {
     ByteString valid =
         EntryCodec.encode(id, List.of(badUrl.encode(), raise.encode(), put(1).encode()));
     Command leaderOnly = new Command.RenewLeases(new LeaseRenewals(1, -1, List.of()));
-    Command unsupported = new Command.RaiseFeatureLevel(3, "99.0");
+    Command unsupported = new Command.RaiseFeatureLevel(4, "99.0");
     List<ByteString> invalid =
         List.of(
             ByteString.copyFromUtf8("garbage"),

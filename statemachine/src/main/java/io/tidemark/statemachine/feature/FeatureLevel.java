@@ -70,6 +70,11 @@ public record FeatureLevel(
               /* maxVisitedKeys= */ 2048),
           /* separatesLargeValues= */ true);
 
+  /** Limits the work of applying a command. */
+  public static final FeatureLevel LEVEL_3 =
+      new FeatureLevel(
+          3, "0.3", LEVEL_2.commandKinds, LEVEL_2.limits, /* separatesLargeValues= */ true);
+
   public FeatureLevel {
     commandKinds = Collections.unmodifiableSet(new HashSet<>(commandKinds));
   }

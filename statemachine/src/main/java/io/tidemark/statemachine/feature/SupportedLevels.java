@@ -12,7 +12,8 @@ import java.util.Optional;
 public record SupportedLevels(List<FeatureLevel> levels) {
   /** The levels that this build implements. */
   public static final SupportedLevels IMPLEMENTED =
-      new SupportedLevels(List.of(FeatureLevel.LEVEL_1, FeatureLevel.LEVEL_2));
+      new SupportedLevels(
+          List.of(FeatureLevel.LEVEL_1, FeatureLevel.LEVEL_2, FeatureLevel.LEVEL_3));
 
   /**
    * The levels that members in this JVM support. Upgrade tests set the system property {@code
