@@ -123,7 +123,27 @@ public enum EtcdError {
   TXN_SCANS_TOO_MUCH(
       71,
       Code.INVALID_ARGUMENT,
-      "etcdserver: request is too large: its ranges scan too many keys; read them separately");
+      "etcdserver: request is too large: its ranges scan too many keys; read them separately"),
+  LEASE_CHECK_TOO_LARGE(
+      72,
+      Code.INVALID_ARGUMENT,
+      "etcdserver: request is too large: its leases have too many keys to check permissions; use another lease"),
+  LEASE_QUOTA_EXCEEDED(
+      73,
+      Code.RESOURCE_EXHAUSTED,
+      "etcdserver: memory quota for leases exceeded; revoke leases, or give the members more memory"),
+  AUTH_QUOTA_EXCEEDED(
+      74,
+      Code.RESOURCE_EXHAUSTED,
+      "etcdserver: memory quota for users and roles exceeded; delete some, or give the members more memory"),
+  MEMBER_QUOTA_EXCEEDED(
+      75,
+      Code.RESOURCE_EXHAUSTED,
+      "etcdserver: memory quota for members and alarms exceeded; use fewer URLs, or remove members or alarms"),
+  LONG_KEY_QUOTA_EXCEEDED(
+      76,
+      Code.RESOURCE_EXHAUSTED,
+      "etcdserver: memory quota for keys above 1 KiB exceeded; delete some, compact and defragment, or give the members more memory");
 
   private static final EtcdError[] BY_ID = index();
 

@@ -174,7 +174,17 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
       return (int) Math.max(2, Math.min(bytes / 16 / (2 * MIB), 16));
     }
 
-    /** Returns the size of the cache of the keys that are attached to leases. */
+    /** Returns the quota for leases, and the equal one for users and roles. */
+    public long storedStateBytes() {
+      return bytes / 16;
+    }
+
+    /** Returns the limit for simple tokens. */
+    public long tokenBytes() {
+      return Math.min(bytes / 32, 48 * MIB);
+    }
+
+    /** Returns the size of the cache of leases, and of the cache of their attached keys. */
     public long leaseCacheBytes() {
       return Math.min(bytes / 64, 32 * MIB);
     }

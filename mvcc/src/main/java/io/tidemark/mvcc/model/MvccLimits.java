@@ -33,6 +33,9 @@ public record MvccLimits(
     long reclaimThresholdBytes,
     long backgroundBytesPerSecond,
     int openFiles) {
+  /** The memory that RocksDB needs for keys up to this length is negligible. */
+  public static final int MAX_SHORT_KEY_BYTES = 1024;
+
   private static final long MIB = 1024 * 1024;
 
   // A finite max_open_files, because with -1 RocksDB opens every SST file at startup, and a large
