@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.concurrent.Futures;
+import io.tidemark.common.concurrent.StepoutClock;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.member.metrics.WriteMetrics;
 import io.tidemark.raftcore.config.RaftLimits;
@@ -564,7 +565,7 @@ public final class Proposer implements Proposals {
     } finally {
       lock.unlock();
     }
-    long timeMillis = featureLevel.get().stampsEntries() ? System.currentTimeMillis() : 0;
+    long timeMillis = featureLevel.get().stampsEntries() ? StepoutClock.nowMillis() : 0;
     return EntryCodec.encode(
         new BatchId(memberId, incarnation, batch.sequence), timeMillis, encoded);
   }
