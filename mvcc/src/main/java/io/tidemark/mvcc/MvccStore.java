@@ -58,6 +58,7 @@ public final class MvccStore implements AutoCloseable {
   private final FlushScheduler flushScheduler;
   private final CountRollupBuilder rollupBuilder;
   private final AtomicLong openViews = new AtomicLong();
+  private final AtomicLong deletionProgress = new AtomicLong();
   private final Object lifecycleLock = new Object();
 
   /**
@@ -226,6 +227,15 @@ public final class MvccStore implements AutoCloseable {
     return current != null && current.reader().state().equals(state) && current.retain()
         ? current
         : null;
+  }
+
+  /** Returns a number that keeps rising while a large deletion makes progress. */
+  public long deletionProgress() {
+    return deletionProgress.get();
+  }
+
+  void onDeletionProgress() {
+    deletionProgress.incrementAndGet();
   }
 
   /** Returns the number of open views. */
@@ -532,6 +542,7 @@ public final class MvccStore implements AutoCloseable {
             committed,
             bytes -> {
               onBatchWritten(bytes);
+              onDeletionProgress();
               onDeletionBatch.run();
             });
   }

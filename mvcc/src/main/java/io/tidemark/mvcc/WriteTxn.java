@@ -30,6 +30,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -107,6 +108,11 @@ public final class WriteTxn implements AutoCloseable {
    */
   public void indexChanges() {
     indexesChanges = true;
+  }
+
+  /** Reports the work of further reads of keys; see {@link io.tidemark.mvcc.read.WorkMeter}. */
+  public void countWork(LongConsumer listener) {
+    base.meter().start(listener);
   }
 
   /** Returns the current revision, including the finished commands of this transaction. */
@@ -301,6 +307,11 @@ public final class WriteTxn implements AutoCloseable {
         (rowKey, empty) -> predicate.test(LeaseAttachments.attachedKey(rowKey)));
   }
 
+  /** Returns how many keys this transaction has attached to the lease or detached from it. */
+  public long changedAttachments(long lease) {
+    return tables.changedRows(SystemTable.LEASE_KEY, LeaseAttachments.prefix(lease)).count();
+  }
+
   /** Deletes a key as part of the current command, if the key exists. */
   public void delete(ByteString key) {
     ensureKeysWritable();
@@ -481,6 +492,7 @@ public final class WriteTxn implements AutoCloseable {
     void defer(ByteString key) {
       lowestDeferred = lowestDeferred == null ? key : lowestDeferred;
       highestDeferred = key;
+      store.onDeletionProgress();
       deferredKeys++;
       nextSub++;
     }

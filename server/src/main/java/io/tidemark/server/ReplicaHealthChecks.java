@@ -35,6 +35,11 @@ record ReplicaHealthChecks(
   }
 
   @Override
+  public boolean isApplyStalled() {
+    return context.store().watchdog().isStalled();
+  }
+
+  @Override
   public boolean isOrdinaryLearner() {
     return !statusReporter.isVoterOrReadReplica();
   }

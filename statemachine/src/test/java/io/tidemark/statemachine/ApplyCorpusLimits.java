@@ -256,17 +256,40 @@ final class ApplyCorpusLimits {
     log.accept("a put at the limit", transaction(puts.subList(0, puts.size() - 1)));
   }
 
-  /** A range is charged 16 keys for each earlier delete, and a sorted range also its own keys. */
+  /** Each kind of read contributes to a transaction that is exactly at the limit. */
   private static void scannedKeys(ApplyCorpusSection log) {
-    long limit = log.limits().maxScannedKeys();
-    int deletes = (int) Math.sqrt(limit / 16.0);
-    List<RequestOp> operations = repeat(op(delete("d")), deletes);
-    operations.addAll(repeat(op(range("x", "y")), (int) (limit / (16L * deletes))));
-    operations.addAll(repeat(descending("a", ""), (int) (limit % (16L * deletes))));
-    log.accept("a key to scan", write("a", "1"));
-    log.accept("at the limit", transaction(operations));
-    operations.add(descending("a", ""));
+    log.accept(
+        "keys to scan", write("a", "1"), write("a", "2"), write("b", ""), write(sized("m", MIB)));
+    List<RequestOp> operations =
+        new ArrayList<>(
+            List.of(
+                op(
+                    range("a", "c").toBuilder()
+                        .setRevision(2)
+                        .build()), // 32 + 2 keys + a version at 2
+                op(range("a", "c").toBuilder().setCountOnly(true).build()), // 48 + 2 keys at 2
+                op(delete("x")), // 8
+                op(range("x", "y")))); // 16, and 16 for the deleted part
+    long remaining = log.limits().maxScannedKeys() - (36 + 52 + 8 + 32) - 8;
+    operations.addAll(repeat(countOf("m"), (int) (remaining / (8 + 1024))));
+    int rest = (int) (remaining % (8 + 1024));
+    log.accept(
+        "the remainder, and one more",
+        write(sized("r", rest << 10)),
+        write(sized("s", (rest + 1) << 10)));
+    operations.add(countOf("s"));
     log.reject("over the limit", TXN_SCANS_TOO_MUCH, transaction(operations));
+    operations.set(operations.size() - 1, countOf("r"));
+    log.entry(
+        "at the limit; the next read must wait, but a put need not",
+        List.of(OK, TOO_MANY_REQUESTS, OK),
+        transaction(operations),
+        transaction(countOf("a")),
+        write("c", ""));
+  }
+
+  private static RequestOp countOf(String key) {
+    return op(range(key).toBuilder().setCountOnly(true).build());
   }
 
   private static void expiredKeys(ApplyCorpusSection log) {

@@ -110,7 +110,8 @@ final class KvReaderTest {
 
   private static TxnResponse readOnlyTxn(ReadView view, TxnRequest request)
       throws InvalidProtocolBufferException {
-    return TxnResponse.parseFrom(KvReader.readOnlyTxnResponse(view, request, new KvCounters()));
+    return TxnResponse.parseFrom(
+        KvReader.readOnlyTxnResponse(view, request, new KvCounters(), () -> false));
   }
 
   @Test

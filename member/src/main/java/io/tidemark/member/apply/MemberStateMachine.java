@@ -7,6 +7,8 @@ import io.tidemark.raftcore.ReplicatedStateMachine;
 import io.tidemark.statemachine.AppliedEntry;
 import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.watch.WatchableStore;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,6 +40,10 @@ public final class MemberStateMachine implements ReplicatedStateMachine {
 
   @Override
   public void apply(long term, long index, ByteString bytes) {
+    store.watchdog().run(store.store()::deletionProgress, () -> applyAndNotify(term, index, bytes));
+  }
+
+  private void applyAndNotify(long term, long index, ByteString bytes) {
     long startNanos = System.nanoTime();
     AppliedEntry entry =
         store.apply(term, index, bytes, listener.awaitsResponses(EntryCodec.peekId(bytes)));
@@ -56,7 +62,7 @@ public final class MemberStateMachine implements ReplicatedStateMachine {
 
   @Override
   public void advance(long term, long index) {
-    store.advance(term, index);
+    store.watchdog().run(() -> 0, () -> store.advance(term, index));
     dumper.onAdvanced(index);
     listener.onAdvanced(index);
   }
@@ -64,7 +70,12 @@ public final class MemberStateMachine implements ReplicatedStateMachine {
   /** Replaces the store, and moves every synced watcher back to unsynced. */
   @Override
   public void restore(Path checkpoint, long index) {
-    store.restore(checkpoint, index);
+    // Copying and loading a store takes any time, but uses the processor unless the disk stalls.
+    ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+    long thread = Thread.currentThread().getId();
+    store
+        .watchdog()
+        .run(() -> threads.getThreadCpuTime(thread), () -> store.restore(checkpoint, index));
     Failpoint.AFTER_APPLY_SNAPSHOT.hit();
     dumper.onRestored(store.applied().index());
     watchableStore.restore();

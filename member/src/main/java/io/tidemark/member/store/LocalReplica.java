@@ -55,6 +55,7 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
   private final StoreDirectory storeDirectory;
   private final InitialCluster initialCluster;
   private final AuthStore authStore = new AuthStore();
+  private final ApplyWatchdog watchdog = new ApplyWatchdog(System::nanoTime);
   private final SnapshotMetrics metrics;
   private final KvCounters counters = new KvCounters();
   private final LabeledMetric<BucketHistogram> applyDurations =
@@ -300,6 +301,11 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
   /** Returns the store's off-heap memory usage in bytes. */
   public long memoryBytes() {
     return store.memoryBytes();
+  }
+
+  @Override
+  public ApplyWatchdog watchdog() {
+    return watchdog;
   }
 
   @Override

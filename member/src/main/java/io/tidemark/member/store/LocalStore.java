@@ -40,6 +40,9 @@ public interface LocalStore extends HistorySource {
    */
   KvCounters counters();
 
+  /** Returns the watchdog of the apply thread. */
+  ApplyWatchdog watchdog();
+
   /** Returns the number of open read views. */
   long openViews();
 

@@ -54,19 +54,28 @@ public final class KeyRangeSet {
 
   /** Returns the parts of {@code range} that are not in this set, in ascending order. */
   public List<KeyRange> complementIn(KeyRange range) {
-    List<KeyRange> gaps = new ArrayList<>(1);
+    return partsIn(ranges.complement(), range);
+  }
+
+  /** Returns the parts of {@code range} that are in this set, in ascending order. */
+  public List<KeyRange> intersection(KeyRange range) {
+    return partsIn(ranges, range);
+  }
+
+  private static List<KeyRange> partsIn(RangeSet<Key> set, KeyRange range) {
+    List<KeyRange> parts = new ArrayList<>(1);
     if (range.isEmpty()) {
-      return gaps;
+      return parts;
     }
-    for (Range<Key> gap : ranges.complement().subRangeSet(toRange(range)).asRanges()) {
-      ByteString start = gap.lowerEndpoint().bytes();
-      if (!gap.hasUpperBound()) {
-        gaps.add(KeyRange.from(start));
-      } else if (gap.upperEndpoint().compareTo(LOWEST_KEY) > 0) {
-        gaps.add(new KeyRange(start, gap.upperEndpoint().bytes()));
+    for (Range<Key> part : set.subRangeSet(toRange(range)).asRanges()) {
+      ByteString start = part.lowerEndpoint().bytes();
+      if (!part.hasUpperBound()) {
+        parts.add(KeyRange.from(start));
+      } else if (part.upperEndpoint().compareTo(LOWEST_KEY) > 0) {
+        parts.add(new KeyRange(start, part.upperEndpoint().bytes()));
       }
     }
-    return gaps;
+    return parts;
   }
 
   private static Range<Key> toRange(KeyRange range) {

@@ -62,6 +62,14 @@ final class HistoricalCursor extends KeyValueCursor {
   private void advanceCurrent() {
     while (current.isValid()) {
       latestRow = current.value();
+      if (reader.meter().isStarted()) {
+        reader
+            .meter()
+            .add(
+                1,
+                (long) current.key().length
+                    + VersionedValue.decodeLatestRow(latestRow).valueBytes());
+      }
       if (BigEndian.getLong(latestRow, 0) <= revision) {
         latestKey = current.key();
         hasCurrent = true;

@@ -24,6 +24,7 @@ final class LatestCursor extends KeyValueCursor {
       return false;
     }
     set(iterator.key(), VersionedValue.decodeLatestRow(iterator.value()), reader);
+    reader.meter().add(1, (long) key.length + version.valueBytes());
     return true;
   }
 

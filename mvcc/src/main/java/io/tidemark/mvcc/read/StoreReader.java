@@ -5,6 +5,8 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.mvcc.model.SystemTable;
+import io.tidemark.mvcc.model.WorkUnits;
+import io.tidemark.mvcc.rocksdb.GapCache;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.schema.ColumnFamily;
@@ -22,10 +24,22 @@ import org.rocksdb.Snapshot;
  *
  * @param snapshot null to read the latest data
  * @param options owned and closed by the owner of the snapshot
+ * @param meter receives the work of cursors and counts; started only by a write transaction
  */
 public record StoreReader(
-    RocksDbBackend backend, @Nullable Snapshot snapshot, ReadOptions options, StoreState state)
+    RocksDbBackend backend,
+    @Nullable Snapshot snapshot,
+    ReadOptions options,
+    StoreState state,
+    WorkMeter meter)
     implements RevisionReader {
+  /** The most keys that a count scans, in the partial buckets at both ends of its range. */
+  private static final int MAX_KEYS_PER_COUNT = 1024;
+
+  public StoreReader(
+      RocksDbBackend backend, @Nullable Snapshot snapshot, ReadOptions options, StoreState state) {
+    this(backend, snapshot, options, state, new WorkMeter());
+  }
 
   @Override
   public long resolve(long requested) {
@@ -79,6 +93,7 @@ public record StoreReader(
       return new SingleKeyCursor(range.key(), find(range.key(), resolved));
     }
     byte[] end = range.isUnbounded() ? null : range.rangeEnd().toByteArray();
+    meter.add(resolved >= state.revision() ? WorkUnits.ITERATOR : 2 * WorkUnits.ITERATOR, 0);
     RowIterator current = newIterator(ColumnFamily.LATEST, range.key().toByteArray(), end, true);
     return resolved >= state.revision()
         ? new LatestCursor(this, current)
@@ -93,25 +108,44 @@ public record StoreReader(
     if (range.isSingle()) {
       return findRow(range.key(), resolved) == null ? 0 : 1;
     }
+    if (meter.isStarted() && resolved < state.revision()) {
+      // The work of summing rollups depends on how many of them this member has built.
+      return countByScan(range, resolved);
+    }
     byte[] from = range.key().toByteArray();
     byte[] end = range.isUnbounded() ? null : range.rangeEnd().toByteArray();
     long now = CurrentKeyCounter.count(this, from, end);
+    // The buckets differ between members, so charge for the worst boundaries.
+    meter.add(3 * WorkUnits.ITERATOR + 2 * Math.min(now, MAX_KEYS_PER_COUNT), 0);
     return resolved >= state.revision()
         ? now
         : now - HistoricalKeyCounter.deltaSince(this, from, end, resolved);
   }
 
+  private long countByScan(KeyRange range, long resolved) {
+    long keys = 0;
+    try (KeyValueCursor cursor = cursor(range, resolved)) {
+      while (cursor.next()) {
+        keys++;
+      }
+    }
+    return keys;
+  }
+
   /** Opens an iterator like {@link RocksDbBackend#newIterator}, on this reader's snapshot. */
   public RowIterator newIterator(
       ColumnFamily family, byte[] from, byte @Nullable [] end, boolean fillCache) {
-    return backend.newIterator(family, snapshot, from, end, fillCache);
+    GapCache gaps = meter.gapCache(this, family);
+    return gaps != null
+        ? gaps.newIterator(from, end)
+        : backend.newIterator(family, snapshot, from, end, fillCache);
   }
 
   private SupersededVersionIterator supersededVersions(KeyRange range, long resolved) {
     byte[] end = range.isUnbounded() ? null : KeyCodec.historyPrefix(range.rangeEnd());
     byte[] from = KeyCodec.historyPrefix(range.key());
     return new SupersededVersionIterator(
-        newIterator(ColumnFamily.HISTORY, from, end, true), resolved);
+        this, newIterator(ColumnFamily.HISTORY, from, end, true), resolved);
   }
 
   public @Nullable ByteString tableGet(SystemTable table, ByteString key) {

@@ -1,5 +1,6 @@
 package io.tidemark.mvcc.read;
 
+import io.tidemark.mvcc.model.WorkUnits;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.schema.KeyCodec;
 import io.tidemark.mvcc.schema.VersionedValue;
@@ -14,12 +15,14 @@ import io.tidemark.mvcc.schema.VersionedValue;
 final class SupersededVersionIterator implements AutoCloseable {
   private static final int STEPS_BEFORE_SEEK = 4;
 
+  private final StoreReader reader;
   private final RowIterator iterator;
   private final long revision;
   private byte[] key = {};
   private byte[] row = {};
 
-  SupersededVersionIterator(RowIterator iterator, long revision) {
+  SupersededVersionIterator(StoreReader reader, RowIterator iterator, long revision) {
+    this.reader = reader;
     this.iterator = iterator;
     this.revision = revision;
   }
@@ -31,7 +34,7 @@ final class SupersededVersionIterator implements AutoCloseable {
     if (key.length > 0) {
       skipToNextKey(key);
     }
-    while (iterator.isValid()) {
+    while (hasRow()) {
       key = iterator.key();
       if (KeyCodec.historyRevision(key) > revision) {
         skipToRevision(key);
@@ -45,6 +48,33 @@ final class SupersededVersionIterator implements AutoCloseable {
     }
     key = new byte[0];
     return false;
+  }
+
+  /**
+   * Returns whether the iterator is on a row. If work is counted, it first passes the rows that
+   * only some members have: those that await physical compaction, and those that were written ahead
+   * of their entry. All members then take the same steps.
+   */
+  private boolean hasRow() {
+    while (reader.meter().isStarted() && iterator.isValid()) {
+      byte[] value = iterator.value();
+      long supersededAt = VersionedValue.supersededAt(value);
+      if (supersededAt > reader.state().revision()) {
+        iterator.next();
+      } else if (supersededAt <= reader.state().compactRevision()) {
+        iterator.reportGap();
+        iterator.seek(KeyCodec.historyUpperBound(iterator.key()));
+      } else {
+        reader
+            .meter()
+            .add(
+                2,
+                (long) iterator.key().length
+                    + VersionedValue.decodeHistoryRow(0, value).valueBytes());
+        return true;
+      }
+    }
+    return iterator.isValid();
   }
 
   byte[] historyKey() {
@@ -61,7 +91,7 @@ final class SupersededVersionIterator implements AutoCloseable {
   private void skipToRevision(byte[] from) {
     for (int i = 0; i < STEPS_BEFORE_SEEK; i++) {
       iterator.next();
-      if (!iterator.isValid()) {
+      if (!hasRow()) {
         return;
       }
       byte[] at = iterator.key();
@@ -69,6 +99,7 @@ final class SupersededVersionIterator implements AutoCloseable {
         return;
       }
     }
+    reader.meter().add(WorkUnits.SEEK, 0);
     iterator.seek(KeyCodec.historyKeyWithRevision(from, revision));
   }
 
@@ -76,10 +107,11 @@ final class SupersededVersionIterator implements AutoCloseable {
   private void skipToNextKey(byte[] from) {
     for (int i = 0; i < STEPS_BEFORE_SEEK; i++) {
       iterator.next();
-      if (!iterator.isValid() || !KeyCodec.isSameUserKey(from, iterator.key())) {
+      if (!hasRow() || !KeyCodec.isSameUserKey(from, iterator.key())) {
         return;
       }
     }
+    reader.meter().add(WorkUnits.SEEK, 0);
     iterator.seek(KeyCodec.historyUpperBound(from));
   }
 

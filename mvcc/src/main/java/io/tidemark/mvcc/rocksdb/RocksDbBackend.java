@@ -389,18 +389,8 @@ public final class RocksDbBackend {
       byte[] from,
       byte @Nullable [] end,
       boolean fillCache) {
-    ReadOptions readOpts = new ReadOptions().setFillCache(fillCache);
-    if (snapshot != null) {
-      readOpts.setSnapshot(snapshot);
-    }
-    Slice upperBound = null;
-    if (end != null) {
-      upperBound = new Slice(end);
-      readOpts.setIterateUpperBound(upperBound);
-    }
     NavigableMap<byte[], TombstoneRange> ranges = tombstones.current();
-    RowIterator iterator =
-        new RowIterator(newRocksIterator(family, readOpts), readOpts, upperBound);
+    RowIterator iterator = newUnpositionedIterator(family, snapshot, end, fillCache);
     if (family == ColumnFamily.LATEST || family == ColumnFamily.KEYS) {
       if (snapshot != null) {
         iterator.skipTombstones(
@@ -411,6 +401,20 @@ public final class RocksDbBackend {
     }
     iterator.seek(from);
     return iterator;
+  }
+
+  RowIterator newUnpositionedIterator(
+      ColumnFamily family, @Nullable Snapshot snapshot, byte @Nullable [] end, boolean fillCache) {
+    ReadOptions readOpts = new ReadOptions().setFillCache(fillCache);
+    if (snapshot != null) {
+      readOpts.setSnapshot(snapshot);
+    }
+    Slice upperBound = null;
+    if (end != null) {
+      upperBound = new Slice(end);
+      readOpts.setIterateUpperBound(upperBound);
+    }
+    return new RowIterator(newRocksIterator(family, readOpts), readOpts, upperBound);
   }
 
   RocksIterator newRocksIterator(ColumnFamily family, ReadOptions readOpts) {

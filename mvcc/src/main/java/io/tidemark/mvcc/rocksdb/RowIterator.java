@@ -19,6 +19,7 @@ public final class RowIterator implements AutoCloseable {
 
   private NavigableMap<byte[], TombstoneRange> tombstones = TombstoneIndex.EMPTY;
   private byte @Nullable [] end;
+  private @Nullable GapCache gapCache;
 
   /** The key after which the next range of tombstones starts, or null if none is ahead. */
   private byte @Nullable [] keyBeforeTombstones;
@@ -39,6 +40,19 @@ public final class RowIterator implements AutoCloseable {
   void skipTombstones(NavigableMap<byte[], TombstoneRange> tombstones, byte @Nullable [] end) {
     this.tombstones = tombstones;
     this.end = end;
+  }
+
+  /** Like {@link #skipTombstones}, and adds the gaps that are slow to cross to the cache. */
+  void skipGaps(GapCache cache, byte @Nullable [] end) {
+    gapCache = cache;
+    skipTombstones(cache.gaps, end);
+  }
+
+  /** Tells the {@link GapCache}, if there is one, that the current row is not live. */
+  public void reportGap() {
+    if (gapCache != null) {
+      gapCache.add(key());
+    }
   }
 
   /**
@@ -89,8 +103,15 @@ public final class RowIterator implements AutoCloseable {
         return;
       }
     }
+    if (gapCache == null) {
+      iterator.next();
+    } else {
+      byte[] from = currentKey == null ? iterator.key() : currentKey;
+      long startNanos = System.nanoTime();
+      iterator.next();
+      gapCache.onMoved(from, startNanos + GapCache.SLOW_STEP_NANOS);
+    }
     currentKey = null;
-    iterator.next();
   }
 
   public void seek(byte[] key) {
@@ -104,7 +125,11 @@ public final class RowIterator implements AutoCloseable {
     exhausted = false;
     byte[] next = tombstones.ceilingKey(target);
     keyBeforeTombstones = next != null && TombstoneRange.isBelow(next, end) ? next : null;
+    long startNanos = gapCache == null ? 0 : System.nanoTime();
     iterator.seek(target);
+    if (gapCache != null) {
+      gapCache.onMoved(target, startNanos + GapCache.SLOW_SEEK_NANOS);
+    }
   }
 
   public void prev() {

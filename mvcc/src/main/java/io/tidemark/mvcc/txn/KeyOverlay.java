@@ -6,6 +6,7 @@ import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.KeyRangeSet;
 import io.tidemark.mvcc.model.RevisionException;
+import io.tidemark.mvcc.model.WorkUnits;
 import io.tidemark.mvcc.read.KeyValueCursor;
 import io.tidemark.mvcc.read.RevisionReader;
 import io.tidemark.mvcc.read.SingleKeyCursor;
@@ -215,7 +216,21 @@ public final class KeyOverlay implements RevisionReader {
 
   @Override
   public @Nullable VersionedValue find(ByteString key, long resolved) {
+    // A cached key costs the same, because the caches differ between members.
+    base.meter()
+        .add(isCommitted(resolved) ? WorkUnits.SEEK + WorkUnits.ITERATOR : WorkUnits.SEEK, 0);
+    VersionedValue found = lookUp(key, resolved);
+    base.meter().add(0, found == null ? 0 : found.valueBytes());
+    return found;
+  }
+
+  private @Nullable VersionedValue lookUp(ByteString key, long resolved) {
     if (isCommitted(resolved)) {
+      if (base.meter().isStarted()) {
+        // The search starts at the latest version, whose row may hold its value.
+        VersionedValue latest = base.findRow(key, LATEST);
+        base.meter().add(0, latest == null ? 0 : latest.valueBytes());
+      }
       return base.find(key, resolved);
     }
     if (resolved == LATEST && isDeferred(key)) {
@@ -238,7 +253,7 @@ public final class KeyOverlay implements RevisionReader {
             ? base.cursor(range, base.state().revision())
             : new ConcatenatedCursor(base, deferredRanges.complementIn(range));
     NavigableMap<ByteString, VersionChain> writes = writesInRange(range, resolved);
-    return writes.isEmpty() ? stored : new OverlayCursor(stored, writes, resolved);
+    return writes.isEmpty() ? stored : new OverlayCursor(stored, writes, resolved, base.meter());
   }
 
   @Override
@@ -258,6 +273,7 @@ public final class KeyOverlay implements RevisionReader {
       count += base.count(part, base.state().revision());
     }
     for (Map.Entry<ByteString, VersionChain> write : writesInRange(range, resolved).entrySet()) {
+      base.meter().add(1, write.getKey().size());
       VersionChain chain = write.getValue();
       boolean counted =
           chain.base() != null && (hidden == null || !hidden.contains(write.getKey()));

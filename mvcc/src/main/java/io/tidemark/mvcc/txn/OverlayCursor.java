@@ -1,7 +1,9 @@
 package io.tidemark.mvcc.txn;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.mvcc.model.WorkUnits;
 import io.tidemark.mvcc.read.KeyValueCursor;
+import io.tidemark.mvcc.read.WorkMeter;
 import io.tidemark.mvcc.schema.VersionChain;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.Arrays;
@@ -17,6 +19,7 @@ final class OverlayCursor extends KeyValueCursor {
   private final KeyValueCursor stored;
   private final NavigableMap<ByteString, VersionChain> writes;
   private final long revision;
+  private final WorkMeter meter;
   private Map.@Nullable Entry<ByteString, VersionChain> writeEntry;
   private byte[] writeKey = {};
   private boolean hasStored;
@@ -24,7 +27,11 @@ final class OverlayCursor extends KeyValueCursor {
 
   /** Creates a cursor. The caller may write the current key while iterating. */
   OverlayCursor(
-      KeyValueCursor stored, NavigableMap<ByteString, VersionChain> writes, long revision) {
+      KeyValueCursor stored,
+      NavigableMap<ByteString, VersionChain> writes,
+      long revision,
+      WorkMeter meter) {
+    this.meter = meter;
     this.stored = stored;
     this.writes = writes;
     this.revision = revision;
@@ -44,6 +51,9 @@ final class OverlayCursor extends KeyValueCursor {
       }
       boolean isStored = hasStored && Arrays.equals(stored.key, writeKey);
       VersionedValue visible = write.getValue().visibleAt(revision);
+      meter.add(
+          WorkUnits.UNCOMMITTED_KEY,
+          (long) writeKey.length + (visible == null ? 0 : visible.valueBytes()));
       nextWrite();
       if (isStored && visible == write.getValue().base()) {
         // Return the stored row, because the transaction's copy of this version may lack the value.

@@ -11,6 +11,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,9 +47,7 @@ public final class SystemTableOverlay {
   public boolean scan(
       SystemTable table, ByteString prefix, BiPredicate<ByteString, ByteString> visitor) {
     NavigableMap<ByteString, Optional<ByteString>> writes = sortedMap();
-    rows(table).tailMap(prefix, true).entrySet().stream()
-        .takeWhile(row -> row.getKey().startsWith(prefix))
-        .forEach(row -> writes.put(row.getKey(), row.getValue()));
+    changedRows(table, prefix).forEach(row -> writes.put(row.getKey(), row.getValue()));
     return base.tableScan(
             table,
             prefix,
@@ -57,6 +56,13 @@ public final class SystemTableOverlay {
                     ? drain(writes.headMap(key, true), visitor)
                     : drain(writes.headMap(key, false), visitor) && visitor.test(key, stored))
         && drain(writes, visitor);
+  }
+
+  /** Returns the uncommitted rows whose key starts with {@code prefix}, including deletions. */
+  public Stream<Map.Entry<ByteString, Optional<ByteString>>> changedRows(
+      SystemTable table, ByteString prefix) {
+    return rows(table).tailMap(prefix, true).entrySet().stream()
+        .takeWhile(row -> row.getKey().startsWith(prefix));
   }
 
   private static boolean drain(

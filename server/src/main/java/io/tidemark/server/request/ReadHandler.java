@@ -3,6 +3,7 @@ package io.tidemark.server.request;
 import com.codahale.metrics.MetricRegistry;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
+import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.flow.FairExecutor;
@@ -28,6 +29,7 @@ import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -435,6 +437,8 @@ public final class ReadHandler {
     }
     try {
       action.run();
+    } catch (CancellationException e) {
+      responder.fail(Status.CANCELLED);
     } catch (RevisionException e) {
       responder.fail(KvReader.toEtcdError(e));
     } catch (OutOfMemoryError | ResponseTooLargeException e) {

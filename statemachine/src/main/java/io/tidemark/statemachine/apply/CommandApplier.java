@@ -8,6 +8,7 @@ import io.tidemark.api.etcdserverpb.AuthenticateResponse;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.WriteTxn;
+import io.tidemark.mvcc.model.WorkUnits;
 import io.tidemark.statemachine.alarm.AlarmApplier;
 import io.tidemark.statemachine.auth.AuthApplier;
 import io.tidemark.statemachine.auth.AuthChange;
@@ -31,6 +32,7 @@ import io.tidemark.statemachine.policy.PolicyApplier;
 import io.tidemark.statemachine.request.RequestValidator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -85,6 +87,9 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
     ApplyLimits limits = level.limits();
     this.clusterVersion = clusterVersion;
     this.budget = new ApplyBudget(level);
+    if (level.countsWork()) {
+      txn.countWork(budget::addWork);
+    }
     this.counters = counters;
     this.txn = txn;
     // Not every member reads the responses, so those reads must not count against the budget.
@@ -102,10 +107,16 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
 
   /** Applies one command and completes its revision, if it changed any keys. */
   public CommandResult apply(Command command) {
+    budget.startCommand();
     if (txn.isFull() || (!budget.allowsScans() && ApplyWork.of(command).scans() > 0)) {
       return rejected(EtcdError.TOO_MANY_REQUESTS); // must be retried in a later entry
     }
-    CommandResult result = applyAs(AuthInfo.ANONYMOUS, command);
+    CommandResult result;
+    try {
+      result = applyAs(AuthInfo.ANONYMOUS, command);
+    } catch (ApplyBudget.ScanLimitException e) {
+      result = rejected(e.error());
+    }
     txn.finishCommand();
     return result;
   }
@@ -116,10 +127,7 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
    */
   private CommandResult applyAs(AuthInfo authInfo, Command command) {
     if (auth.state().isEnabled()) {
-      Optional<EtcdError> authError =
-          command.accept(
-              new CommandAuthorizer(
-                  new PermissionChecker(auth.state(), authInfo, leases::allKeysMatch)));
+      Optional<EtcdError> authError = authorize(authInfo, command);
       if (authError.isPresent()) {
         return rejected(authError.get());
       }
@@ -131,6 +139,39 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
       }
     }
     return command.accept(this);
+  }
+
+  private Optional<EtcdError> authorize(AuthInfo authInfo, Command command) {
+    CommandAuthorizer authorizer =
+        new CommandAuthorizer(
+            new PermissionChecker(auth.state(), authInfo, this::allLeaseKeysMatch));
+    // A lease of any size can be revoked.
+    return command instanceof Command.LeaseRevoke
+        ? budget.counted(() -> command.accept(authorizer))
+        : budget.limited(EtcdError.LEASE_CHECK_TOO_LARGE, () -> command.accept(authorizer));
+  }
+
+  /** Counts here and not in the store, because a member may have cached the lease's keys. */
+  private boolean allLeaseKeysMatch(long lease, Predicate<ByteString> predicate) {
+    budget.addWork(WorkUnits.ITERATOR + txn.changedAttachments(lease));
+    return leases.allKeysMatch(
+        lease,
+        key -> {
+          budget.addWork(1 + WorkUnits.ofBytes(key.size()));
+          return predicate.test(key);
+        });
+  }
+
+  private <T> T limited(Supplier<T> reads) {
+    return budget.limited(EtcdError.TXN_SCANS_TOO_MUCH, reads);
+  }
+
+  private @Nullable EtcdError validate(TxnPlan plan) {
+    return limited(
+            () ->
+                Optional.ofNullable(
+                    TxnValidator.validate(plan, boundedView, leases::exists, budget)))
+        .orElse(null);
   }
 
   /** Returns whether every member has computed the same responses, so that they may be stored. */
@@ -169,7 +210,7 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
     EtcdError error = RequestValidator.validateDeleteRange(command.request());
     if (error == null) {
       TxnPlan plan = new TxnPlan(true, List.of(new TxnPlan.Step.DeleteRange(command.request())));
-      error = TxnValidator.validate(plan, boundedView, leases::exists, budget);
+      error = validate(plan);
     }
     if (error != null) {
       return rejected(error);
@@ -187,13 +228,9 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
     if (validationError != null) {
       return rejected(validationError);
     }
-    TxnPlan plan;
-    try {
-      plan = TxnPlan.of(command.request(), boundedView, budget.newCompareCounter());
-    } catch (ApplyBudget.ScanLimitException e) {
-      return rejected(EtcdError.TXN_SCANS_TOO_MUCH);
-    }
-    EtcdError error = TxnValidator.validate(plan, boundedView, leases::exists, budget);
+    TxnPlan plan =
+        limited(() -> TxnPlan.of(command.request(), boundedView, budget.newCompareCounter()));
+    EtcdError error = validate(plan);
     if (error != null) {
       return rejected(error);
     }
@@ -289,6 +326,9 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
 
   @Override
   public CommandResult leaseRevoke(Command.LeaseRevoke command) {
+    if (level.countsWork()) {
+      budget.recordScan(txn.changedAttachments(command.request().getID()), 0);
+    }
     return leaseApplier.revoke(command.request().getID());
   }
 
@@ -314,7 +354,7 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
     if (!needsExistingKey && !request.getPrevKv()) {
       return null;
     }
-    KeyValue previous = txn.get(request.getKey());
+    KeyValue previous = limited(() -> Optional.ofNullable(txn.get(request.getKey()))).orElse(null);
     if (previous == null) {
       return needsExistingKey ? EtcdError.KEY_NOT_FOUND : null;
     }

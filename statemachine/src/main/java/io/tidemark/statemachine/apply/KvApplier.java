@@ -127,15 +127,17 @@ final class KvApplier implements TxnPlan.Step.Visitor<ByteString> {
     ResponseEncoder.PrevKvs previous = new ResponseEncoder.PrevKvs();
     boolean returnsPrevious = request.getPrevKv() && respondsWithKeys(request.getRangeEnd());
     int deleted =
-        txn.deleteRange(
-            range,
-            this::isPutByRunningTxn,
-            kv -> {
-              leases.reattachKey(kv.getKey(), kv.getLease(), 0);
-              if (returnsPrevious) {
-                previous.add(kv);
-              }
-            });
+        budget.counted(
+            () ->
+                txn.deleteRange(
+                    range,
+                    this::isPutByRunningTxn,
+                    kv -> {
+                      leases.reattachKey(kv.getKey(), kv.getLease(), 0);
+                      if (returnsPrevious) {
+                        previous.add(kv);
+                      }
+                    }));
     budget.recordScan(range.isSingle() ? 0 : deleted, 0);
     return ResponseEncoder.deleteRange(kvView.revision(), deleted, previous);
   }

@@ -13,7 +13,7 @@ package io.tidemark.statemachine.feature;
  * @param maxKeptValueBytes the total size of the values that one transaction keeps with {@code
  *     ignore_value}, which it holds on the heap
  * @param maxScannedKeys the number of keys that the ranges of one transaction may scan. A scan
- *     blocks all other writes; this bounds the stall to a few seconds.
+ *     blocks all other writes. See also {@link FeatureLevel#countsWork}.
  * @param maxExpiredKeys once lease expiry has deleted this many keys in an entry, its remaining
  *     expiries must be proposed again
  * @param maxStoredResultBytes the size up to which an entry's results are stored for deduplication
@@ -34,6 +34,20 @@ public record ApplyLimits(
     long maxLeaseTtlSeconds,
     int maxOperations,
     long maxVisitedKeys) {
+
+  public ApplyLimits withMaxScannedKeys(long keys) {
+    return new ApplyLimits(
+        maxResponseBytes,
+        maxSupersededBytes,
+        maxReplacedBytes,
+        maxKeptValueBytes,
+        keys,
+        maxExpiredKeys,
+        maxStoredResultBytes,
+        maxLeaseTtlSeconds,
+        maxOperations,
+        maxVisitedKeys);
+  }
 
   ApplyLimits withMaxLeaseTtlSeconds(long seconds) {
     return new ApplyLimits(

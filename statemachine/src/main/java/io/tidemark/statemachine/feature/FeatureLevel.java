@@ -73,7 +73,11 @@ public record FeatureLevel(
   /** Limits the work of applying a command. */
   public static final FeatureLevel LEVEL_3 =
       new FeatureLevel(
-          3, "0.3", LEVEL_2.commandKinds, LEVEL_2.limits, /* separatesLargeValues= */ true);
+          3,
+          "0.3",
+          LEVEL_2.commandKinds,
+          LEVEL_2.limits.withMaxScannedKeys(1_500_000),
+          /* separatesLargeValues= */ true);
 
   public FeatureLevel {
     commandKinds = Collections.unmodifiableSet(new HashSet<>(commandKinds));
@@ -112,6 +116,14 @@ public record FeatureLevel(
    */
   public boolean limitsTxnReads() {
     return number >= LEVEL_2.number;
+  }
+
+  /**
+   * Returns whether {@link ApplyLimits#maxScannedKeys} limits the counted work of all of a
+   * command's reads, instead of an estimate for some of them.
+   */
+  public boolean countsWork() {
+    return number >= LEVEL_3.number;
   }
 
   /** Returns the error for a write that exceeds a limit. Level 1 does not name the cause. */

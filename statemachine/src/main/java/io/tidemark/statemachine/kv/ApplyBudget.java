@@ -2,13 +2,15 @@ package io.tidemark.statemachine.kv;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.mvcc.model.WorkUnits;
 import io.tidemark.statemachine.feature.ApplyLimits;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the memory that applying one log entry may use, and the keys that it may scan. Confined to
+ * Limits the memory that applying one log entry may use, and the work that it may do. Confined to
  * the apply thread.
  *
  * <p>Every member holds an entry's writes and responses in memory until the entry's transaction
@@ -20,12 +22,20 @@ import org.jspecify.annotations.Nullable;
  * command again.
  */
 public final class ApplyBudget {
+  /** An entry starts no further reads after this fraction of one command's limit. */
+  private static final int ENTRY_WORK_DIVISOR = 4;
+
   private final FeatureLevel level;
   private final ApplyLimits limits;
   private long responseBytes;
   private long operations;
   private long visitedKeys;
   private boolean responseRejected;
+  private long work;
+  private long commandLimit;
+  private boolean mustRetry;
+  private boolean counting;
+  private @Nullable EtcdError limitError;
 
   public ApplyBudget(FeatureLevel level) {
     this.level = level;
@@ -45,12 +55,62 @@ public final class ApplyBudget {
     visitedKeys += keys + bytes / 1024;
   }
 
-  /** Thrown when the compares of a transaction exceed {@link ApplyLimits#maxScannedKeys}. */
+  /** Aborts a command that exceeds {@link ApplyLimits#maxScannedKeys}, before its first write. */
   public static final class ScanLimitException extends RuntimeException {
     private static final long serialVersionUID = 1;
+    private final EtcdError error;
 
-    private ScanLimitException() {
+    private ScanLimitException(EtcdError error) {
       super(null, null, false, false);
+      this.error = error;
+    }
+
+    public EtcdError error() {
+      return error;
+    }
+  }
+
+  /** Gives the next command the whole limit, or nothing if the entry has done enough work. */
+  public void startCommand() {
+    mustRetry = work >= limits.maxScannedKeys() / ENTRY_WORK_DIVISOR;
+    commandLimit = mustRetry ? 0 : work + limits.maxScannedKeys();
+  }
+
+  /**
+   * Runs a step that writes nothing and is the same on every member, and counts its work.
+   *
+   * @throws ScanLimitException with {@code error} as soon as the command exceeds its limit, or with
+   *     "too many requests" if it must be proposed again
+   */
+  public <T> T limited(EtcdError error, Supplier<T> step) {
+    limitError = mustRetry ? EtcdError.TOO_MANY_REQUESTS : error;
+    try {
+      return counted(step);
+    } finally {
+      limitError = null;
+    }
+  }
+
+  /** Runs a step that is the same on every member and must not fail, and counts its work. */
+  public <T> T counted(Supplier<T> step) {
+    counting = level.countsWork();
+    try {
+      return step.get();
+    } finally {
+      counting = false;
+    }
+  }
+
+  /**
+   * Adds work in {@link WorkUnits}. It is ignored outside {@link #limited} and {@link #counted},
+   * where members may differ: only one of them builds a response, for example.
+   */
+  public void addWork(long units) {
+    if (counting) {
+      work += units;
+      if (limitError != null && work > commandLimit) {
+        throw new ScanLimitException(limitError);
+      }
     }
   }
 
@@ -63,14 +123,14 @@ public final class ApplyBudget {
     return kv -> {
       remaining[0] -= 1 + kv.getValue().size() / 1024;
       if (remaining[0] < 0) {
-        throw new ScanLimitException();
+        throw new ScanLimitException(EtcdError.TXN_SCANS_TOO_MUCH);
       }
     };
   }
 
   /** Returns whether a further command may scan, or must be proposed again. */
   public boolean allowsScans() {
-    return visitedKeys < limits.maxVisitedKeys();
+    return !mustRetry && visitedKeys < limits.maxVisitedKeys();
   }
 
   /**

@@ -13,8 +13,11 @@ import io.tidemark.mvcc.model.ResponseTooLargeException;
 import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.mvcc.model.SortOrder;
 import io.tidemark.mvcc.model.SortTarget;
+import io.tidemark.mvcc.model.WorkUnits;
 import io.tidemark.statemachine.feature.ApplyLimits;
 import io.tidemark.statemachine.feature.FeatureLevel;
+import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
@@ -24,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * Checks that every step of a {@link TxnPlan} can be executed, like etcd's {@code checkTxn}, and
  * enforces limits on memory and scanned keys. This runs before the first step because a transaction
  * must not fail once it has written.
+ *
+ * <p>Each range is read once in the state before the transaction, where {@link ApplyBudget} counts
+ * its work. Executing it takes that work again, and that of passing the transaction's own writes.
  *
  * <p>Each visitor method returns true if validation should continue.
  */
@@ -45,6 +51,9 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
 
   /** What a key that is not read counts toward the responses: the default limit on a request. */
   private static final long UNREAD_KV_BYTES = 1536 << 10;
+
+  /** What a deleted key adds to {@link ApplyLimits#maxSupersededBytes}, besides its own size. */
+  private static final long DELETION_OVERHEAD_BYTES = 768;
 
   private final ApplyBudget budget;
   private final FeatureLevel level;
@@ -105,8 +114,11 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
     RevisionException revisionError = RangeEvaluator.checkRevisionInTxn(request, before);
     error = revisionError == null ? null : RangeEvaluator.toEtcdError(revisionError);
     RangeQuery query = RangeEvaluator.toQuery(request);
+    if (error == null && level.countsWork() && query.revision() == 0) {
+      countOwnWrites(query.range(), query.countOnly());
+    }
     return error == null
-        && checkScanLimit(query)
+        && (level.countsWork() || checkScanLimit(query))
         && (skipsLongSearch(query) || checkResponseSize(widen(query)));
   }
 
@@ -116,13 +128,18 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
    * entry's scans, so an entry holds at most one such key.
    */
   private boolean skipsLongSearch(RangeQuery query) {
-    if (query.limit() != 1
-        || !query.requiresFullScan()
-        || scannedKeys < limits.maxVisitedKeys()
-        || !budget.allowsScans()) {
+    if (query.limit() != 1 || !query.requiresFullScan() || !budget.allowsScans()) {
       return false;
     }
-    budget.recordScan(scannedKeys, 0);
+    if (level.countsWork() && (query.revision() > 0 || query.target() == SortTarget.VALUE)) {
+      return false; // The number of current keys does not bound the work of these.
+    }
+    long keys = level.countsWork() ? count(query.range()) : scannedKeys;
+    if (keys < limits.maxVisitedKeys()) {
+      return false;
+    }
+    budget.addWork(keys);
+    budget.recordScan(keys, 0);
     responseBytes += UNREAD_KV_BYTES;
     return true;
   }
@@ -161,6 +178,10 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
     if (range.isUnbounded() && !isDeleted(range.key())) {
       widestOpenEndedDelete = range;
     }
+    if (level.countsWork()) {
+      budget.addWork(range.isSingle() ? WorkUnits.SEEK : WorkUnits.ITERATOR);
+      countOwnWrites(range, /* countsKeys= */ false);
+    }
     deletes++;
     deletedRanges.add(range);
     return (!request.getPrevKv() || checkResponseSize(RangeQuery.of(range, 0)));
@@ -181,7 +202,7 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
         || range.isEmpty()) {
       return query;
     }
-    long displaced = putBytesByKey.keySet().stream().filter(range::contains).count();
+    long displaced = putsIn(range).size();
     if (deletes > 0) {
       displaced += count(range);
       for (KeyRange remaining : deletedRanges.complementIn(range)) {
@@ -204,10 +225,48 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
         query.bounds());
   }
 
+  private Map<ByteString, Long> putsIn(KeyRange range) {
+    return range.isUnbounded()
+        ? putBytesByKey.tailMap(range.key())
+        : putBytesByKey.subMap(range.key(), range.rangeEnd());
+  }
+
+  /** Counts the work that a scan spends on the keys that earlier steps have put or deleted. */
+  private void countOwnWrites(KeyRange range, boolean countsKeys) {
+    if (range.isSingle() || range.isEmpty()) {
+      return;
+    }
+    for (long bytes : putsIn(range).values()) {
+      budget.addWork(WorkUnits.UNCOMMITTED_KEY + WorkUnits.ofBytes(bytes));
+    }
+    List<KeyRange> deleted = deletedRanges.intersection(range);
+    if (deleted.isEmpty()) {
+      return;
+    }
+    for (KeyRange part : deleted) {
+      // Any further deletions are deferred, and a scan seeks past those.
+      long[] remaining = {limits.maxSupersededBytes()};
+      before.forEach(
+          part,
+          kv -> {
+            budget.addWork(1);
+            remaining[0] -= DELETION_OVERHEAD_BYTES + kv.getKey().size() + kv.getValue().size();
+            return remaining[0] > 0;
+          });
+      if (remaining[0] <= 0) {
+        count(part); // Visits the entry's earlier writes, whose deletion is never deferred.
+      }
+    }
+    if (countsKeys) {
+      deletedRanges.complementIn(range).forEach(this::count);
+    }
+  }
+
   private long count(KeyRange range) {
     return before.range(RangeQuery.count(range)).count();
   }
 
+  /** Estimates the scans, for the feature levels that do not count them. */
   private boolean checkScanLimit(RangeQuery query) {
     if (query.requiresFullScan()) {
       scannedKeys += count(query.range());
@@ -246,7 +305,8 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
       rangeReads++;
     }
     try {
-      responseBytes += query.countOnly() ? 0 : before.range(query).kvs().size();
+      responseBytes +=
+          query.countOnly() && !level.countsWork() ? 0 : before.range(query).kvs().size();
     } catch (ResponseTooLargeException e) {
       responseBytes = Long.MAX_VALUE / 2;
     }

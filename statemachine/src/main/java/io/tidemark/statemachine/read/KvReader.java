@@ -13,6 +13,8 @@ import io.tidemark.statemachine.kv.RangeEvaluator;
 import io.tidemark.statemachine.kv.ReadOnlyTxnExecutor;
 import io.tidemark.statemachine.kv.ResponseEncoder;
 import io.tidemark.statemachine.kv.TxnPlan;
+import java.util.concurrent.CancellationException;
+import java.util.function.BooleanSupplier;
 
 /**
  * Executes ranges and read-only transactions on an immutable snapshot of the store (a {@link
@@ -51,18 +53,19 @@ public final class KvReader {
    * @throws RevisionException if the revision is compacted or in the future
    */
   public static ByteString rangeResponse(ReadView view, RangeRequest request) {
-    return RangeEvaluator.execute(request, new ReadOnlyKvView(view));
+    return RangeEvaluator.execute(request, new ReadOnlyKvView(view, () -> false));
   }
 
   /**
    * Executes a read-only transaction, updates {@code counters} and returns the serialized {@code
    * TxnResponse}, whose headers contain only revisions.
    *
+   * @throws CancellationException if {@code cancelled} is true before a compare or a range
    * @throws RevisionException if a range in the selected branch has a compacted or future revision
    */
   public static ByteString readOnlyTxnResponse(
-      ReadView view, TxnRequest request, KvCounters counters) {
-    KvView kvView = new ReadOnlyKvView(view);
+      ReadView view, TxnRequest request, KvCounters counters, BooleanSupplier cancelled) {
+    KvView kvView = new ReadOnlyKvView(view, cancelled);
     TxnPlan plan = TxnPlan.of(request, kvView);
     counters.countTxn(request, plan, /* readOnly= */ true);
     return ResponseEncoder.txn(

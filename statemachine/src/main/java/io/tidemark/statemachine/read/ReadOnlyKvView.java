@@ -7,14 +7,18 @@ import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.statemachine.kv.KvView;
+import java.util.concurrent.CancellationException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Adapts a {@link ReadView}, an immutable snapshot of the store, to {@link KvView}. Confined to the
  * thread that owns the view.
+ *
+ * @param cancelled once it is true, a read throws {@link CancellationException}
  */
-record ReadOnlyKvView(ReadView view) implements KvView {
+record ReadOnlyKvView(ReadView view, BooleanSupplier cancelled) implements KvView {
 
   @Override
   public long revision() {
@@ -28,16 +32,23 @@ record ReadOnlyKvView(ReadView view) implements KvView {
 
   @Override
   public @Nullable KeyValue get(ByteString key) {
-    return view.get(key, 0);
+    return checkedView().get(key, 0);
   }
 
   @Override
   public RangeResult range(RangeQuery query) {
-    return view.range(query);
+    return checkedView().range(query);
   }
 
   @Override
   public void forEach(KeyRange range, Predicate<KeyValue> visitor) {
-    view.forEach(range, 0, visitor);
+    checkedView().forEach(range, 0, visitor);
+  }
+
+  private ReadView checkedView() {
+    if (cancelled.getAsBoolean()) {
+      throw new CancellationException();
+    }
+    return view;
   }
 }

@@ -17,6 +17,9 @@ public interface HealthChecks {
   /** Returns true unless this member is known to be a voter or a read replica. */
   boolean isOrdinaryLearner();
 
+  /** Returns whether the apply thread has work, and has made no progress for a long time. */
+  boolean isApplyStalled();
+
   /** Performs a serializable read of the local store. */
   CompletionStage<String> serializableRead();
 

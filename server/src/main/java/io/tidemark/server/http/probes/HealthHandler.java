@@ -53,7 +53,7 @@ public final class HealthHandler {
             registry, "etcd_server_healthchecks_total", "type", "name", "status");
     successes = registry.counter("etcd_server_health_success");
     failures = registry.counter("etcd_server_health_failures");
-    livezChecks.put("serializable_read", healthChecks::serializableRead);
+    livezChecks.put("serializable_read", this::checkStore);
     readyzChecks.put("data_corruption", this::checkDataCorruption);
     readyzChecks.put("serializable_read", healthChecks::serializableRead);
     readyzChecks.put("linearizable_read", healthChecks::linearizableRead);
@@ -108,6 +108,13 @@ public final class HealthHandler {
         JsonText.object(
             json ->
                 json.name("health").value(String.valueOf(healthy)).name("reason").value(reason)));
+  }
+
+  /** A stalled apply has no check of its own, so that the list of checks stays that of etcd. */
+  private CompletionStage<String> checkStore() {
+    return healthChecks.isApplyStalled()
+        ? CompletableFuture.completedFuture("applying the Raft log makes no progress")
+        : healthChecks.serializableRead();
   }
 
   private CompletionStage<String> checkDataCorruption() {

@@ -139,7 +139,8 @@ public record KvService(ServiceContext context, int streamChunkBytes) {
                 context
                     .responseHeaders()
                     .withHeader(
-                        KvReader.readOnlyTxnResponse(view, request, context.store().counters())));
+                        KvReader.readOnlyTxnResponse(
+                            view, request, context.store().counters(), responder::isDone)));
   }
 
   /** Compact requires the root role, which is checked before the request is validated. */

@@ -18,6 +18,7 @@ final class HealthHandlerTest {
   private boolean leader = true;
   private String serializableReadError = "";
   private String linearizableReadError = "";
+  private boolean applyStalled;
   private boolean voter = true;
   private List<String> alarms = List.of();
 
@@ -34,6 +35,11 @@ final class HealthHandlerTest {
               @Override
               public List<String> alarms() {
                 return alarms;
+              }
+
+              @Override
+              public boolean isApplyStalled() {
+                return applyStalled;
               }
 
               @Override
@@ -97,6 +103,14 @@ final class HealthHandlerTest {
         get("/readyz"));
     assertEquals(
         "200 ok\n", get("/readyz", Map.of("exclude", List.of("linearizable_read", "unknown"))));
+  }
+
+  @Test
+  void stalledApplyFailsLiveness() {
+    applyStalled = true;
+    assertEquals(
+        "503 [-]serializable_read failed: applying the Raft log makes no progress\n",
+        get("/livez"));
   }
 
   @Test

@@ -1,0 +1,254 @@
+package io.tidemark.statemachine;
+
+import static io.tidemark.api.errors.EtcdError.LEASE_CHECK_TOO_LARGE;
+import static io.tidemark.api.errors.EtcdError.TOO_MANY_REQUESTS;
+import static io.tidemark.api.errors.EtcdError.TXN_SCANS_TOO_MUCH;
+import static io.tidemark.statemachine.ApplyCorpusCommands.attach;
+import static io.tidemark.statemachine.ApplyCorpusCommands.grantLease;
+import static io.tidemark.statemachine.ApplyCorpusCommands.remove;
+import static io.tidemark.statemachine.ApplyCorpusCommands.revokeLease;
+import static io.tidemark.statemachine.ApplyCorpusCommands.transaction;
+import static io.tidemark.statemachine.ApplyCorpusCommands.write;
+import static io.tidemark.statemachine.testing.TestRequests.bytes;
+import static io.tidemark.statemachine.testing.TestRequests.delete;
+import static io.tidemark.statemachine.testing.TestRequests.exists;
+import static io.tidemark.statemachine.testing.TestRequests.op;
+import static io.tidemark.statemachine.testing.TestRequests.put;
+import static io.tidemark.statemachine.testing.TestRequests.range;
+import static io.tidemark.statemachine.testing.TestRequests.txn;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.authpb.Permission;
+import io.tidemark.api.etcdserverpb.AuthRoleAddRequest;
+import io.tidemark.api.etcdserverpb.AuthRoleGrantPermissionRequest;
+import io.tidemark.api.etcdserverpb.AuthUserAddRequest;
+import io.tidemark.api.etcdserverpb.AuthUserGrantRoleRequest;
+import io.tidemark.api.etcdserverpb.Compare;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.RequestOp;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.statemachine.auth.AuthChange;
+import io.tidemark.statemachine.auth.AuthInfo;
+import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.command.EntryCodec;
+import io.tidemark.statemachine.feature.FeatureLevel;
+import io.tidemark.statemachine.feature.SupportedLevels;
+import io.tidemark.statemachine.kv.KvCounters;
+import io.tidemark.statemachine.read.KvReader;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Applies each expensive shape of command under a lowered limit, on two different members. */
+final class ApplyWorkLimitTest {
+  private static final int LIMIT = 20_000;
+  private static final int KEYS = 1_000;
+  private static final String OK = "ok";
+
+  private final StateMachineFixture responding = new StateMachineFixture(levels());
+  private final StateMachineFixture other = new StateMachineFixture(levels());
+  private long index;
+
+  private static SupportedLevels levels() {
+    FeatureLevel real = FeatureLevel.LEVEL_3;
+    return new SupportedLevels(
+        List.of(
+            FeatureLevel.LEVEL_1,
+            FeatureLevel.LEVEL_2,
+            new FeatureLevel(
+                3,
+                real.release(),
+                real.commandKinds(),
+                real.limits().withMaxScannedKeys(LIMIT),
+                true)));
+  }
+
+  @BeforeEach
+  void raiseLevel() {
+    apply(
+        new Command.RaiseFeatureLevel(2, "0.2"),
+        new Command.RaiseFeatureLevel(3, "0.3"),
+        grantLease(1, 60));
+  }
+
+  @AfterEach
+  void close() {
+    responding.close();
+    other.close();
+  }
+
+  /** Returns the outcomes, after asserting that both members have the same. */
+  private List<Object> apply(Command... commands) {
+    index++;
+    ByteString entry =
+        EntryCodec.encode(
+            new BatchId(9, 1, index), Stream.of(commands).map(Command::encode).toList());
+    List<Object> outcomes = outcomes(responding.stateMachine().apply(1, index, entry, true));
+    assertEquals(outcomes, outcomes(other.stateMachine().apply(1, index, entry, false)));
+    return outcomes;
+  }
+
+  private static List<Object> outcomes(AppliedEntry entry) {
+    return entry.results().stream()
+        .<Object>map(
+            result -> result instanceof CommandResult.Rejected rejected ? rejected.error() : OK)
+        .toList();
+  }
+
+  private void fill(String prefix, int keys) {
+    apply(IntStream.range(0, keys).mapToObj(n -> attach(prefix + n, 1)).toArray(Command[]::new));
+  }
+
+  private static Command putAnd(RequestOp operation, int times) {
+    return transaction(
+        op(put("p", "v")), op(txn(List.of(), Collections.nCopies(times, operation), List.of())));
+  }
+
+  private static RangeRequest.Builder prefix(String prefix) {
+    return range(prefix, prefix + "~").toBuilder();
+  }
+
+  private static List<RequestOp> expensiveOperations() {
+    Stream<RangeRequest.Builder> ranges =
+        Stream.of(
+            prefix("k"),
+            prefix("k").setLimit(1),
+            prefix("k").setCountOnly(true),
+            prefix("k").setMinModRevision(1L << 40),
+            prefix("k").setLimit(1).setSortOrder(RangeRequest.SortOrder.DESCEND),
+            prefix("k").setLimit(1).setRevision(1),
+            prefix("k").setCountOnly(true).setRevision(1),
+            prefix("deleted").setRevision(1),
+            prefix("deleted")
+                .setLimit(1)
+                .setRevision(KEYS)
+                .setSortOrder(RangeRequest.SortOrder.DESCEND),
+            prefix("versions").setRevision(1),
+            range("large").toBuilder().setCountOnly(true),
+            range("large").toBuilder().setKeysOnly(true),
+            prefix("large").setKeysOnly(true).setSortTarget(RangeRequest.SortTarget.VALUE));
+    return Stream.concat(
+            ranges.map(range -> op(range.build())),
+            Stream.of(
+                op(txn(List.of(exists("large")), List.of(), List.of())),
+                op(
+                    txn(
+                        List.of(exists("k").toBuilder().setRangeEnd(bytes("l")).build()),
+                        List.of(),
+                        List.of())),
+                op(delete("k", "l")),
+                op(delete("x", "y").toBuilder().setPrevKv(true).build())))
+        .toList();
+  }
+
+  @Test
+  void eachShapeIsServedOnceAndFailsWithoutEffectWhenRepeated() {
+    List.of("deleted", "k", "x").forEach(prefix -> fill(prefix, KEYS));
+    for (int version = 0; version < 12; version++) {
+      fill("versions", 100);
+    }
+    apply(remove(delete("deleted", "e")), write("large", "v".repeat(1 << 20)));
+    other.reopen();
+    for (RequestOp operation : expensiveOperations()) {
+      long revision = other.store().revision();
+      assertEquals(List.of(TXN_SCANS_TOO_MUCH), apply(putAnd(operation, 25)), operation::toString);
+      assertEquals(revision, other.store().revision());
+      assertEquals(List.of(OK), apply(putAnd(operation, 1)), operation::toString);
+    }
+  }
+
+  @Test
+  void commandsBelowTheLimitDoNotAddUpInOneEntry() {
+    fill("k", KEYS);
+    apply(write("large", "v".repeat(1 << 20)));
+    for (RangeRequest.Builder read :
+        List.of(prefix("k").setRevision(1), range("large").toBuilder().setKeysOnly(true))) {
+      Command command = putAnd(op(read.build()), 18);
+      assertEquals(List.of(OK, TOO_MANY_REQUESTS, OK), apply(command, command, write("a", "")));
+      assertEquals(
+          List.of(TXN_SCANS_TOO_MUCH, TOO_MANY_REQUESTS),
+          apply(putAnd(op(read.build()), 20), command));
+    }
+  }
+
+  @Test
+  void aDeletionOfAnySizeSucceeds() {
+    fill("k", LIMIT + 1);
+    assertEquals(List.of(OK), apply(putAnd(op(delete("k", "l")), 1)));
+  }
+
+  @Test
+  void permissionChecksAreLimitedButALeaseOfAnySizeCanBeRevoked() {
+    fill("k", LIMIT / 2);
+    for (String name : List.of("root", "app")) {
+      apply(
+          new Command.Auth(
+              new AuthChange.RoleAdd(AuthRoleAddRequest.newBuilder().setName(name).build())),
+          new Command.Auth(
+              new AuthChange.UserAdd(AuthUserAddRequest.newBuilder().setName(name).build())),
+          new Command.Auth(
+              new AuthChange.UserGrantRole(
+                  AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(name).build())));
+    }
+    Permission.Builder permission =
+        Permission.newBuilder()
+            .setPermType(Permission.Type.WRITE)
+            .setKey(bytes("a"))
+            .setRangeEnd(bytes("z"));
+    apply(
+        new Command.Auth(
+            new AuthChange.RoleGrantPermission(
+                AuthRoleGrantPermissionRequest.newBuilder()
+                    .setName("app")
+                    .setPerm(permission)
+                    .build())),
+        new Command.Auth(new AuthChange.Enable()));
+    Command put = as("app", attach("a", 1));
+    assertEquals(List.of(OK, TOO_MANY_REQUESTS), apply(put, put));
+
+    apply(
+        IntStream.range(0, LIMIT / 2)
+            .mapToObj(n -> as("root", attach("l" + n, 1)))
+            .toArray(Command[]::new));
+    assertEquals(List.of(LEASE_CHECK_TOO_LARGE), apply(put));
+    assertEquals(List.of(OK), apply(as("app", revokeLease(1))));
+  }
+
+  private Command as(String user, Command command) {
+    return new Command.Authenticated(
+        new AuthInfo(user, other.authStore().state().revision()), command);
+  }
+
+  @Test
+  void aReadOnlyTransactionEndsWithItsCall() {
+    Compare all = exists("k").toBuilder().setRangeEnd(bytes("l")).build();
+    for (RequestOp read :
+        List.of(
+            op(range("k", "l")),
+            op(txn(List.of(all), List.of(), List.of())),
+            op(txn(List.of(exists("k")), List.of(), List.of())))) {
+      AtomicInteger reads = new AtomicInteger();
+      try (ReadView view = other.store().view()) {
+        assertThrows(
+            CancellationException.class,
+            () ->
+                KvReader.readOnlyTxnResponse(
+                    view,
+                    txn(read, read, read),
+                    new KvCounters(),
+                    () -> reads.incrementAndGet() > 1));
+      }
+      assertEquals(2, reads.get());
+    }
+  }
+}
