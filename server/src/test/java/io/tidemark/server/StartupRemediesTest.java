@@ -120,7 +120,9 @@ final class StartupRemediesTest {
     try (Archive archive = Archive.open(original.resolve("archive").toString(), null)) {
       return archive.timelines().isEmpty()
           ? Optional.empty()
-          : archive.catalog(null, "").objects().stream()
+          : archive
+              .catalog(null, "")
+              .objects()
               .filter(object -> object.revision() == revision)
               .findFirst();
     } catch (IOException e) {

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
@@ -16,6 +18,7 @@ import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.member.InitialCluster;
 import io.tidemark.statemachine.stamp.LogDigest;
+import io.tidemark.statemachine.stamp.RevisionSearch;
 import io.tidemark.statemachine.stamp.RevisionStamp;
 import io.tidemark.statemachine.stamp.StampTable;
 import io.tidemark.statemachine.testing.TestRequests;
@@ -27,6 +30,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
+import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -79,11 +83,80 @@ final class RevisionStampTest {
 
   /** Returns the revision at each time, or 0 if it is unknown. */
   private List<Long> revisionsAt(long... times) {
-    return read(
-        view ->
-            LongStream.of(times)
-                .mapToObj(time -> StampTable.revisionAt(view, time, NOW).orElse(0))
-                .toList());
+    return LongStream.of(times).mapToObj(time -> search(time, NOW).revision()).toList();
+  }
+
+  private RevisionSearch.Result search(long time, long now) {
+    RevisionSearch search = new RevisionSearch(time, now);
+    while (true) {
+      try (ReadView view = fixture.store().view()) {
+        RevisionSearch.Result result = search.advance(view, 7);
+        if (result != null) {
+          return result;
+        }
+      }
+    }
+  }
+
+  /** Returns the revision, or the candidates in the error message. */
+  private List<Long> candidates(long time, long now) {
+    RevisionSearch.Result result = search(time, now);
+    String message = result.ambiguity();
+    return message == null
+        ? List.of(result.revision())
+        : Pattern.compile("revision (\\d+)|compacted")
+            .matcher(message)
+            .results()
+            .map(m -> m.group(1) == null ? 0 : Long.parseLong(m.group(1)))
+            .toList();
+  }
+
+  /** The times of the revisions from 2 on, in seconds after the wanted time. It is now 100. */
+  @ParameterizedTest
+  @CsvSource({
+    "behind for a while, -10 10 -4 -1 1 6 24, 2 5",
+    "ahead for a while, -30 10 12 -15 -1 1, 2 6",
+    "stepped back, -2 -1 1 30 -30 -1 1, 3 7",
+    "stepped back and then idle, -1 1 1800 -1800, 2 5",
+    "stepped back after an idle day, -86400 50 -1 1, 2 4",
+    "different clocks, -1 -6 1 -4 3 -2 5 1, 3 5 7",
+    "many candidates, 2 -2 2 -2 2 -2 2 -2 2 -2 2 -2 2 -2 2 -2 2 -2, 1 3 5 7 9 11 13 19",
+    "small skew, -1 -2 1 -1 2 0 3, 3",
+    "went back at other times, -20 -40 -1 1 40 20, 4",
+    "briefly far behind, -10 10 -9000 -8999 15, 2",
+    "briefly far ahead, -20 3000 3001 -15 10, 5",
+    "still far behind, -10 10 -9000, 2"
+  })
+  void aTimeIsAmbiguousIfTheClocksPassedItTwice(String name, String seconds, String expected) {
+    raiseLevel(2);
+    for (String second : seconds.split(" ", -1)) {
+      fixture.applyAt(NOW + 1000 * Long.parseLong(second), PUT);
+    }
+    assertEquals(
+        Stream.of(expected.split(" ", -1)).map(Long::valueOf).toList(),
+        candidates(NOW, NOW + 100_000),
+        name);
+  }
+
+  @Test
+  void searchScansInStepsAndOnlyUpToTheLastStepBack() {
+    raiseLevel(2);
+    for (int i = 0; i < 130; i++) {
+      fixture.applyAt((i < 30 ? i + 20 : i) * MINUTE, PUT);
+    }
+    RevisionSearch whole = new RevisionSearch(120 * MINUTE, NOW);
+    RevisionSearch overtaken = new RevisionSearch(35 * MINUTE, NOW);
+    try (ReadView view = fixture.store().view()) {
+      for (int step = 0; step < 3; step++) {
+        assertNull(whole.advance(view, 10));
+      }
+      assertEquals(new RevisionSearch.Result(122, null), whole.advance(view, 10));
+      assertNull(overtaken.advance(view, 20));
+    }
+    fixture.compact(33);
+    try (ReadView view = fixture.store().view()) {
+      assertEquals(new RevisionSearch.Result(37, null), overtaken.advance(view, 10));
+    }
   }
 
   @Test
@@ -197,7 +270,7 @@ final class RevisionStampTest {
     "40, 100000000",
     "90, 100000000"
   })
-  void aClockThatWasWrongAffectsNoOtherTime(int from, long offsetSeconds) {
+  void aClockThatWasWrongNeverSelectsAnotherRevision(int from, long offsetSeconds) {
     raiseLevel(2);
     long start = 1000 * MINUTE;
     IntPredicate isWrong = second -> from <= second && second < from + 10;
@@ -209,18 +282,24 @@ final class RevisionStampTest {
         fixture.compact(compacted + 2);
       }
       for (int second = 0; second < 100; second++) {
-        // A time is ambiguous if a wrong time is about as near to it as any right one that is left,
-        // or if the clock went back right after it.
-        double toWrongTime = Math.abs(second - offsetSeconds - (from + 4.5)) - 4.5;
-        boolean isAmbiguous =
-            toWrongTime <= Math.max(0, compacted - second) + 2
-                || (offsetSeconds < 0 && second == from - 1);
-        if (!isWrong.test(second) && !isAmbiguous) {
-          assertEquals(
-              List.of(second < compacted ? 0L : second + 2L),
-              revisionsAt(start + 1000L * second),
-              "second " + second + ", compacted " + compacted);
+        // Nothing tells how long the last revision before a step back was current.
+        if (isWrong.test(second) || (offsetSeconds < 0 && second == from - 1)) {
+          continue;
         }
+        long expected = second < compacted ? 0 : second + 2;
+        List<Long> found = candidates(start + 1000L * second, start + 100_000);
+        // A small jump is no outlier, and neither is one with no time before it.
+        boolean isJumpedOver =
+            offsetSeconds > 0
+                ? from < second && second < from + 9 + offsetSeconds
+                : from + offsetSeconds <= second && second < from;
+        boolean isAmbiguous =
+            isJumpedOver
+                && compacted <= from
+                && (Math.abs(offsetSeconds) <= 60 || (from == 0 && offsetSeconds == 3600));
+        String message = "second " + second + ", compacted " + compacted + ": " + found;
+        assertEquals(isAmbiguous ? 2 : 1, found.size(), message);
+        assertTrue(found.contains(expected), message);
       }
     }
   }

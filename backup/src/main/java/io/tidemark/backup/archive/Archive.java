@@ -19,7 +19,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Set;
+import java.util.Objects;
 import java.util.function.LongConsumer;
 import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
@@ -65,11 +65,16 @@ public final class Archive implements Closeable {
    * their creation, and the clusters are in the order of the times in their IDs.
    */
   public List<String> timelines() throws IOException {
-    return list(Kind.SNAPSHOT.prefix, "", Integer.MAX_VALUE).stream()
-        .map(ArchiveObject::timeline)
-        .distinct()
-        .sorted(Comparator.comparing(Archive::clusterOf).thenComparing(Archive::numberOf))
-        .toList();
+    try {
+      return new Listing(store, Kind.SNAPSHOT.prefix, "")
+          .stream()
+              .map(ArchiveObject::timeline)
+              .distinct()
+              .sorted(Comparator.comparing(Archive::clusterOf).thenComparing(Archive::numberOf))
+              .toList();
+    } catch (UncheckedIOException e) {
+      throw Objects.requireNonNull(e.getCause());
+    }
   }
 
   /** Returns the ID of one of a cluster's timelines in the archive, which are numbered from 1. */
@@ -87,7 +92,7 @@ public final class Archive implements Closeable {
   }
 
   /**
-   * Lists the objects of a timeline.
+   * Returns the catalog of a timeline.
    *
    * @param timeline may be null if the archive has only one
    * @param flag the flag with which the user gives the timeline
@@ -115,23 +120,30 @@ public final class Archive implements Closeable {
               + ", and may be another cluster's; it has "
               + String.join(", ", all));
     }
-    return new Catalog(id, list(Kind.SNAPSHOT, id, 0), list(Kind.SEGMENT, id, 0), Set.of());
+    return new Catalog(this, id);
   }
 
-  List<ArchiveObject> list(Kind kind, String timeline, long fromIndex) throws IOException {
-    return list(kind, timeline, fromIndex, Integer.MAX_VALUE);
+  /** Returns the objects that end at or after an index, by their last index. */
+  Listing list(Kind kind, String timeline, long fromIndex) {
+    return new Listing(store, kind.prefix(timeline), kind.before(timeline, fromIndex));
   }
 
   /** Lists at most {@code limit} objects that end at or after an index, by their last index. */
   List<ArchiveObject> list(Kind kind, String timeline, long fromIndex, int limit)
       throws IOException {
-    return list(kind.prefix(timeline), kind.before(timeline, fromIndex), limit);
-  }
-
-  private List<ArchiveObject> list(String prefix, String startAfter, int limit) throws IOException {
-    return store.list(prefix, startAfter, limit).stream()
+    return store.list(kind.prefix(timeline), kind.before(timeline, fromIndex), limit).stream()
         .flatMap(item -> ArchiveObject.parse(item).stream())
         .toList();
+  }
+
+  /** Returns whether the given keys, or their absence, fit an object. */
+  boolean hasKey(ArchiveObject object) {
+    try {
+      keys.requireKey(object);
+      return true;
+    } catch (DamagedArchiveException e) {
+      return false;
+    }
   }
 
   /** Returns the ID of the key for new objects, or the empty string if there is none. */
@@ -140,7 +152,7 @@ public final class Archive implements Closeable {
   }
 
   /** Returns whether an object is encrypted, and no key file was given. */
-  public boolean needsKeyFile(ArchiveObject object) {
+  boolean needsKeyFile(ArchiveObject object) {
     return !object.keyId().isEmpty() && currentKeyId().isEmpty();
   }
 

@@ -22,11 +22,11 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
-import java.util.Set;
 
 /**
  * Turns a point in a timeline into a snapshot file. For that it loads a snapshot into a temporary
@@ -74,14 +74,16 @@ public final class ArchiveRestorer implements Closeable {
    *     before it that can
    */
   public Result restore(Catalog catalog, RestorePoint point, MvccLimits limits) throws IOException {
-    Catalog remaining = new ArchiveVerifier(archive, catalog, listener).verifyOverlaps();
     while (true) {
       try {
-        return restore(RestorePlan.find(archive, remaining, point), limits);
+        return restore(RestorePlan.find(archive, catalog, point, listener), limits);
       } catch (DamagedArchiveException e) {
         listener.onProblem(String.valueOf(e.getMessage()));
-        remaining = remaining.withDamaged(Set.of(e.object));
-      } catch (StorageException | EntryFormatException | IllegalStateException e) {
+        catalog.markDamaged(e.object);
+      } catch (StorageException
+          | EntryFormatException
+          | IllegalStateException
+          | UncheckedIOException e) {
         throw new IOException("cannot restore " + point + ": " + e.getMessage(), e);
       }
     }
@@ -89,8 +91,7 @@ public final class ArchiveRestorer implements Closeable {
 
   private Result restore(RestorePlan plan, MvccLimits limits) throws IOException {
     RocksDbLibrary.load(scratch);
-    remainingBytes =
-        plan.snapshot().size() + plan.segments().stream().mapToLong(ArchiveObject::size).sum();
+    remainingBytes = plan.bytes();
     Path directory = scratch.resolve("store");
     SnapshotFiles.delete(directory);
     try {
@@ -118,13 +119,16 @@ public final class ArchiveRestorer implements Closeable {
     KvStateMachine machine =
         new KvStateMachine(store, new InitialCluster(0, List.of()), new AuthStore());
     checkState(store, plan.snapshot());
-    for (ArchiveObject segment : plan.segments()) {
-      try (InputStream in = new BufferedInputStream(Files.newInputStream(download(segment)))) {
-        if (SegmentCodec.read(segment, in, (index, entry) -> apply(machine, plan, index, entry))) {
-          checkState(store, segment);
-        }
-      }
-    }
+    plan.forEachSegment(
+        segment -> {
+          try (InputStream in = new BufferedInputStream(Files.newInputStream(download(segment)))) {
+            if (SegmentCodec.read(
+                segment, in, (index, entry) -> apply(machine, plan, index, entry))) {
+              checkState(store, segment);
+            }
+          }
+          return true;
+        });
   }
 
   /** Applies an entry as far as it precedes the point, and returns whether all of it does. */

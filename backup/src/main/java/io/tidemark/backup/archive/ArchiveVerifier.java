@@ -1,6 +1,7 @@
 package io.tidemark.backup.archive;
 
 import io.tidemark.backup.archive.ArchiveObject.State;
+import io.tidemark.backup.archive.Catalog.Chain;
 import io.tidemark.statemachine.stamp.LogDigest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -12,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * Reads the objects of one timeline to find out what can be restored. Needs no temporary files.
@@ -21,10 +21,16 @@ import java.util.stream.Stream;
 public final class ArchiveVerifier {
   private final Archive archive;
   private final ArchiveListener listener;
-  private final Set<ArchiveObject> read = new HashSet<>();
+  private final Catalog catalog;
 
-  private Catalog catalog;
-  private long remainingBytes;
+  /**
+   * What remains of a timeline.
+   *
+   * @param objects the number of listed objects
+   * @param bytes their stored size
+   * @param needsKeyFile whether some are encrypted, and no key file was given
+   */
+  public record Result(List<Chain> chains, long objects, long bytes, boolean needsKeyFile) {}
 
   private record LastEntry(ArchiveObject segment, long checksum) {}
 
@@ -35,50 +41,59 @@ public final class ArchiveVerifier {
   }
 
   /** Reads every object, reports gaps, damage and forks, and returns what remains. */
-  public Catalog verifyAll() throws IOException {
-    catalog.chains().stream()
-        .map(catalog::gapAfter)
-        .filter(Objects::nonNull)
-        .forEach(listener::onProblem);
-    verifyOverlaps();
-    readAll(catalog.objects().stream().filter(object -> !read.contains(object)).toList());
-    return catalog;
+  public Result verifyAll() throws IOException {
+    return verify(true);
   }
 
   /**
    * Returns the same chains as {@link #verifyAll}, but reads only one intact snapshot of each.
    * Without a key file, encrypted objects are taken to be intact.
    */
-  public Catalog verifyChains() throws IOException {
-    verifyOverlaps();
-    while (true) {
-      List<ArchiveObject> unread =
-          catalog.chains().stream()
-              .flatMap(chain -> Stream.concat(Stream.of(chain.start()), chain.segments().stream()))
-              .filter(object -> !read.contains(object) && !archive.needsKeyFile(object))
-              .distinct()
-              .toList();
-      if (unread.isEmpty()) {
-        return catalog;
-      }
-      readAll(unread);
+  public Result verifyChains() throws IOException {
+    return verify(false);
+  }
+
+  private Result verify(boolean readsAll) throws IOException {
+    ChainFinder listed = ChainFinder.scan(catalog, Long.MAX_VALUE);
+    if (readsAll) {
+      listed.chains().stream()
+          .map(catalog::gapAfter)
+          .filter(Objects::nonNull)
+          .forEach(listener::onProblem);
     }
+    markForks(listed);
+    ChainFinder intact = new ChainFinder();
+    long count = 0;
+    boolean needsKeyFile = false;
+    for (var objects = catalog.objects().iterator(); objects.hasNext(); count++) {
+      ArchiveObject object = objects.next();
+      needsKeyFile |= archive.needsKeyFile(object);
+      boolean reads = readsAll || (intact.needs(object) && !archive.needsKeyFile(object));
+      intact.add(object, catalog.isUsable(object) && (!reads || isIntact(object)));
+      listener.onProgress(object.size(), Math.max(0, listed.bytes() - intact.bytes()));
+    }
+    return new Result(intact.chains(), count, intact.bytes(), needsKeyFile);
   }
 
   /**
-   * Reads only the segments that overlap, and returns a catalog without those that contradict each
-   * other. Nothing in the archive tells which of two histories is the wanted one.
+   * Like {@link ChainFinder#scan}, but reads the segments that overlap, and leaves out those that
+   * contradict each other. Nothing in the archive tells which of two histories is the wanted one.
    */
-  Catalog verifyOverlaps() throws IOException {
+  ChainFinder verifyOverlaps(long revision) throws IOException {
+    ChainFinder listed = ChainFinder.scan(catalog, revision);
+    return markForks(listed) ? ChainFinder.scan(catalog, revision) : listed;
+  }
+
+  /** Returns whether any segment was marked as damaged. */
+  private boolean markForks(ChainFinder listed) throws IOException {
     // Segments are read in the order of their ends, so later ones have the last entries of earlier.
     Map<Long, List<LastEntry>> lastEntries = new HashMap<>();
     Set<ArchiveObject> unusable = new HashSet<>();
     Set<State> forkedStates = new HashSet<>();
-    for (ArchiveObject segment : catalog.overlappingSegments()) {
+    for (ArchiveObject segment : listed.overlappingSegments()) {
       if (archive.needsKeyFile(segment)) {
         continue;
       }
-      read.add(segment);
       Set<ArchiveObject> contradicted = new LinkedHashSet<>();
       Map<Long, LastEntry> last = new HashMap<>();
       try {
@@ -115,24 +130,17 @@ public final class ArchiveVerifier {
         Collections.addAll(forkedStates, other.end(), segment.end());
       }
     }
-    catalog = catalog.withDamaged(unusable);
-    return catalog;
+    unusable.forEach(catalog::markDamaged);
+    return !unusable.isEmpty();
   }
 
-  private void readAll(List<ArchiveObject> objects) throws IOException {
-    remainingBytes = objects.stream().mapToLong(ArchiveObject::size).sum();
-    Set<ArchiveObject> damaged = new HashSet<>();
-    for (ArchiveObject object : objects) {
-      read.add(object);
-      try {
-        archive.verify(object);
-      } catch (DamagedArchiveException e) {
-        listener.onProblem(String.valueOf(e.getMessage()));
-        damaged.add(object);
-      }
-      remainingBytes -= object.size();
-      listener.onProgress(object.size(), remainingBytes);
+  private boolean isIntact(ArchiveObject object) throws IOException {
+    try {
+      archive.verify(object);
+      return true;
+    } catch (DamagedArchiveException e) {
+      listener.onProblem(String.valueOf(e.getMessage()));
+      return false;
     }
-    catalog = catalog.withDamaged(damaged);
   }
 }

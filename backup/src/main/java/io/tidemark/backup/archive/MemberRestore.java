@@ -4,7 +4,9 @@ import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.clusterconfig.model.RestoreConfig;
 import io.tidemark.member.config.RaftMemberConfig;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.Objects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,21 +27,25 @@ public final class MemberRestore {
           LOG.atWarn().addKeyValue("error", problem).log("skipping an object of the archive");
 
   private final RestoreConfig config;
-  private final Catalog catalog;
+  private final String timeline;
   private final RestorePoint point;
   private final long stateId;
+
+  /** Objects that are uploaded after the point was chosen must not change it. */
+  private final long lastIndex;
 
   /** The revision at which the new cluster starts, or 0 to keep the restored one. */
   private final long newRevision;
 
   private MemberRestore(RestoreConfig config, Archive archive) throws IOException {
     this.config = config;
-    this.catalog =
-        new ArchiveVerifier(archive, archive.catalog(config.timeline(), TIMELINE_FLAG), WARNINGS)
-            .verifyOverlaps();
+    Catalog catalog = archive.catalog(config.timeline(), TIMELINE_FLAG);
+    this.timeline = catalog.timeline();
     this.point =
         config.revision() == 0 ? RestorePoint.LATEST : RestorePoint.ofRevision(config.revision());
-    this.stateId = RestorePlan.find(archive, catalog, point).stateId();
+    RestorePlan plan = RestorePlan.find(archive, catalog, point, WARNINGS);
+    this.stateId = plan.stateId();
+    this.lastIndex = plan.chain().end().lastIndex();
     // Clients may have seen any timeline, such as that of an earlier restore. Rounding lets members
     // agree although the old cluster is still running.
     long step = config.bumpRevision();
@@ -50,15 +56,22 @@ public final class MemberRestore {
   public static MemberRestore plan(RestoreConfig config) throws IOException {
     try (Archive archive = Archive.open(config.url(), config.keyFile())) {
       return new MemberRestore(config, archive);
+    } catch (UncheckedIOException e) {
+      throw Objects.requireNonNull(e.getCause());
     }
   }
 
   private static long highestRevision(Archive archive) throws IOException {
     long revision = 0;
     for (String timeline : archive.timelines()) {
-      for (ArchiveObject object : archive.catalog(timeline, TIMELINE_FLAG).objects()) {
-        revision = Math.max(revision, object.revision());
-      }
+      Catalog catalog = new Catalog(archive, timeline);
+      long newest = catalog.snapshots().mapToLong(ArchiveObject::lastIndex).max().orElse(0);
+      revision =
+          catalog
+              .from(newest)
+              .objects()
+              .mapToLong(ArchiveObject::revision)
+              .reduce(revision, Math::max);
     }
     return revision;
   }
@@ -71,13 +84,14 @@ public final class MemberRestore {
   /** Creates the data directory. Blocks for as long as that takes. */
   public void run(RaftMemberConfig member) throws IOException {
     LOG.atInfo()
-        .addKeyValue("timeline", catalog.timeline())
+        .addKeyValue("timeline", timeline)
         .addKeyValue("point", point)
         .log("restoring from the archive");
 
     Path scratch = member.dataDirectory().resolve(SnapshotRestore.SCRATCH_DIRECTORY);
     try (Archive archive = Archive.open(config.url(), config.keyFile());
         ArchiveRestorer restorer = new ArchiveRestorer(archive, scratch, WARNINGS)) {
+      Catalog catalog = new Catalog(archive, timeline).upTo(lastIndex);
       ArchiveRestorer.Result result = restorer.restore(catalog, point, member.mvccLimits());
       if (result.plan().stateId() != stateId) {
         throw new IOException(

@@ -1,11 +1,9 @@
 package io.tidemark.backup.archive;
 
+import io.tidemark.backup.archive.ArchiveObject.Kind;
 import io.tidemark.backup.archive.Catalog.Chain;
-import io.tidemark.statemachine.stamp.LogDigest;
-import io.tidemark.statemachine.stamp.TimeSearch;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
@@ -14,102 +12,106 @@ import org.jspecify.annotations.Nullable;
 /**
  * The objects that lead to a point in a timeline.
  *
- * @param segments those that follow the snapshot, up to the one in which the point lies
+ * @param catalog lists the objects
+ * @param chain starts with the snapshot to load, and ends with the object in which the point lies
+ * @param bytes the stored size of that snapshot and the segments
  * @param lastIndex no later entry is applied
  * @param revision no later revision is created
  */
-public record RestorePlan(
-    ArchiveObject snapshot, List<ArchiveObject> segments, long lastIndex, long revision) {
+public record RestorePlan(Catalog catalog, Chain chain, long bytes, long lastIndex, long revision) {
   /**
-   * Finds a point in the chains of a catalog. For a time, this reads the segments in which that
-   * time may lie.
+   * Finds a point in a catalog. For a revision or the latest state, this normally lists the
+   * segments only from the preceding snapshot on.
    *
    * @throws IOException with a user-facing message, which has the nearest point that can be
    *     restored
    */
-  public static RestorePlan find(Archive archive, Catalog catalog, RestorePoint point)
+  static RestorePlan find(
+      Archive archive, Catalog catalog, RestorePoint point, ArchiveListener listener)
       throws IOException {
-    List<Chain> chains = catalog.chains();
+    boolean isTime = !point.time().equals(Instant.MAX);
+    long revision = point.revision();
+    long fromIndex =
+        isTime
+            ? 0
+            : catalog
+                .snapshots()
+                .filter(s -> catalog.isUsable(s) && s.revision() <= revision)
+                .mapToLong(ArchiveObject::lastIndex)
+                .max()
+                .orElse(0);
+    Catalog listed = catalog.from(fromIndex);
+    ChainFinder finder = new ArchiveVerifier(archive, listed, listener).verifyOverlaps(revision);
+    if (fromIndex > 0 && finder.hasUnjoinedSegment()) {
+      // The snapshot may be on a branch, and only earlier objects can tell.
+      listed = catalog;
+      finder = new ArchiveVerifier(archive, listed, listener).verifyOverlaps(revision);
+    }
+    List<Chain> chains = finder.chains();
     if (chains.isEmpty()) {
       throw new IOException("cannot restore " + point + ": no snapshot can be read");
     }
-    if (!point.time().equals(Instant.MAX)) {
-      return findTime(archive, catalog, chains, point);
+    if (isTime) {
+      return new ArchiveTimeSearch(archive, listed, point).find(chains);
     }
-    Chain chain = last(chains, candidate -> candidate.start().revision() <= point.revision());
+    Chain chain = last(chains, candidate -> candidate.start().revision() <= revision);
     if (chain == null
         || (point.equals(RestorePoint.LATEST)
-            ? catalog.gapAfter(chain) != null
-            : chain.end().revision() < point.revision())) {
-      throw unreachable(catalog, chain, point);
+            ? chain.next() != null
+            : chain.end().revision() < revision)) {
+      throw unreachable(catalog, chains, chain, point);
     }
-    return of(chain, Long.MAX_VALUE, point.revision());
+    return of(listed, chain, chain.start(), Long.MAX_VALUE, revision);
   }
 
-  private static RestorePlan findTime(
-      Archive archive, Catalog catalog, List<Chain> chains, RestorePoint point) throws IOException {
-    long time = point.time().toEpochMilli();
-    TimeSearch search = new TimeSearch(time, Math.max(time, System.currentTimeMillis()));
-    for (Chain chain : chains) {
-      long[] previous = {chain.start().time().toEpochMilli()};
-      boolean isOpen = search.add(chain.start().lastIndex(), previous[0]);
-      for (int i = 0; isOpen && i < chain.segments().size(); i++) {
-        ArchiveObject segment = chain.segments().get(i);
-        long end = segment.time().toEpochMilli();
-        if (!segment.isOrdered() || (previous[0] <= time && time < end)) {
-          archive.readSegment(
-              segment,
-              (index, entry) -> {
-                if (!entry.commands().isEmpty()) {
-                  previous[0] = LogDigest.timeAfter(previous[0], entry.commands());
-                  search.add(index, previous[0]);
-                }
-                return true;
-              });
-        }
-        previous[0] = end;
-        isOpen = search.add(segment.lastIndex(), end);
-      }
-    }
-    long next = search.result();
-    Chain chain = last(chains, candidate -> candidate.start().lastIndex() < next);
-    if (chain != null && next <= chain.end().lastIndex()) {
-      return of(chain, next - 1, Long.MAX_VALUE);
-    }
-    // The archive does not have the next change, so only the listed times are certain.
-    for (Chain candidate : chains) {
-      for (ArchiveObject bound : List.of(candidate.end(), candidate.start())) {
-        if (bound.time().toEpochMilli() == time) {
-          return of(candidate, bound.lastIndex(), Long.MAX_VALUE);
-        }
-      }
-    }
-    throw unreachable(catalog, chain, point);
+  /** Follows a chain from one of its snapshots before a point to that point. */
+  static RestorePlan of(
+      Catalog catalog, Chain chain, ArchiveObject from, long lastIndex, long revision)
+      throws IOException {
+    var path =
+        new Catalog.Visitor() {
+          ArchiveObject snapshot = from;
+          ArchiveObject end = from;
+          long size;
+
+          @Override
+          public boolean visit(ArchiveObject object) {
+            if (object.kind() == Kind.SNAPSHOT) {
+              snapshot = object;
+              size = 0;
+            } else if (object.firstIndex() > lastIndex) {
+              return false;
+            }
+            end = object;
+            size += object.size();
+            return end.lastIndex() <= lastIndex && end.revision() <= revision;
+          }
+        };
+    catalog.walk(chain, from, path);
+    return new RestorePlan(
+        catalog,
+        new Chain(path.snapshot, path.end, chain.branches(), null),
+        path.size,
+        lastIndex,
+        revision);
   }
 
-  private static RestorePlan of(Chain chain, long lastIndex, long revision) {
-    ArchiveObject snapshot =
-        Objects.requireNonNull(
-            last(chain.snapshots(), s -> s.lastIndex() <= lastIndex && s.revision() <= revision));
-    List<ArchiveObject> segments = new ArrayList<>();
-    ArchiveObject reached = snapshot;
-    for (ArchiveObject segment : chain.segments()) {
-      if (segment.lastIndex() > snapshot.lastIndex()
-          && reached.lastIndex() < lastIndex
-          && reached.revision() <= revision) {
-        segments.add(segment);
-        reached = segment;
-      }
-    }
-    return new RestorePlan(snapshot, segments, lastIndex, revision);
+  ArchiveObject snapshot() {
+    return chain.start();
+  }
+
+  /** Visits the segments that follow the snapshot, up to the one in which the point lies. */
+  void forEachSegment(Catalog.Visitor visitor) throws IOException {
+    catalog.walk(
+        chain, snapshot(), object -> object.kind() == Kind.SNAPSHOT || visitor.visit(object));
   }
 
   /** Describes why a point is after the end of a chain, or before the first one if that is null. */
-  private static IOException unreachable(
-      Catalog catalog, @Nullable Chain chain, RestorePoint point) {
+  static IOException unreachable(
+      Catalog catalog, List<Chain> chains, @Nullable Chain chain, RestorePoint point) {
     String cause =
         chain == null
-            ? "the oldest restorable point is " + describe(catalog.chains().get(0).start())
+            ? "the oldest restorable point is " + describe(chains.get(0).start())
             : Objects.requireNonNullElse(
                     catalog.gapAfter(chain),
                     "the archive ends earlier (it also does if the cluster has been idle since)")
@@ -122,7 +124,7 @@ public record RestorePlan(
     return "revision " + object.revision() + " at " + object.time();
   }
 
-  private static <T> @Nullable T last(List<T> list, Predicate<T> filter) {
+  static <T> @Nullable T last(List<T> list, Predicate<T> filter) {
     return list.stream().filter(filter).reduce((first, second) -> second).orElse(null);
   }
 
@@ -131,7 +133,7 @@ public record RestorePlan(
    * the same while the archive grows, once the archive has a later revision.
    */
   public long stateId() {
-    ArchiveObject end = segments.isEmpty() ? snapshot : segments.get(segments.size() - 1);
+    ArchiveObject end = chain.end();
     return end.revision() > revision ? end.end().hash() + revision : end.end().hash();
   }
 }

@@ -2,17 +2,16 @@ package io.tidemark.backup.archive;
 
 import io.tidemark.backup.archive.ArchiveObject.Kind;
 import io.tidemark.backup.archive.ArchiveObject.State;
+import io.tidemark.backup.archive.Catalog.Chain;
 import io.tidemark.clusterconfig.model.BackupConfig;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,13 +23,20 @@ import org.jspecify.annotations.Nullable;
  */
 final class TimelineMaintainer {
   private static final int DELETE_PAGE_SIZE = 1000;
+  private static final int MAX_VERIFIED_SNAPSHOTS = 100;
 
   private final Archive archive;
   private final BackupConfig config;
   private final TimelineWriter writer;
 
-  /** The damage of each object that has been read. One that is overwritten becomes another key. */
+  /** The damage of recently read snapshots. One that is overwritten becomes another key. */
   private final Map<ArchiveObject, Optional<String>> verified = new HashMap<>();
+
+  /** The segments from the newest snapshot up to this index have been read, and were intact. */
+  private long verifiedIndex;
+
+  /** The sum of their hash codes, which changes if one is overwritten. */
+  private long verifiedHash;
 
   private long verifiedSinceMillis;
 
@@ -52,51 +58,77 @@ final class TimelineMaintainer {
   /** Lists the objects that a restore of the end would use, and reads those that are new. */
   Status check() throws IOException {
     State end = writer.end();
-    List<ArchiveObject> snapshots = archive.list(Kind.SNAPSHOT, writer.timeline(), 0);
+    Catalog all = new Catalog(archive, writer.timeline());
     ArchiveObject newest =
-        snapshots.stream()
+        all.snapshots()
             .filter(snapshot -> snapshot.lastIndex() <= end.index())
             .max(ArchiveObject.OLDEST_FIRST)
             .orElse(null);
     if (newest == null) {
       return new Status(null, "timeline " + writer.timeline() + " has no snapshot");
     }
-    List<ArchiveObject> segments =
-        archive.list(Kind.SEGMENT, writer.timeline(), newest.lastIndex() + 1);
-    List<ArchiveObject> needed = new ArrayList<>(List.of(newest));
-    State state = end;
-    for (int i = segments.size() - 1; i >= 0; i--) {
-      if (segments.get(i).end().equals(state)) {
-        needed.add(segments.get(i));
-        state = segments.get(i).start();
-      }
-    }
-    if (!state.equals(newest.end())) {
-      return new Status(null, "no object leads to log entry " + state.index());
-    }
-    if (!needed.stream().allMatch(object -> object.keyId().equals(archive.currentKeyId()))) {
-      return new Status(null, null);
-    }
+    Catalog catalog = all.from(newest.lastIndex());
     List<String> problems = new ArrayList<>();
-    Catalog catalog = new Catalog(writer.timeline(), List.of(newest), segments, Set.of());
-    if (!Collections.disjoint(
-        needed, new ArchiveVerifier(archive, catalog, problems::add).verifyOverlaps().damaged())) {
-      return new Status(null, problems.get(0));
+    Chain chain =
+        new ArchiveVerifier(archive, catalog, problems::add)
+            .verifyOverlaps(Long.MAX_VALUE)
+            .chainTo(end);
+    if (chain == null || !chain.start().end().equals(newest.end())) {
+      return new Status(
+          null,
+          problems.isEmpty()
+              ? "no chain of objects leads to log entry " + end.index()
+              : problems.get(0));
     }
     // An idle cluster keeps its snapshot, which can decay without the store noticing.
     if (writer.elapsedMillis() - verifiedSinceMillis > config.snapshotInterval().toMillis()) {
       verified.clear();
+      verifiedIndex = 0;
       verifiedSinceMillis = writer.elapsedMillis();
     }
-    verified
-        .keySet()
-        .retainAll(Stream.concat(snapshots.stream(), needed.stream()).collect(Collectors.toSet()));
-    for (ArchiveObject object : needed) {
-      if (damage(object).isPresent()) {
-        return new Status(null, damage(object).get());
-      }
+    return verify(catalog, chain, newest);
+  }
+
+  private Status verify(Catalog catalog, Chain chain, ArchiveObject snapshot) throws IOException {
+    boolean[] hasCurrentKey = {snapshot.keyId().equals(archive.currentKeyId())};
+    long[] hash = {0};
+    catalog.walk(
+        chain,
+        snapshot,
+        object -> {
+          if (object.kind() == Kind.SEGMENT) {
+            hasCurrentKey[0] &= object.keyId().equals(archive.currentKeyId());
+            hash[0] += object.lastIndex() <= verifiedIndex ? object.hashCode() : 0;
+          }
+          return true;
+        });
+    if (!hasCurrentKey[0]) {
+      return new Status(null, null);
     }
-    return new Status(newest, null);
+    Optional<String> damage = damage(snapshot);
+    if (damage.isPresent()) {
+      return new Status(null, damage.get());
+    }
+    if (hash[0] != verifiedHash) {
+      verifiedIndex = 0;
+      verifiedHash = 0;
+    }
+    try {
+      catalog.walk(
+          chain,
+          snapshot,
+          object -> {
+            if (object.kind() == Kind.SEGMENT && object.lastIndex() > verifiedIndex) {
+              archive.verify(object);
+              verifiedIndex = object.lastIndex();
+              verifiedHash += object.hashCode();
+            }
+            return true;
+          });
+      return new Status(snapshot, null);
+    } catch (DamagedArchiveException e) {
+      return new Status(null, e.getMessage());
+    }
   }
 
   private Optional<String> damage(ArchiveObject object) throws IOException {
@@ -107,6 +139,9 @@ final class TimelineMaintainer {
         damage = Optional.empty();
       } catch (DamagedArchiveException e) {
         damage = Optional.of(String.valueOf(e.getMessage()));
+      }
+      if (verified.size() == MAX_VERIFIED_SNAPSHOTS) {
+        verified.clear();
       }
       verified.put(object, damage);
     }
@@ -119,27 +154,32 @@ final class TimelineMaintainer {
    */
   void deleteExpired() throws IOException {
     long windowStart = writer.elapsedMillis() - config.retention().toMillis();
-    List<ArchiveObject> old =
-        archive.list(Kind.SNAPSHOT, writer.timeline(), 0).stream()
-            .filter(snapshot -> snapshot.elapsedMillis() < windowStart)
-            .sorted(ArchiveObject.OLDEST_FIRST)
-            .toList();
-    if (old.isEmpty()) {
+    Listing snapshots = archive.list(Kind.SNAPSHOT, writer.timeline(), 0);
+    Predicate<ArchiveObject> isOld = snapshot -> snapshot.elapsedMillis() < windowStart;
+    ArchiveObject kept =
+        snapshots.stream().filter(isOld).max(ArchiveObject.OLDEST_FIRST).orElse(null);
+    if (kept == null) {
       return;
     }
-    ArchiveObject kept = old.get(old.size() - 1);
-    if ((old.size() == 1 && segmentsUpTo(kept, 1).isEmpty())
+    Iterator<ArchiveObject> older =
+        snapshots.stream()
+            .filter(s -> isOld.test(s) && ArchiveObject.OLDEST_FIRST.compare(s, kept) < 0)
+            .iterator();
+    if ((!older.hasNext() && segmentsUpTo(kept, 1).isEmpty())
         || isOnBranch(kept)
         || damage(kept).isPresent()) {
       return;
     }
     // Snapshots go first, so that an interruption leaves none without its segments.
-    List<ArchiveObject> expired = old.subList(0, old.size() - 1);
+    while (older.hasNext()) {
+      archive.delete(older.next());
+    }
+    List<ArchiveObject> expired;
     do {
+      expired = segmentsUpTo(kept, DELETE_PAGE_SIZE);
       for (ArchiveObject object : expired) {
         archive.delete(object);
       }
-      expired = segmentsUpTo(kept, DELETE_PAGE_SIZE);
     } while (!expired.isEmpty() && !Thread.currentThread().isInterrupted());
   }
 

@@ -9,7 +9,7 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.statemachine.stamp.LogDigest;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -102,15 +102,18 @@ final class TimelineWriter {
 
   /** Stores list only forwards, so this looks ever further back instead of listing all segments. */
   private static @Nullable ArchiveObject newestObject(
-      Archive archive, RaftMember member, String timeline) throws IOException {
-    List<ArchiveObject> snapshots = archive.list(Kind.SNAPSHOT, timeline, 0);
-    List<ArchiveObject> segments = List.of();
+      Archive archive, RaftMember member, String timeline) {
+    Optional<ArchiveObject> snapshot =
+        archive.list(Kind.SNAPSHOT, timeline, 0).stream().max(ArchiveObject.OLDEST_FIRST);
+    Optional<ArchiveObject> segment = Optional.empty();
     long from = appliedIndex(member);
-    for (long distance = LOOK_BACK_ENTRIES; segments.isEmpty() && from >= 0; distance *= 16) {
+    for (long distance = LOOK_BACK_ENTRIES; segment.isEmpty() && from >= 0; distance *= 16) {
       from -= distance;
-      segments = archive.list(Kind.SEGMENT, timeline, Math.max(0, from));
+      segment =
+          archive.list(Kind.SEGMENT, timeline, Math.max(0, from)).stream()
+              .max(ArchiveObject.OLDEST_FIRST);
     }
-    return Stream.concat(snapshots.stream(), segments.stream())
+    return Stream.concat(snapshot.stream(), segment.stream())
         .max(ArchiveObject.OLDEST_FIRST)
         .orElse(null);
   }
@@ -152,8 +155,8 @@ final class TimelineWriter {
    * the backup goes on. That is this one if there are neither.
    */
   synchronized TimelineWriter resume() throws IOException {
-
-    for (ArchiveObject segment : archive.list(Kind.SEGMENT, timeline, tail.lastIndex())) {
+    Listing.Cursor segments = archive.list(Kind.SEGMENT, timeline, tail.lastIndex()).after("");
+    for (ArchiveObject segment = segments.poll(); segment != null; segment = segments.poll()) {
       if (attempted != null && segment.name().equals(attempted.name())) {
         tail = attempted;
       } else if (!segment.end().equals(tail.end())) {

@@ -16,8 +16,10 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
@@ -89,19 +91,20 @@ final class DirectoryObjectStore implements ObjectStore {
   /** Reads the attributes only of files that can be listed, because a directory may have many. */
   private void collect(String prefix, String startAfter, int limit, TreeMap<String, Item> first)
       throws IOException {
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(root.resolve(prefix))) {
-      for (Path file : files) {
-        String name = prefix + file.getFileName();
-        boolean isAfterStart = name.compareTo(startAfter) > 0;
-        if ((!isAfterStart && !startAfter.startsWith(name))
-            || (first.size() == limit && name.compareTo(first.lastKey()) > 0)) {
-          continue;
+    // With startAfter itself and one name beyond the limit, a directory of files is read once.
+    long batch = limit + 2L;
+    NavigableSet<String> names = firstNames(prefix, startAfter, "", batch);
+    while (!names.isEmpty()) {
+      for (String name : names) {
+        if (first.size() == limit && name.compareTo(first.lastKey()) > 0) {
+          return;
         }
         try {
-          BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
+          BasicFileAttributes attributes =
+              Files.readAttributes(root.resolve(name), BasicFileAttributes.class);
           if (attributes.isDirectory()) {
             collect(name + "/", startAfter, limit, first);
-          } else if (isAfterStart) {
+          } else if (name.compareTo(startAfter) > 0) {
             first.put(
                 name, new Item(name, attributes.size(), attributes.lastModifiedTime().toString()));
           }
@@ -112,11 +115,35 @@ final class DirectoryObjectStore implements ObjectStore {
           first.pollLastEntry();
         }
       }
+      if (names.size() < batch) {
+        return;
+      }
+      names = firstNames(prefix, startAfter, names.last(), batch);
+    }
+  }
+
+  /** Returns the first entries after {@code previous} that can be or contain a listed object. */
+  private NavigableSet<String> firstNames(
+      String prefix, String startAfter, String previous, long limit) throws IOException {
+    NavigableSet<String> names = new TreeSet<>();
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(root.resolve(prefix))) {
+      for (Path file : files) {
+        String name = prefix + file.getFileName();
+        if ((name.compareTo(startAfter) > 0 || startAfter.startsWith(name))
+            && name.compareTo(previous) > 0
+            && (names.size() < limit || name.compareTo(names.last()) < 0)) {
+          names.add(name);
+          if (names.size() > limit) {
+            names.pollLast();
+          }
+        }
+      }
     } catch (NoSuchFileException e) {
       // No object has this prefix.
     } catch (DirectoryIteratorException e) {
       throw e.getCause();
     }
+    return names;
   }
 
   @Override

@@ -86,6 +86,39 @@ final class ArchiveTest {
                 out));
   }
 
+  private Catalog catalogOf(List<ArchiveObject> objects) throws IOException {
+    for (ArchiveObject object : objects) {
+      upload(plainArchive(), object, "");
+    }
+    return new Catalog(plainArchive(), TIMELINE);
+  }
+
+  private RestorePlan plan(Catalog catalog, RestorePoint point) throws IOException {
+    return RestorePlan.find(plainArchive(), catalog, point, problem -> fail(problem));
+  }
+
+  private static List<String> names(ArchiveObject... objects) {
+    return Stream.of(objects).map(ArchiveObject::name).toList();
+  }
+
+  private static List<String> names(RestorePlan plan) throws IOException {
+    List<String> names = new ArrayList<>(names(plan.snapshot()));
+    plan.forEachSegment(segment -> names.add(segment.name()));
+    return names;
+  }
+
+  @Test
+  void snapshotOnOneSideOfAForkDoesNotHideIt() throws IOException {
+    Catalog catalog =
+        catalogOf(List.of(snapshot(state(2)), segment(3, 4), snapshot(state(4)), segment(5, 8)));
+    upload(plainArchive(), segment(state(2), new State(6, -1)), "copy");
+    List<String> problems = new ArrayList<>();
+    assertThrows(
+        IOException.class,
+        () -> RestorePlan.find(plainArchive(), catalog, RestorePoint.LATEST, problems::add));
+    assertTrue(problems.get(0).contains("different copies"), problems::toString);
+  }
+
   @Test
   void nameAndContentsOfASegmentHaveTheDocumentedFormat() throws IOException {
     ArchiveObject segment = segment(5, 6);
@@ -201,19 +234,27 @@ final class ArchiveTest {
   }
 
   @Test
-  void chainsBypassDeadEndsAndEndAtGaps() {
+  void chainsBypassDeadEndsAndEndAtGaps() throws IOException {
     List<ArchiveObject> snapshots =
         Stream.of(2, 16, 20, 30).map(index -> snapshot(state(index))).toList();
     List<ArchiveObject> segments =
         List.of(segment(1, 2), segment(3, 10), segment(11, 16), segment(11, 20), segment(31, 40));
-    Catalog catalog = new Catalog(TIMELINE, snapshots, segments, Set.of());
+    Catalog catalog = catalogOf(Stream.concat(snapshots.stream(), segments.stream()).toList());
+    List<List<String>> chains = new ArrayList<>();
+    for (Catalog.Chain chain : catalog.chains()) {
+      List<String> names = new ArrayList<>();
+      catalog.walk(chain, chain.start(), object -> names.add(object.name()));
+      chains.add(names);
+    }
     assertEquals(
         List.of(
-            new Catalog.Chain(
-                List.of(snapshots.get(0), snapshots.get(2)),
-                List.of(segment(3, 10), segment(11, 20))),
-            new Catalog.Chain(List.of(snapshots.get(3)), List.of(segment(31, 40)))),
-        catalog.chains());
+            names(snapshots.get(0), segment(3, 10), segment(11, 20), snapshots.get(2)),
+            names(snapshots.get(3), segment(31, 40))),
+        chains);
+    // The newest snapshot before this revision is on the dead end.
+    assertEquals(
+        names(snapshots.get(0), segment(3, 10), segment(11, 20)),
+        names(plan(catalog, RestorePoint.ofRevision(32))));
     assertEquals(
         "log entries 21 to 30 are missing between "
             + segment(11, 20).name()
@@ -225,19 +266,15 @@ final class ArchiveTest {
   @Test
   void segmentOfAnotherHistoryIsNeverJoined() throws IOException {
     ArchiveObject foreign = segment(new State(2, -1), new State(5, -2));
-    Catalog catalog =
-        new Catalog(TIMELINE, List.of(snapshot(state(2))), List.of(foreign), Set.of());
-    assertEquals(List.of(), catalog.chains().get(0).segments());
+    Catalog catalog = catalogOf(List.of(snapshot(state(2)), foreign));
+    assertEquals(state(2), catalog.chains().get(0).end().end());
     assertEquals(
         "cannot restore the latest state: "
             + foreign.name()
             + " does not continue the history of "
             + snapshot(state(2)).name()
             + "; the last restorable point is revision 4 at 2027-01-15T08:00:02.123Z",
-        assertThrows(
-                IOException.class,
-                () -> RestorePlan.find(plainArchive(), catalog, RestorePoint.LATEST))
-            .getMessage());
+        assertThrows(IOException.class, () -> plan(catalog, RestorePoint.LATEST)).getMessage());
   }
 
   @ParameterizedTest
@@ -250,17 +287,18 @@ final class ArchiveTest {
     upload(archive, segment(late.end(), new State(5, -2)), isFork ? "b" : "a");
     upload(archive, segment(3, 6), "a");
     List<String> problems = new ArrayList<>();
-    Catalog catalog =
-        new ArchiveVerifier(archive, archive.catalog(null, ""), problems::add).verifyOverlaps();
+    ChainFinder finder =
+        new ArchiveVerifier(archive, archive.catalog(null, ""), problems::add)
+            .verifyOverlaps(Long.MAX_VALUE);
     assertEquals(isFork ? 1 : 0, problems.size(), problems::toString);
-    assertEquals(isFork ? 2 : 6, catalog.chains().get(0).end().lastIndex());
+    assertEquals(isFork ? 2 : 6, finder.chains().get(0).end().lastIndex());
 
     // The remedy leaves one history.
     archive.delete(late);
-    catalog =
+    ArchiveVerifier.Result result =
         new ArchiveVerifier(archive, archive.catalog(null, ""), problem -> fail(problem))
             .verifyAll();
-    assertEquals(6, catalog.chains().get(0).end().lastIndex());
+    assertEquals(6, result.chains().get(0).end().lastIndex());
   }
 
   @Test
@@ -285,28 +323,26 @@ final class ArchiveTest {
       objects.add(snapshot(state(index)));
       objects.add(segment(index + 1, index + 2));
     }
-    Catalog whole =
-        new Catalog(
-            TIMELINE,
-            objects.stream().filter(o -> o.kind() == Kind.SNAPSHOT).toList(),
-            objects.stream().filter(o -> o.kind() == Kind.SEGMENT).toList(),
-            Set.of());
+    List<ArchiveObject> listed = catalogOf(objects).objects().toList();
     for (int mask = 0; mask < 1 << objects.size(); mask++) {
       Set<ArchiveObject> damaged = new HashSet<>();
-      BitSet.valueOf(new long[] {mask}).stream().forEach(bit -> damaged.add(objects.get(bit)));
-      Catalog catalog = whole.withDamaged(damaged);
+      BitSet.valueOf(new long[] {mask}).stream().forEach(bit -> damaged.add(listed.get(bit)));
+      Catalog catalog = new Catalog(plainArchive(), TIMELINE);
+      damaged.forEach(catalog::markDamaged);
       for (int revision = 3; revision <= 21; revision++) {
         long wanted = revision;
         RestorePoint point = RestorePoint.ofRevision(wanted);
         if (catalog.chains().stream()
             .noneMatch(c -> c.start().revision() <= wanted && wanted <= c.end().revision())) {
-          assertThrows(IOException.class, () -> RestorePlan.find(plainArchive(), catalog, point));
+          assertThrows(IOException.class, () -> plan(catalog, point));
           continue;
         }
-        RestorePlan plan = RestorePlan.find(plainArchive(), catalog, point);
+        RestorePlan plan = plan(catalog, point);
         ArchiveObject reached = plan.snapshot();
         assertTrue(reached.revision() <= wanted && !damaged.contains(reached));
-        for (ArchiveObject segment : plan.segments()) {
+        List<ArchiveObject> segments = new ArrayList<>();
+        plan.forEachSegment(segments::add);
+        for (ArchiveObject segment : segments) {
           assertEquals(reached.end(), segment.start());
           assertFalse(damaged.contains(segment));
           reached = segment;

@@ -84,7 +84,7 @@ public record ArchiveFixture(String url, Path keyFile, Path scratch) {
   /** Lists the segments of the only timeline. */
   List<ArchiveObject> segments() {
     try (Archive archive = Archive.open(url, keyFile)) {
-      return archive.catalog(null, "--timeline").segments();
+      return archive.catalog(null, "--timeline").segments().toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -26,8 +26,10 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -70,9 +72,9 @@ final class ArchiveRecoveryIT {
     return hash;
   }
 
-  private Catalog catalog(String timeline) {
+  private List<ArchiveObject> list(String timeline, Function<Catalog, Stream<ArchiveObject>> kind) {
     try (Archive opened = Archive.open(archive.url(), archive.keyFile())) {
-      return opened.catalog(timeline, "--timeline");
+      return kind.apply(opened.catalog(timeline, "--timeline")).toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -105,7 +107,7 @@ final class ArchiveRecoveryIT {
         "the expiry of all but one snapshot",
         TIMEOUT,
         () ->
-            catalog(timeline).objects().stream()
+            list(timeline, Catalog::objects).stream()
                 .map(ArchiveObject::revision)
                 .toList()
                 .equals(List.of(lost.revision())));
@@ -204,14 +206,15 @@ final class ArchiveRecoveryIT {
     for (int loss = 1; loss <= 5; loss++) {
       putAndArchive("first", "v" + loss);
       Hash live = putAndArchive("second", "v" + loss);
-      Catalog catalog = catalog(timeline);
-      Path snapshot = file(catalog.snapshots().get(catalog.snapshots().size() - 1));
-      Path segment = file(catalog.segments().get(catalog.segments().size() - 1));
+      List<ArchiveObject> snapshots = list(timeline, Catalog::snapshots);
+      List<ArchiveObject> segments = list(timeline, Catalog::segments);
+      Path snapshot = file(snapshots.get(snapshots.size() - 1));
+      Path segment = file(segments.get(segments.size() - 1));
       switch (loss) {
         case 1 -> Files.delete(segment);
         case 2 -> Files.write(segment, new byte[(int) Files.size(segment)]);
         case 3 -> Files.write(snapshot, new byte[0]);
-        case 4 -> Files.delete(file(catalog.segments().get(catalog.segments().size() - 2)));
+        case 4 -> Files.delete(file(segments.get(segments.size() - 2)));
         default -> Files.move(Path.of(archive.url()), directory.resolve("moved"));
       }
       long losses = loss;
@@ -221,7 +224,7 @@ final class ArchiveRecoveryIT {
           TIMEOUT,
           () ->
               !archive.ranges().isEmpty()
-                  && catalog(timeline).snapshots().stream()
+                  && list(timeline, Catalog::snapshots).stream()
                       .anyMatch(s -> s.revision() == live.revision()));
       assertEquals(live, archive.restoreAndHash("--latest"));
     }
@@ -242,7 +245,7 @@ final class ArchiveRecoveryIT {
           TIMEOUT,
           () -> {
             put("key", "waiting");
-            return catalog(first.timeline()).snapshots().stream()
+            return list(first.timeline(), Catalog::snapshots).stream()
                 .reduce((older, newer) -> newer)
                 .filter(
                     s -> Duration.between(Instant.now().plus(offset), s.time()).abs().toDays() == 0)
@@ -277,5 +280,47 @@ final class ArchiveRecoveryIT {
                   .out();
           assertTrue(read.contains("\"mod_revision\":" + hash.revision() + ","), read);
         });
+
+    assertEveryCommandRefusesARepeatedTime();
+  }
+
+  private void assertEveryCommandRefusesARepeatedTime() {
+    Instant time = Instant.ofEpochMilli(System.currentTimeMillis()).plus(Duration.ofMinutes(4));
+    long first = putWithClockAhead(Duration.ofMinutes(5)) - 1;
+    putWithClockAhead(Duration.ofMinutes(2));
+    long second = putWithClockAhead(Duration.ofMinutes(8)) - 1;
+    String endpoint = "--endpoints=" + cluster.endpoint(0);
+    String expected =
+        "Error: the time %s is ambiguous, because a clock went back or the members' clocks differ; it can mean revision %d or revision %d; give a revision instead, with --rev for get, or --to-revision for revert and backup restore"
+            .formatted(time, first, second);
+    for (var result :
+        List.of(
+            TidemarkctlRunner.of(endpoint, "get", "key", "--at=" + time).run(),
+            TidemarkctlRunner.of(
+                    endpoint, "revert", "key", "--to-time=" + time, "--plan-dir=" + directory)
+                .run(),
+            archive.run("restore", "--to-time=" + time, "--output=" + directory.resolve("out")))) {
+      assertEquals(expected, result.err().strip());
+      assertEquals(1, result.exitCode());
+    }
+  }
+
+  /** Returns the first revision that has the time of the new clock. */
+  private long putWithClockAhead(Duration offset) {
+    cluster.clock(0).setOffset(offset);
+    long[] revision = {0};
+    Await.until(
+        "a segment with the new clock",
+        TIMEOUT,
+        () -> {
+          revision[0] = putAndArchive("key", "waiting").revision();
+          List<ArchiveObject> segments = archive.segments();
+          return Duration.between(
+                      Instant.now().plus(offset), segments.get(segments.size() - 1).time())
+                  .abs()
+                  .toMinutes()
+              == 0;
+        });
+    return revision[0];
   }
 }

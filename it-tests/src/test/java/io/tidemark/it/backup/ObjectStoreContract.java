@@ -90,6 +90,23 @@ abstract class ObjectStoreContract {
   }
 
   @Test
+  void pagesOfOneObjectCrossEmptiedAndSimilarPrefixes() throws IOException {
+    List<String> all = List.of("a/t.2/1", "a/t.3/1", "a/t.4/1", "a/t/1", "a/t/2", "a/u");
+    for (String name : all) {
+      put(name, random(1));
+    }
+    for (String name : List.of("a/b/1", "a/c/1", "a/d/1")) {
+      put(name, random(1));
+      store.delete(name);
+    }
+    String previous = "";
+    for (String name : all) {
+      assertEquals(List.of(name), names("a/", previous, 1));
+      previous = name;
+    }
+  }
+
+  @Test
   void aFailedPutChangesNothing() throws IOException {
     byte[] old = random(10);
     put("a/old", old);

@@ -79,7 +79,7 @@ final class RestoreChecker {
     Range last = ranges.get(ranges.size() - 1);
     List<ArchiveObject> objects;
     try (Archive opened = Archive.open(archive.url(), archive.keyFile())) {
-      objects = opened.catalog(timeline, "--timeline").objects();
+      objects = opened.catalog(timeline, "--timeline").objects().toList();
     }
     Predicate<ArchiveObject> isListedEnd =
         object -> object.revision() == last.to() && object.time().equals(last.toTime());
@@ -184,7 +184,11 @@ final class RestoreChecker {
   private @Nullable ModelState restore(String point, @Nullable Boolean succeeds) {
     Path file = archive.scratch().resolve("restored.db");
     Result result = archive.run("restore", "--timeline=" + timeline, point, "--output=" + file);
-    if (succeeds != null) {
+    // The time of a wrong clock can be ambiguous, even if it is the bound of a range.
+    boolean isAmbiguous =
+        result.err().contains(" is ambiguous")
+            && isWrong(Instant.parse(point.substring(point.indexOf('=') + 1)));
+    if (succeeds != null && !isAmbiguous) {
       assertEquals(succeeds ? 0 : 1, result.exitCode(), () -> describe(point) + result.describe());
     }
     try {

@@ -228,7 +228,7 @@ final class S3BackupIT {
   private void assertSegmentsAreConsecutive() throws IOException {
     List<ArchiveObject> segments = archive.segments();
     try (Archive opened = Archive.open(archive.url(), null)) {
-      assertEquals(1, opened.catalog(null, "--timeline").snapshots().size());
+      assertEquals(1, opened.catalog(null, "--timeline").snapshots().count());
     }
     for (int i = 1; i < segments.size(); i++) {
       assertEquals(segments.get(i - 1).end(), segments.get(i).start());

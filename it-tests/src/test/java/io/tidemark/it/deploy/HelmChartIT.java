@@ -305,7 +305,9 @@ final class HelmChartIT {
             if (timelines.size() <= position) {
               return null;
             }
-            return archive.catalog(timelines.get(position), "--timeline").objects().stream()
+            return archive
+                    .catalog(timelines.get(position), "--timeline")
+                    .objects()
                     .anyMatch(object -> object.revision() >= revision)
                 ? timelines.get(position)
                 : null;

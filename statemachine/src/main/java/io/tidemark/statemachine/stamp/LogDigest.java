@@ -69,7 +69,10 @@ public record LogDigest(long checksum, long timeMillis, long orderedIndex, long 
    * the previous clock may have been the wrong one.
    */
   public static long timeAfter(long previousMillis, ByteString entry) {
-    long proposed = EntryCodec.peekTimeMillis(entry);
+    return timeAfter(previousMillis, EntryCodec.peekTimeMillis(entry));
+  }
+
+  static long timeAfter(long previousMillis, long proposed) {
     return proposed != 0 && proposed < previousMillis - CLOCK_TOLERANCE_MILLIS
         ? proposed
         : Math.max(proposed, previousMillis);

@@ -4,7 +4,6 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.SystemTable;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -55,31 +54,10 @@ public final class StampTable {
   }
 
   /**
-   * Returns the revision that was current at a time, by the rule of {@link TimeSearch}. Empty if
-   * that revision is compacted, or cannot be determined because revisions have no time.
-   *
-   * @param nowMillis the present, at least {@code timeMillis}
-   */
-  public static OptionalLong revisionAt(ReadView view, long timeMillis, long nowMillis) {
-    TimeSearch search = new TimeSearch(timeMillis, nowMillis);
-    long ordered = Math.max(LogDigest.load(view).orderedRevision(), oldestRevision(view));
-    forEach(
-        view, 0, stamp -> stamp.last() < ordered && search.add(stamp.first(), stamp.timeMillis()));
-    forEach(
-        view,
-        skipTo(view, ordered, timeMillis),
-        stamp -> search.add(stamp.first(), stamp.timeMillis()) && stamp.timeMillis() <= timeMillis);
-    long revision = Math.min(search.result() - 1, view.revision());
-    // Revision 1 is the empty store, which has no stamp.
-    boolean isKnown = revision == 1 ? view.compactRevision() <= 1 : find(view, revision) != null;
-    return isKnown ? OptionalLong.of(revision) : OptionalLong.empty();
-  }
-
-  /**
    * Finds the last revision with at most the given time by binary search, or else returns {@code
    * from}, from which on the times must not decrease.
    */
-  private static long skipTo(ReadView view, long from, long timeMillis) {
+  static long skipTo(ReadView view, long from, long timeMillis) {
     long low = from;
     long high = view.revision();
     while (low < high) {
@@ -94,7 +72,7 @@ public final class StampTable {
     return low;
   }
 
-  private static long oldestRevision(ReadView view) {
+  static long oldestRevision(ReadView view) {
     return Math.max(1, view.compactRevision());
   }
 }

@@ -18,7 +18,8 @@ public final class HistoryClient {
   /**
    * Returns the revision that was current at a time.
    *
-   * @throws CommandException if the time is in the future, or the server cannot tell the revision
+   * @throws CommandException if the time is ambiguous or in the future, or the server cannot tell
+   *     the revision
    */
   public static long revisionAt(ClusterConnection connection, Instant time, boolean linearizable) {
     long millis = time.toEpochMilli();
@@ -62,6 +63,9 @@ public final class HistoryClient {
     try {
       return connection.callWithTokenRefresh(() -> rpc.apply(connection.console()));
     } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() == Status.Code.FAILED_PRECONDITION) {
+        throw CommandException.failure(String.valueOf(e.getStatus().getDescription()));
+      }
       if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
         throw e;
       }

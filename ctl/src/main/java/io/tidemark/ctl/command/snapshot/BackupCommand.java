@@ -15,6 +15,7 @@ import io.tidemark.ctl.command.CliCommand;
 import io.tidemark.ctl.output.TextTable;
 import io.tidemark.mvcc.model.MvccLimits;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +23,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -87,6 +89,8 @@ public final class BackupCommand {
         return 0;
       } catch (IOException e) {
         throw SnapshotCommand.toCommandException(e);
+      } catch (UncheckedIOException e) {
+        throw SnapshotCommand.toCommandException(Objects.requireNonNull(e.getCause()));
       }
     }
 
@@ -103,18 +107,16 @@ public final class BackupCommand {
     }
 
     /** Prints the restorable ranges. */
-    void print(List<Catalog> catalogs) {
+    void print(List<Catalog.Chain> chains) {
       List<List<String>> rows = new ArrayList<>();
-      for (Catalog catalog : catalogs) {
-        for (Catalog.Chain chain : catalog.chains()) {
-          rows.add(
-              List.of(
-                  catalog.timeline(),
-                  Long.toString(chain.start().revision()),
-                  TimeArgument.format(chain.start().time().toEpochMilli()),
-                  Long.toString(chain.end().revision()),
-                  TimeArgument.format(chain.end().time().toEpochMilli())));
-        }
+      for (Catalog.Chain chain : chains) {
+        rows.add(
+            List.of(
+                chain.start().timeline(),
+                Long.toString(chain.start().revision()),
+                TimeArgument.format(chain.start().time().toEpochMilli()),
+                Long.toString(chain.end().revision()),
+                TimeArgument.format(chain.end().time().toEpochMilli())));
       }
       out()
           .print(
@@ -150,20 +152,26 @@ public final class BackupCommand {
 
     @Override
     void run(Archive archive) throws IOException {
-      List<Catalog> catalogs = new ArrayList<>();
+      List<Catalog.Chain> chains = new ArrayList<>();
+      boolean needsKeyFile = false;
       List<String> ids = timeline == null ? archive.timelines() : List.of(timeline);
       if (ids.isEmpty()) {
         throw new IOException(Archive.NO_SNAPSHOT);
       }
       for (String id : ids) {
         Catalog catalog = archive.catalog(id, TIMELINE_FLAG);
-        catalogs.add(
-            namesOnly ? catalog : new ArchiveVerifier(archive, catalog, this).verifyChains());
+        if (namesOnly) {
+          chains.addAll(catalog.chains());
+        } else {
+          ArchiveVerifier.Result intact =
+              new ArchiveVerifier(archive, catalog, this).verifyChains();
+          chains.addAll(intact.chains());
+          needsKeyFile |= intact.needsKeyFile();
+        }
       }
       bar().finish();
-      print(catalogs);
-      if (!namesOnly
-          && catalogs.stream().flatMap(c -> c.objects().stream()).anyMatch(archive::needsKeyFile)) {
+      print(chains);
+      if (needsKeyFile) {
         err().println("The encrypted objects were not checked; give --key-file to read them");
       }
     }
@@ -177,13 +185,13 @@ public final class BackupCommand {
     @Override
     void run(Archive archive) throws IOException {
       Catalog catalog = archive.catalog(timeline, TIMELINE_FLAG);
-      Catalog intact;
+      ArchiveVerifier.Result intact;
       try {
         intact = new ArchiveVerifier(archive, catalog, this).verifyAll();
       } finally {
         bar().finish();
       }
-      print(List.of(intact));
+      print(intact.chains());
       if (problems > 0) {
         throw new IOException(
             "found "
@@ -191,8 +199,8 @@ public final class BackupCommand {
                 + (problems == 1 ? " problem" : " problems")
                 + "; only the listed ranges can be restored");
       }
-      String size = GoFormat.formatSize(catalog.bytes());
-      err().println("Verified " + catalog.objects().size() + " objects, " + size);
+      String size = GoFormat.formatSize(intact.bytes());
+      err().println("Verified " + intact.objects() + " objects, " + size);
     }
   }
 

@@ -13,6 +13,7 @@ import io.tidemark.api.tidemarkpb.MembersRequest;
 import io.tidemark.api.tidemarkpb.MembersResponse;
 import io.tidemark.api.tidemarkpb.RevisionTimeRequest;
 import io.tidemark.api.tidemarkpb.RevisionTimeResponse;
+import io.tidemark.common.concurrent.StepoutClock;
 import io.tidemark.member.status.StatusReporter;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.KeyRange;
@@ -21,10 +22,13 @@ import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
+import io.tidemark.statemachine.stamp.RevisionSearch;
 import io.tidemark.statemachine.stamp.RevisionStamp;
 import io.tidemark.statemachine.stamp.StampTable;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@code tidemarkpb.Console}. By default, reads are serializable rather than
@@ -37,6 +41,9 @@ public record ConsoleService(
 
   /** A soft limit on the size of a History response, because values may be large. */
   private static final int MAX_HISTORY_BYTES = 4 << 20;
+
+  /** The search for a time yields its thread after this many rows, which take milliseconds. */
+  private static final int STAMPS_PER_TASK = 10_000;
 
   private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[] {0});
 
@@ -148,6 +155,7 @@ public record ConsoleService(
             response.addVersions(keyVersion.setDeleted(true));
           } else {
             response.addVersions(keyVersion.setKv(version.kv()));
+            view.reserveResponseBytes(2L * version.kv().getSerializedSize()); // as read and as sent
             bytes[0] += version.kv().getSerializedSize();
           }
           return true;
@@ -157,22 +165,50 @@ public record ConsoleService(
 
   /** Any authenticated user may call this, so the response names no user and no key. */
   private void revisionTime(RevisionTimeRequest request, Responder responder) {
+    long now = StepoutClock.nowMillis();
+    long time = request.getTimeMillis();
+    if (request.getRevision() == 0 && time >= 0 && time <= now) {
+      search(new RevisionSearch(time, now), request.getLinearizable(), now, responder);
+    } else {
+      readStamps(
+          request.getLinearizable(),
+          responder,
+          view -> CompositeMessage.of(describeRevision(view, request.getRevision(), now)));
+    }
+  }
+
+  private void search(RevisionSearch search, boolean linearizable, long now, Responder responder) {
+    readStamps(
+        linearizable,
+        responder,
+        view -> {
+          RevisionSearch.Result result = search.advance(view, STAMPS_PER_TASK);
+          if (result == null) {
+            search(search, false, now, responder);
+          } else if (result.ambiguity() != null) {
+            responder.fail(Status.FAILED_PRECONDITION.withDescription(result.ambiguity()));
+          } else {
+            return CompositeMessage.of(describeRevision(view, result.revision(), now));
+          }
+          return null;
+        });
+  }
+
+  private void readStamps(
+      boolean linearizable,
+      Responder responder,
+      Function<ReadView, @Nullable CompositeMessage> reader) {
     context
         .readHandler()
         .read(
-            request.getLinearizable(),
+            linearizable,
             context.readExecutors().scans(),
             RequiredPermission.AUTHENTICATED,
             responder,
-            view -> CompositeMessage.of(revisionTime(view, request)));
+            reader);
   }
 
-  private RevisionTimeResponse revisionTime(ReadView view, RevisionTimeRequest request) {
-    long now = System.currentTimeMillis();
-    long revision = request.getRevision();
-    if (revision == 0 && request.getTimeMillis() >= 0 && request.getTimeMillis() <= now) {
-      revision = StampTable.revisionAt(view, request.getTimeMillis(), now).orElse(0);
-    }
+  private RevisionTimeResponse describeRevision(ReadView view, long revision, long now) {
     RevisionStamp stamp = StampTable.find(view, revision);
     RevisionStamp oldest = StampTable.ceiling(view, 0);
     return RevisionTimeResponse.newBuilder()
