@@ -69,7 +69,7 @@ final class HttpWiring {
             }));
 
     if (config.http().gateway()) {
-      new GatewayHandler(methods, context.readExecutors().scans()).register(clientRouter);
+      new GatewayHandler(methods).register(clientRouter);
       new ConsoleAssetHandler().register(clientRouter);
     }
     if (config.http().pprof() || config.logging().level() == LoggingConfig.Level.DEBUG) {

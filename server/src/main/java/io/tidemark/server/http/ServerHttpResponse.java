@@ -40,8 +40,8 @@ public record ServerHttpResponse(
     return of(status, JSON, body);
   }
 
-  /** Returns a 200 response that streams newline-delimited JSON. */
-  public static ServerHttpResponse jsonLines(StreamingBody streamingBody) {
+  /** Returns a 200 response that streams one JSON document, or one on each line. */
+  public static ServerHttpResponse streamingJson(StreamingBody streamingBody) {
     return new ServerHttpResponse(200, JSON, ByteString.EMPTY, Map.of(), streamingBody);
   }
 

@@ -20,9 +20,26 @@ public interface StreamingBody {
      * Sends a chunk. The sink's queue is unbounded, so the producer must apply backpressure by
      * tracking its unwritten bytes.
      *
+     * @param last whether the chunk ends a message
      * @param onWritten runs on the event loop when the write has completed or failed
      */
-    void write(ByteString chunk, Runnable onWritten);
+    void write(ByteString chunk, boolean last, Runnable onWritten);
+
+    /** Returns whether the sink can mark the boundaries of a message only if it knows its size. */
+    default boolean needsSize() {
+      return false;
+    }
+
+    /**
+     * Announces the size of a message that takes several writes, if the sink {@link #needsSize}.
+     */
+    default void beginMessage(long bytes) {}
+
+    /**
+     * Closes the connection or resets the stream, which tells the client that the body is
+     * incomplete.
+     */
+    void abort();
 
     /** Ends the body. */
     void end();

@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection that was upgraded to the WebSocket protocol (RFC 6455). Each write is one text
- * message, without a trailing newline; {@link #end} closes the connection.
+ * A connection that was upgraded to the WebSocket protocol (RFC 6455). Messages are sent as text,
+ * with one frame for each write and without a trailing newline; {@link #end} closes the connection.
  *
  * <p>Confined to the connection's event loop.
  */

@@ -441,9 +441,13 @@ public final class ReadHandler {
       responder.fail(Status.CANCELLED);
     } catch (RevisionException e) {
       responder.fail(KvReader.toEtcdError(e));
-    } catch (OutOfMemoryError | ResponseTooLargeException e) {
-      // Network buffers have their own limit, separate from the heap. A response that does not fit
-      // fails only this call, not the member.
+    } catch (OutOfMemoryError e) {
+      // Only the lack of a direct buffer can be survived. The JVM exits if the heap is exhausted.
+      if (!String.valueOf(e.getMessage()).contains("direct")) {
+        throw e;
+      }
+      responder.fail(RpcStatus.RESPONSE_TOO_LARGE);
+    } catch (ResponseTooLargeException e) {
       responder.fail(RpcStatus.RESPONSE_TOO_LARGE);
     } catch (RuntimeException e) {
       responder.failInternal(e);

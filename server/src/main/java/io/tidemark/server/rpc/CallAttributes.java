@@ -31,7 +31,7 @@ public final class CallAttributes {
   public static final Attributes.Key<ResponseLimiter.Factory> RESPONSE_LIMITERS =
       Attributes.Key.create("tidemark-response-limiters");
 
-  /** Writes a response in parts. Absent for the calls of the JSON gateway. */
+  /** Writes a response in parts; present on every call. */
   public static final Attributes.Key<MessagePartWriter> PART_WRITER =
       Attributes.Key.create("tidemark-part-writer");
 

@@ -4,13 +4,13 @@ import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 
 /**
- * Writes a gRPC response message in parts. grpc-java itself copies a whole message into network
- * buffers before it sends the first byte.
+ * Writes a response message in parts. grpc-java itself copies a whole message into network buffers
+ * before it sends the first byte.
  */
 @FunctionalInterface
 public interface MessagePartWriter {
   /**
-   * Writes bytes to a call's HTTP/2 stream, after its response headers. May be called from any
+   * Writes whole fields of the message, after the call's response headers. May be called from any
    * thread; does not block.
    *
    * @param headers the call's request metadata
@@ -18,4 +18,9 @@ public interface MessagePartWriter {
    *     ends first
    */
   void write(Metadata headers, ByteString part, Runnable onWritten);
+
+  /** Returns the bytes that precede a message of the given size. */
+  default ByteString prefix(int size) {
+    return ByteString.EMPTY;
+  }
 }

@@ -16,7 +16,6 @@ import io.tidemark.common.flow.FairExecutor;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.server.transport.limits.ResponseLimiter;
-import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
@@ -218,6 +217,22 @@ public final class Responder extends CallStageTimer {
     }
   }
 
+  /**
+   * Sends the only response of a read, or drops it and runs {@code retry}; see {@link #reserve}.
+   */
+  public void sendOrRetry(MessageLite message, Runnable retry) {
+    if (reserve(message.getSerializedSize(), retry)) {
+      sendAndClose(message);
+    }
+  }
+
+  /** Gives up the capacity that {@link #reserve} has asked for, if there is no longer a message. */
+  public void cancelReservation() {
+    synchronized (lock) {
+      releaseIfWritten();
+    }
+  }
+
   public void sendAndClose(MessageLite message) {
     sendAndClose(CompositeMessage.of(message));
   }
@@ -256,9 +271,8 @@ public final class Responder extends CallStageTimer {
     }
   }
 
-  /** Returns whether the transport supports {@link #beginMessage}. */
-  public boolean canSendInParts() {
-    return attributes().get(CallAttributes.PART_WRITER) != null;
+  private MessagePartWriter partWriter() {
+    return Objects.requireNonNull(attributes().get(CallAttributes.PART_WRITER));
   }
 
   /**
@@ -280,10 +294,7 @@ public final class Responder extends CallStageTimer {
             .grpcMetrics()
             .onMessageSentInParts(call.getMethodDescriptor().getFullMethodName(), size);
         countSent(size);
-        // gRPC over HTTP/2, "Length-Prefixed-Message": the compression flag, and the length.
-        sendPart(
-            ByteString.copyFrom(ByteBuffer.allocate(5).put((byte) 0).putInt(size).array())
-                .concat(first));
+        sendPart(partWriter().prefix(size).concat(first));
       }
     }
   }
@@ -294,7 +305,7 @@ public final class Responder extends CallStageTimer {
       if (isOpen()) {
         partUnwritten = true;
         limiter().onUnsent(part.size(), () -> false);
-        Objects.requireNonNull(attributes().get(CallAttributes.PART_WRITER))
+        partWriter()
             .write(
                 headers,
                 part,

@@ -8,10 +8,17 @@ import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.tidemark.server.rpc.MessagePartWriter;
 import io.tidemark.server.transport.limits.SendProgressTracker;
+import java.nio.ByteBuffer;
 
 /** Writes the parts of a message as DATA frames, beside the frames that grpc-netty writes. */
 record Http2PartWriter(ChannelHandlerContext ctx, Http2ConnectionHandler http2)
     implements MessagePartWriter {
+
+  /** gRPC over HTTP/2, "Length-Prefixed-Message": the compression flag, and the length. */
+  @Override
+  public ByteString prefix(int size) {
+    return ByteString.copyFrom(ByteBuffer.allocate(5).put((byte) 0).putInt(size).array());
+  }
 
   @Override
   public void write(Metadata headers, ByteString part, Runnable onWritten) {

@@ -1,6 +1,7 @@
 package io.tidemark.server.transport;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Metadata;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -32,8 +33,11 @@ import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.http.StreamingBody;
 import io.tidemark.server.http.WebSocket;
+import io.tidemark.server.rpc.CallAttributes;
+import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.transport.limits.Budget;
 import io.tidemark.server.transport.limits.ConnectionLimiter;
+import io.tidemark.server.transport.limits.ResponseLimiter;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -297,13 +301,15 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     StreamingBody streamingBody = response.streamingBody();
     boolean keepAlive = request.keepAlive() && (streamingBody == null || request.chunked());
     if (streamingBody == null) {
-      completeAfterWrite(write(ctx, request, response, keepAlive), ctx, request, keepAlive);
+      completeAfterWrite(
+          chargeAndWrite(ctx, request, response, keepAlive), ctx, request, keepAlive);
     } else if (response.status() == HttpResponseStatus.SWITCHING_PROTOCOLS.code()) {
       streamingBody.start(upgrade(ctx, request, response));
     } else {
       writeHead(ctx, request, response, keepAlive);
       streamingBody.start(
-          new StreamingBodySink(ctx, last -> completeAfterWrite(last, ctx, request, keepAlive)));
+          new StreamingBodySink(
+              ctx, request.chunked(), last -> completeAfterWrite(last, ctx, request, keepAlive)));
     }
   }
 
@@ -372,6 +378,26 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
       var unusedShutdown = socket.shutdownOutput();
     }
     var unused = ctx.executor().schedule(() -> ctx.close(), LINGER_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  /** Charges a large body, such as the metrics, to the budget of responses until it is written. */
+  private ChannelFuture chargeAndWrite(
+      ChannelHandlerContext ctx,
+      PendingRequest request,
+      ServerHttpResponse response,
+      boolean keepAlive) {
+    int bytes = response.body().size();
+    if (bytes <= Responder.UNTRACKED_RESPONSE_BYTES || request.rejected()) {
+      return write(ctx, request, response, keepAlive);
+    }
+    ResponseLimiter limiter =
+        CallAttributes.newResponseLimiter(
+            request.context().attributes(), requestLimiter.flow(), new Metadata(), false);
+    if (!limiter.acquireNow(bytes)) {
+      return write(ctx, request, HttpErrorResponses.tooManyRequests(), keepAlive);
+    }
+    limiter.onUnsent(bytes, () -> false);
+    return write(ctx, request, response, keepAlive).addListener(written -> limiter.release());
   }
 
   private static ChannelFuture write(

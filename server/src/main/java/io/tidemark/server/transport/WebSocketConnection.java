@@ -8,6 +8,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.websocketx.CloseWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.ContinuationWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.CorruptedWebSocketFrameException;
 import io.netty.handler.codec.http.websocketx.PingWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.PongWebSocketFrame;
@@ -22,6 +23,7 @@ import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import io.tidemark.server.http.WebSocket;
 import io.tidemark.server.transport.limits.Budget;
+import io.tidemark.server.transport.limits.ConnectionLimiter;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -60,6 +62,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
 
   private @Nullable ByteString pendingPing;
   private boolean pongInFlight;
+  private boolean sendingFragments;
 
   /** The timeout of the incomplete message, even if it has elapsed; null if there is none. */
   private @Nullable Future<?> timer;
@@ -199,15 +202,27 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
   }
 
   @Override
-  public void write(ByteString line, Runnable onWritten) {
+  public void write(ByteString chunk, boolean last, Runnable onWritten) {
     if (closed) {
       onWritten.run();
       return;
     }
-    int length = line.size();
-    ByteString text = line.byteAt(length - 1) == '\n' ? line.substring(0, length - 1) : line;
-    ctx.writeAndFlush(new TextWebSocketFrame(StreamingBodySink.wrap(text)))
-        .addListener(written -> onWritten.run());
+    int length = chunk.size();
+    boolean newline = last && chunk.byteAt(length - 1) == '\n';
+    ByteBuf text = StreamingBodySink.wrap(newline ? chunk.substring(0, length - 1) : chunk);
+    WebSocketFrame frame =
+        sendingFragments
+            ? new ContinuationWebSocketFrame(last, 0, text)
+            : new TextWebSocketFrame(last, 0, text);
+    sendingFragments = !last;
+    ctx.writeAndFlush(frame).addListener(written -> onWritten.run());
+  }
+
+  @Override
+  public void abort() {
+    if (!closed) {
+      ConnectionLimiter.closeNow(ctx.channel());
+    }
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.tidemark.server.testing;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
@@ -76,15 +77,32 @@ public final class RawWebSocket implements AutoCloseable {
     if (first < 0) {
       return "EOF";
     }
-    int length = in.readUnsignedByte();
-    length = length == 126 ? in.readUnsignedShort() : length == 127 ? (int) in.readLong() : length;
-    byte[] payload = in.readNBytes(length);
+    byte[] payload = readPayload();
+    if (first == TEXT) {
+      ByteArrayOutputStream text = new ByteArrayOutputStream();
+      text.write(payload);
+      do {
+        first = in.readUnsignedByte();
+        text.write(readPayload());
+      } while (first == 0);
+      if (first != FINAL) {
+        throw new IOException("unexpected frame " + first + " in a fragmented message");
+      }
+      return text.toString(UTF_8);
+    }
     return switch (first) {
       case FINAL | TEXT -> new String(payload, UTF_8);
-      case FINAL | CLOSE -> length == 0 ? "close" : "close " + ByteBuffer.wrap(payload).getShort();
+      case FINAL | CLOSE ->
+          payload.length == 0 ? "close" : "close " + ByteBuffer.wrap(payload).getShort();
       case FINAL | 10 -> "pong " + new String(payload, UTF_8);
       default -> throw new IOException("unexpected frame " + first);
     };
+  }
+
+  private byte[] readPayload() throws IOException {
+    int length = in.readUnsignedByte();
+    return in.readNBytes(
+        length == 126 ? in.readUnsignedShort() : length == 127 ? (int) in.readLong() : length);
   }
 
   @Override

@@ -234,7 +234,7 @@ final class RequestRoutingTest {
         .addClientStreaming(ConsoleGrpc.getMembersMethod(), this::respondOnce)
         .addClientStreaming(WatchGrpc.getWatchMethod(), this::respondOnce);
     HttpRouter router = new HttpRouter();
-    new GatewayHandler(methods, Runnable::run).register(router);
+    new GatewayHandler(methods).register(router);
     String url = (wire == Wire.TLS ? "https" : "http") + "://127.0.0.1:";
     int httpPort = TestPortAllocator.take();
     TransportServer server =

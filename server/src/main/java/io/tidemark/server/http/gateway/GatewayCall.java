@@ -1,9 +1,7 @@
 package io.tidemark.server.http.gateway;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.Message;
+import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -12,17 +10,12 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.tidemark.server.http.HttpRequestContext;
 import io.tidemark.server.http.ServerHttpResponse;
-import io.tidemark.server.http.StreamingBody;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.GrpcServerMetrics;
 import io.tidemark.server.rpc.RawRequest;
-import io.tidemark.server.rpc.RpcStatus;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import io.tidemark.server.rpc.Responder;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -43,30 +36,23 @@ import org.slf4j.LoggerFactory;
  * <p>Confined to the connection's event loop, except that any thread may send, close, request
  * messages and query the state of the call.
  */
-final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> implements StreamingBody {
+final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
   private static final Logger LOG = LoggerFactory.getLogger(GatewayCall.class);
-  private static final int DEFAULT_READY_THRESHOLD_BYTES = 64 * 1024;
 
-  /**
-   * Protobuf recursion limit for parsing a response. Above the 100 levels allowed in a request,
-   * because the response to a nested Txn adds levels for its results.
-   */
-  private static final int MAX_RESPONSE_DEPTH = 200;
-
-  /** Unary responses of at least this size are encoded to JSON off the event loop. */
-  private static final int OFFLOAD_THRESHOLD_BYTES = 64 * 1024;
+  /** The heap that a queued message takes, besides its bytes. */
+  private static final int MESSAGE_OVERHEAD_BYTES = 96;
 
   private final GatewayRoute gatewayRoute;
   private final MethodDescriptor<RawRequest, CompositeMessage> method;
   private final HttpRequestContext context;
   private final ScheduledExecutorService eventLoop;
-  private final Executor encodeExecutor;
+  private final JsonResponseWriter responseWriter;
+  private final Attributes attributes;
   private final JsonRequestReader requestReader;
   private final GrpcServerMetrics.@Nullable CallMetrics callMetrics;
-  private final CompletableFuture<ServerHttpResponse> httpResponse = new CompletableFuture<>();
   private final AtomicInteger requestedMessages = new AtomicInteger();
   private final AtomicLong unsentBytes = new AtomicLong();
-  private volatile int readyThresholdBytes = DEFAULT_READY_THRESHOLD_BYTES;
+  private volatile int readyThresholdBytes = Responder.UNTRACKED_RESPONSE_BYTES;
   private volatile boolean cancelled;
 
   private Listener<RawRequest> listener = new Listener<>() {};
@@ -77,35 +63,34 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
   private @Nullable ScheduledFuture<?> deadline;
 
   /** The response of a unary call, held until the call is closed. */
-  private @Nullable CompositeMessage unaryResponse;
-
-  /**
-   * JSON lines of a streaming response, queued until the transport starts the HTTP body. They count
-   * as unsent bytes for {@link #isReady}.
-   */
-  private final Deque<ByteString> pendingLines = new ArrayDeque<>();
-
-  private boolean endPending;
-  private @Nullable Sink sink;
+  private ByteString unaryResponse = ByteString.EMPTY;
 
   GatewayCall(
       GatewayRoute gatewayRoute,
       MethodDescriptor<RawRequest, CompositeMessage> method,
       HttpRequestContext context,
       JsonRequestReader requestReader,
-      Executor encodeExecutor,
       GrpcServerMetrics.@Nullable CallMetrics callMetrics) {
     this.gatewayRoute = gatewayRoute;
     this.method = method;
     this.context = context;
     this.eventLoop = CallAttributes.eventLoop(context.attributes());
     this.requestReader = requestReader;
-    this.encodeExecutor = encodeExecutor;
     this.callMetrics = callMetrics;
+    this.responseWriter = new JsonResponseWriter(gatewayRoute, eventLoop);
+    this.attributes =
+        context.attributes().toBuilder()
+            .set(CallAttributes.PART_WRITER, (headers, part, onWritten) -> send(part, onWritten))
+            .set(
+                CallAttributes.RESPONSE_LIMITERS,
+                (flow, headers, watch) ->
+                    CallAttributes.newResponseLimiter(context.attributes(), flow, headers, watch)
+                        .withOverhead(JsonResponseWriter::chunkBytes))
+            .build();
   }
 
   CompletableFuture<ServerHttpResponse> response() {
-    return httpResponse;
+    return responseWriter.response();
   }
 
   /**
@@ -135,7 +120,7 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
           eventLoop.schedule(() -> cancel(deadlineExceeded), timeoutNanos, TimeUnit.NANOSECONDS);
     }
     context.onDone(this::onRequestDone);
-    context.onDisconnect(() -> cancel(Status.CANCELLED.withDescription("context canceled")));
+    context.onDisconnect(this::onDisconnect);
   }
 
   @Override
@@ -185,12 +170,19 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
     if (callMetrics != null) {
       callMetrics.outboundMessage(-1);
     }
+    ByteString bytes = message.toByteString();
     if (!gatewayRoute.serverStreaming()) {
-      CallAttributes.execute(eventLoop, () -> unaryResponse = message);
+      CallAttributes.execute(eventLoop, () -> unaryResponse = ended ? ByteString.EMPTY : bytes);
       return;
     }
-    unsentBytes.addAndGet(message.size());
-    CallAttributes.execute(eventLoop, () -> sendLine(message));
+    int size = message.size() + MESSAGE_OVERHEAD_BYTES;
+    unsentBytes.addAndGet(size);
+    // A copy takes only the charged size, whereas the parts retain several objects for each event.
+    send(UnsafeByteOperations.unsafeWrap(bytes.toByteArray()), () -> onWritten(size));
+  }
+
+  private void send(ByteString bytes, Runnable onWritten) {
+    CallAttributes.execute(eventLoop, () -> responseWriter.write(bytes, onWritten));
   }
 
   @Override
@@ -200,7 +192,7 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
 
   @Override
   public boolean isReady() {
-    return !cancelled && unsentBytes.get() < readyThresholdBytes;
+    return !cancelled && !hasBacklog();
   }
 
   /**
@@ -224,40 +216,7 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
 
   @Override
   public Attributes getAttributes() {
-    return context.attributes();
-  }
-
-  @Override
-  public void start(Sink openSink) {
-    sink = openSink;
-    pendingLines.forEach(line -> write(openSink, line));
-    pendingLines.clear();
-    if (endPending) {
-      openSink.end();
-    }
-  }
-
-  private void sendLine(CompositeMessage message) {
-    if (ended) {
-      return;
-    }
-    ByteString line = JsonMessageCodec.encode("{\"result\":", parseResponse(message), "}\n");
-    unsentBytes.addAndGet(line.size() - message.size());
-    emit(line);
-  }
-
-  private void emit(ByteString line) {
-    Sink openSink = sink;
-    if (openSink != null) {
-      write(openSink, line);
-      return;
-    }
-    pendingLines.add(line);
-    httpResponse.complete(ServerHttpResponse.jsonLines(this));
-  }
-
-  private void write(Sink openSink, ByteString line) {
-    openSink.write(line, () -> onWritten(line.size()));
+    return attributes;
   }
 
   private void onWritten(int bytes) {
@@ -280,95 +239,44 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> impleme
     if (deadlineTimer != null) {
       deadlineTimer.cancel(false);
     }
-    boolean responseStarted = httpResponse.isDone();
-    if (responseStarted && !status.isOk()) {
-      ByteString line = ByteString.copyFromUtf8(JsonErrors.streamErrorLine(status));
-      unsentBytes.addAndGet(line.size());
-      emit(line);
-    }
-    if (responseStarted) {
-      endStream();
-    } else if (!status.isOk()) {
-      httpResponse.complete(
-          gatewayRoute.serverStreaming()
-              ? JsonErrors.streamError(status)
-              : JsonErrors.unaryError(status));
-    } else if (gatewayRoute.serverStreaming()) {
-      endStream();
-      httpResponse.complete(ServerHttpResponse.jsonLines(this));
-    } else {
-      endUnary();
-    }
+    responseWriter.end(status, unaryResponse);
+    unaryResponse = ByteString.EMPTY;
   }
 
-  private void endStream() {
-    endPending = true;
-    Sink openSink = sink;
-    if (openSink != null) {
-      openSink.end();
-    }
-  }
-
-  private void endUnary() {
-    CompositeMessage message = unaryResponse;
-    unaryResponse = null;
-    if (message == null) {
-      httpResponse.complete(
-          JsonErrors.unaryError(
-              Status.INTERNAL.withDescription("unary call completed without a response")));
-    } else if (message.size() < OFFLOAD_THRESHOLD_BYTES) {
-      respondWith(message);
-    } else {
-      try {
-
-        encodeExecutor.execute(() -> respondWith(message));
-      } catch (RejectedExecutionException full) {
-        httpResponse.complete(tooLarge());
-      }
-    }
-  }
-
-  /** Encodes a unary response and completes the HTTP response. May run on any thread. */
-  private void respondWith(CompositeMessage message) {
-    try {
-      httpResponse.complete(
-          ServerHttpResponse.json(200, JsonMessageCodec.encode("", parseResponse(message), "")));
-    } catch (OutOfMemoryError e) {
-      // Fail only this call; one oversized response should not stop the member.
-      httpResponse.complete(tooLarge());
-    } catch (RuntimeException e) {
-      httpResponse.completeExceptionally(e);
-    }
-  }
-
-  private static ServerHttpResponse tooLarge() {
-    return JsonErrors.unaryError(RpcStatus.RESPONSE_TOO_LARGE);
-  }
-
-  private Message parseResponse(CompositeMessage message) {
-    try {
-      CodedInputStream in = message.toByteString().newCodedInput();
-      in.setRecursionLimit(MAX_RESPONSE_DEPTH);
-      return gatewayRoute.responsePrototype().getParserForType().parseFrom(in);
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("failed to parse a locally produced response", e);
-    }
-  }
-
-  /** Cancels the call and notifies the listener. */
+  /**
+   * Cancels the call. The listener then releases the charge for its messages, so it is not notified
+   * before a backlog of them has been written or dropped.
+   */
   private void cancel(Status status) {
     if (ended) {
       return;
     }
     cancelled = true;
     end(status);
-    notifyListener(true);
+    if (!hasBacklog()) {
+      notifyListener(true);
+    }
+  }
+
+  private boolean hasBacklog() {
+    return unsentBytes.get() >= readyThresholdBytes;
+  }
+
+  private void onDisconnect() {
+    if (!ended) {
+      cancel(Status.CANCELLED.withDescription("context canceled"));
+      if (hasBacklog()) {
+        responseWriter.abort();
+      }
+      notifyListener(true);
+    }
   }
 
   /** Called when the response has been written or the client has disconnected. */
   private void onRequestDone() {
     cancel(Status.CANCELLED.withDescription("context canceled"));
-    notifyListener(false);
+    responseWriter.abort();
+    notifyListener(cancelled);
   }
 
   private void notifyListener(boolean wasCancelled) {

@@ -26,11 +26,8 @@ import org.slf4j.LoggerFactory;
  * The JSON gateway, the counterpart of etcd's grpc-gateway. Serves etcd's API under {@code /v3/}
  * and the legacy {@code /v3beta/}, the console's API under {@code /console/api/}, and policies
  * under {@code /tidemark/policy/}. May be called from any event loop.
- *
- * @param encodeExecutor encodes large responses to JSON
  */
-public record GatewayHandler(MethodRegistry methodRegistry, Executor encodeExecutor)
-    implements HttpHandler {
+public record GatewayHandler(MethodRegistry methodRegistry) implements HttpHandler {
   private static final Logger LOG = LoggerFactory.getLogger(GatewayHandler.class);
   private static final GatewayRoutes ETCD_ROUTES = GatewayRoutes.etcdRoutes();
   private static final Map<String, GatewayRoutes> ROUTES_BY_PREFIX =
@@ -79,7 +76,7 @@ public record GatewayHandler(MethodRegistry methodRegistry, Executor encodeExecu
                   if (lines != null) {
                     lines.start(socket);
                   } else {
-                    socket.write(response.body(), () -> {});
+                    socket.write(response.body(), true, () -> {});
                     socket.end();
                   }
                 },
@@ -119,7 +116,6 @@ public record GatewayHandler(MethodRegistry methodRegistry, Executor encodeExecu
               method.getMethodDescriptor(),
               request.context(),
               requestReader,
-              encodeExecutor,
               methodRegistry.grpcMetrics().startCall(gatewayRoute.method(), headers));
       if (socket != null) {
         socket.onMessage(call::deliverRequests);

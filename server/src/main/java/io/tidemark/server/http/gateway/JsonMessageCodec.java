@@ -1,24 +1,15 @@
 package io.tidemark.server.http.gateway;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
-import java.io.IOException;
-import java.io.OutputStreamWriter;
-import java.io.UncheckedIOException;
-import java.io.Writer;
-import java.nio.charset.StandardCharsets;
 
 /**
- * Converts between protobuf messages and JSON, using protobuf's JSON mapping with the field names
- * of the .proto files: bytes in base64, 64-bit integers as decimal strings, enums by name, and
- * unset fields omitted. Like etcd 3.7, the parser also accepts camel-case names and numeric enum
- * values, and ignores unknown fields and enum names. Stateless.
+ * Parses requests from JSON, using protobuf's JSON mapping with the field names of the .proto
+ * files. Like etcd 3.7, the parser also accepts camel-case names and numeric enum values, and
+ * ignores unknown fields and enum names. Stateless.
  */
 final class JsonMessageCodec {
-  private static final JsonFormat.Printer PRINTER =
-      JsonFormat.printer().preservingProtoFieldNames().omittingInsignificantWhitespace();
   private static final JsonFormat.Parser PARSER = JsonFormat.parser().ignoringUnknownFields();
 
   /**
@@ -27,20 +18,6 @@ final class JsonMessageCodec {
   private static final int MAX_VALUES = 65_536;
 
   private JsonMessageCodec() {}
-
-  /** Encodes a message as JSON, between an ASCII prefix and suffix. */
-  static ByteString encode(String prefix, Message message, String suffix) {
-    ByteString.Output out =
-        ByteString.newOutput(Math.max(256, message.getSerializedSize() * 3 / 2));
-    try (Writer writer = new OutputStreamWriter(out, StandardCharsets.UTF_8)) {
-      writer.write(prefix);
-      PRINTER.appendTo(message, writer);
-      writer.write(suffix);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    return out.toByteString();
-  }
 
   /**
    * Parses a message from JSON.

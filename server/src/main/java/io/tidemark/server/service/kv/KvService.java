@@ -69,7 +69,7 @@ public record KvService(ServiceContext context, int streamChunkBytes) {
     try {
       result = KvReader.range(view, request);
     } catch (ResponseTooLargeException e) {
-      if (!responder.canSendInParts() || !KvReader.canReadInChunks(request)) {
+      if (!KvReader.canReadInChunks(request)) {
         throw e;
       }
       context.store().counters().countRange();

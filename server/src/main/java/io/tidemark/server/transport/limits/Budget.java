@@ -62,6 +62,10 @@ public final class Budget {
   @GuardedBy("this")
   private long overdraft;
 
+  /** Whether the overdraft has had no room for a client that held little, and is still high. */
+  @GuardedBy("this")
+  private boolean overdraftExhausted;
+
   private record Holder(Flow flow, Account account) {}
 
   /**
@@ -264,6 +268,7 @@ public final class Budget {
         overdraftBytes = 0;
         long freedReserve = Math.max(0, Math.min(reserveBytes, bytes - size));
         add(size - bytes, -freedReserve);
+        overdraftExhausted &= used + overdraft > 2 * capacity;
         grantWaiters(null);
         // What a connection returns to the reserve goes to its own next waiter.
         Set<Permit> queue = freedReserve == 0 || waiters.isEmpty() ? null : waiters.get(holder());
@@ -310,10 +315,14 @@ public final class Budget {
 
     /**
      * Returns whether a permit is waiting whose client or connection holds no more than this one's,
-     * and this connection holds at least half as much as the average one.
+     * and this connection holds at least half as much as the average one. A permit in the overdraft
+     * also delays others once they have found no room there.
      */
     public boolean delaysWaiter() {
       synchronized (Budget.this) {
+        if (overdraftExhausted && overdraftBytes > 0) {
+          return true;
+        }
         Permit next = nextWaiter();
         return next != null
             && !next.holdsMoreThan(this)
@@ -326,12 +335,18 @@ public final class Budget {
      * goes into an overdraft.
      *
      * @return false if twice the capacity is in use, and this client holds a considerable part of
-     *     it
+     *     it, or the total would exceed four times the capacity
      */
     public boolean tryOverdraw(long additional) {
       synchronized (Budget.this) {
-        if (used + overdraft > 2 * capacity && clientBytes() > capacity / 8) {
-          return false;
+        if (used + overdraft > 2 * capacity) {
+          if (clientBytes() > capacity / 8) {
+            return false;
+          }
+          if (used + overdraft + additional > 4 * capacity) {
+            overdraftExhausted = true;
+            return false;
+          }
         }
         long excess = Math.max(0, Math.min(additional, used + additional - capacity * 2 / 3));
         add(additional, 0);

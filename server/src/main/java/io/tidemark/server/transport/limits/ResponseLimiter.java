@@ -4,6 +4,7 @@ import io.grpc.Metadata;
 import io.tidemark.common.flow.Flow;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +18,7 @@ public final class ResponseLimiter {
   private final Budget.Permit permit;
   private final StallDetector stallDetector;
   private final LongSupplier progress;
+  private LongUnaryOperator overhead = bytes -> 0;
   private StallDetector.@Nullable Transfer transfer;
 
   /** Whether the permit may hold or await bytes. Calls with small responses never take a lock. */
@@ -33,6 +35,16 @@ public final class ResponseLimiter {
     this.progress = progress;
   }
 
+  /** Also charges what the conversion of a response takes, given its size. Returns this limiter. */
+  public ResponseLimiter withOverhead(LongUnaryOperator overhead) {
+    this.overhead = overhead;
+    return this;
+  }
+
+  private long charge(long bytes) {
+    return bytes + overhead.applyAsLong(bytes);
+  }
+
   /**
    * Acquires the bytes of the next response, or waits; see {@link Budget.Permit#acquire}. A
    * response counts as at most two thirds of the budget. That admits one huge response at a time,
@@ -40,7 +52,8 @@ public final class ResponseLimiter {
    */
   public boolean acquire(long bytes, Runnable onGranted) {
     inUse = true;
-    return permit.acquire(Math.min(bytes, Math.max(1, permit.budgetCapacity() * 2 / 3)), onGranted);
+    return permit.acquire(
+        Math.min(charge(bytes), Math.max(1, permit.budgetCapacity() * 2 / 3)), onGranted);
   }
 
   /**
@@ -50,7 +63,7 @@ public final class ResponseLimiter {
    */
   public boolean acquireNow(long bytes) {
     inUse = true;
-    return permit.bytes() > 0 || permit.tryAdd(bytes) || permit.tryOverdraw(bytes);
+    return permit.bytes() > 0 || permit.tryAdd(charge(bytes)) || permit.tryOverdraw(charge(bytes));
   }
 
   /**
@@ -62,7 +75,7 @@ public final class ResponseLimiter {
     if (transfer == null) {
       inUse = true;
       if (permit.bytes() == 0) {
-        permit.hold(bytes);
+        permit.hold(charge(bytes));
       }
       transfer =
           stallDetector.begin(

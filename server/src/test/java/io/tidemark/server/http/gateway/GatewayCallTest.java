@@ -33,7 +33,6 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(30)
 class GatewayCallTest {
   private static final int CHUNK = 10_000;
-  private static final int HIGH_WATERMARK_BYTES = 64 * 1024;
 
   private final ScheduledExecutorService loop = Executors.newSingleThreadScheduledExecutor();
   private final HttpRequestContext requestContext =
@@ -78,10 +77,18 @@ class GatewayCallTest {
   private static final class SlowClient implements StreamingBody.Sink {
     private final List<ByteString> parts = new ArrayList<>();
     private final List<Runnable> unwritten = new ArrayList<>();
+    private int messages;
     private boolean ended;
+    private boolean aborted;
 
     @Override
-    public void write(ByteString part, Runnable written) {
+    public void abort() {
+      aborted = true;
+    }
+
+    @Override
+    public void write(ByteString part, boolean last, Runnable written) {
+      messages += last ? 1 : 0;
       parts.add(part);
       unwritten.add(written);
     }
@@ -125,7 +132,6 @@ class GatewayCallTest {
             method.getMethodDescriptor(),
             requestContext,
             new JsonRequestReader(gatewayRoute, ByteString.EMPTY, null, 1000),
-            Runnable::run,
             null);
     onLoop(
         () -> call.start(method.getServerCallHandler(), new Metadata(), GatewayHeaders.NO_TIMEOUT));
@@ -151,12 +157,24 @@ class GatewayCallTest {
     int first = flood.sent;
     onLoop(() -> Objects.requireNonNull(response.streamingBody()).start(client));
     assertEquals(first, flood.sent);
-    assertEquals(first, client.parts.size());
-    // At most the high watermark plus one message, enlarged by a third by base64.
-    assertTrue(client.bytes() < HIGH_WATERMARK_BYTES * 3 / 2, () -> "" + client.bytes());
+    assertEquals(1, client.parts.size());
+    assertTrue(client.bytes() < CHUNK, () -> "" + client.bytes());
+    while (client.messages < first) {
+      onLoop(client::readAll);
+    }
+    assertEquals(first, flood.sent);
     onLoop(client::readAll);
-    assertTrue(flood.sent > first);
-    assertTrue(flood.sent <= 2 * first, () -> "" + flood.sent);
+    assertEquals(2 * first, flood.sent);
+  }
+
+  @Test
+  void disconnectDropsTheBacklog() throws Exception {
+    SlowClient client = new SlowClient();
+    onLoop(() -> Objects.requireNonNull(call.response().join().streamingBody()).start(client));
+    onLoop(requestContext::markDisconnected);
+    onLoop(client::readAll);
+    assertTrue(client.aborted);
+    assertEquals(1, client.parts.size());
   }
 
   @Test
@@ -165,7 +183,10 @@ class GatewayCallTest {
     SlowClient client = new SlowClient();
     onLoop(() -> Objects.requireNonNull(response.streamingBody()).start(client));
     onLoop(() -> flood.call.close(Status.UNAVAILABLE.withDescription("gone"), new Metadata()));
-    assertTrue(client.ended);
+    while (!client.ended) {
+      onLoop(client::readAll);
+    }
+    assertEquals(flood.sent + 1, client.messages);
     assertEquals(
         "{\"error\":{\"grpc_code\":14,\"http_code\":503,\"code\":14,\"message\":\"gone\"}}\n",
         client.parts.get(client.parts.size() - 1).toStringUtf8());

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 
 class JsonMessageCodecTest {
   private static String written(Message message) {
-    return JsonMessageCodec.encode("", message, "").toStringUtf8();
+    return JsonResponsePrinterTest.print("", message, "");
   }
 
   private static <M extends Message> Message read(String json, M empty) throws Exception {
@@ -64,9 +64,8 @@ class JsonMessageCodecTest {
   void writesPrefixAndSuffix() {
     assertEquals(
         "{\"result\":{\"ID\":\"7\"}}\n",
-        JsonMessageCodec.encode(
-                "{\"result\":", LeaseGrantRequest.newBuilder().setID(7).build(), "}\n")
-            .toStringUtf8());
+        JsonResponsePrinterTest.print(
+            "{\"result\":", LeaseGrantRequest.newBuilder().setID(7).build(), "}\n"));
   }
 
   @Test

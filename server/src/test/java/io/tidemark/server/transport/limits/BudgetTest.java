@@ -194,6 +194,19 @@ final class BudgetTest {
   }
 
   @Test
+  void overdraftIsBoundedForAnyNumberOfClients() {
+    List<Budget.Permit> unread =
+        Stream.generate(() -> connection().newPermit(client(Priority.NORMAL))).limit(5).toList();
+    unread.subList(0, 4).forEach(permit -> assertTrue(permit.tryOverdraw(90)));
+    assertFalse(unread.get(3).delaysWaiter());
+    assertFalse(unread.get(4).tryOverdraw(90));
+    assertTrue(unread.get(3).delaysWaiter());
+    unread.subList(0, 2).forEach(this::release);
+    assertFalse(unread.get(3).delaysWaiter());
+    assertTrue(unread.get(4).tryOverdraw(90));
+  }
+
+  @Test
   void grantDoesNotCoverAMuchLargerMessage() {
     budget = new Budget(1 << 20, Usage.CALL_BYTES);
     acquire("other", 900_000);

@@ -1,0 +1,110 @@
+package io.tidemark.server.http.gateway;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import com.google.protobuf.util.JsonFormat;
+import io.tidemark.api.etcdserverpb.AuthRoleListResponse;
+import io.tidemark.api.etcdserverpb.RangeResponse;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+class JsonResponsePrinterTest {
+  private final long seed = System.nanoTime();
+  private final Random random = new Random(seed);
+
+  /** Prints a message in the smallest chunks. */
+  static String print(String prefix, Message message, String suffix) {
+    var printer = new JsonResponsePrinter(prefix, message.getDescriptorForType(), suffix);
+    printer.feed(message.toByteString(), true);
+    return drain(printer);
+  }
+
+  private static String drain(JsonResponsePrinter printer) {
+    ByteString json = ByteString.EMPTY;
+    while (printer.hasNext()) {
+      ByteString chunk = printer.next(1);
+      assertTrue(chunk.size() < 3 * 1024);
+      json = json.concat(chunk);
+    }
+    return json.toStringUtf8();
+  }
+
+  @Test
+  void everyResponseTypeIsPrintedAsByProtobuf() throws Exception {
+    var reference =
+        JsonFormat.printer().preservingProtoFieldNames().omittingInsignificantWhitespace();
+    for (GatewayRoutes routes :
+        List.of(
+            GatewayRoutes.etcdRoutes(),
+            GatewayRoutes.consoleRoutes(),
+            GatewayRoutes.policyRoutes())) {
+      for (GatewayRoute route : routes.all().values()) {
+        for (int i = 0; i < 30; i++) {
+          Message message = fill(route.responsePrototype().newBuilderForType(), 7);
+          assertEquals(reference.print(message), print("", message, ""), "seed " + seed);
+        }
+      }
+    }
+  }
+
+  private Message fill(Message.Builder message, int depth) {
+    for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
+      for (int i = depth == 0 ? 0 : random.nextInt(3); i > 0; i--) {
+        Object value =
+            switch (field.getJavaType()) {
+              case MESSAGE -> fill(message.newBuilderForField(field), depth - 1);
+              case INT -> anyOf(0, -1, random.nextInt());
+              case LONG -> anyOf(0L, -1L, random.nextLong());
+              case FLOAT -> random.nextFloat();
+              case DOUBLE -> anyOf(0.0, Double.NaN, Double.NEGATIVE_INFINITY, random.nextDouble());
+              case BOOLEAN -> random.nextBoolean();
+              case STRING -> text();
+              case BYTE_STRING -> ByteString.copyFromUtf8(text());
+              case ENUM ->
+                  field.getEnumType().findValueByNumberCreatingIfUnknown(random.nextInt(5));
+            };
+        if (field.isRepeated()) {
+          message.addRepeatedField(field, value);
+        } else {
+          message.setField(field, value);
+        }
+      }
+    }
+    return message.build();
+  }
+
+  private Object anyOf(Object... values) {
+    return values[random.nextInt(values.length)];
+  }
+
+  private String text() {
+    return "a\"\\\b\f\n\r\t\0\37/é€😀".repeat(random.nextInt(3) * random.nextInt(30));
+  }
+
+  @Test
+  void longStringIsSplitAndHtmlIsNotEscaped() {
+    assertEquals(
+        "{\"roles\":[\"<a='&'>" + "\\u0001".repeat(10_000) + "\"]}",
+        print(
+            "",
+            AuthRoleListResponse.newBuilder().addRoles("<a='&'>" + "\1".repeat(10_000)).build(),
+            ""));
+  }
+
+  @Test
+  void listContinuesAcrossPartsAndUnknownFieldsAndZeroesAreOmitted() {
+    var printer = new JsonResponsePrinter("", RangeResponse.getDescriptor(), "");
+    StringBuilder json = new StringBuilder();
+    List<String> parts = List.of("12030a0161", "", "7801", "1200", "18002002");
+    for (int i = 0; i < parts.size(); i++) {
+      printer.feed(ByteString.fromHex(parts.get(i)), i == parts.size() - 1);
+      json.append(drain(printer));
+    }
+    assertEquals("{\"kvs\":[{\"key\":\"YQ==\"},{}],\"count\":\"2\"}", json.toString());
+  }
+}
