@@ -1,6 +1,7 @@
 package io.tidemark.server.service.auth;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
 import io.grpc.Status;
 import io.tidemark.api.authpb.Permission;
 import io.tidemark.api.authpb.Role;
@@ -32,8 +33,9 @@ import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.command.Command;
 import java.util.Base64;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@code etcdserverpb.Auth}. Changes are proposed to Raft; queries are served from this
@@ -163,12 +165,11 @@ public record AuthService(ServiceContext context, AuthenticationManager authMana
         responder,
         RequiredPermission.NONE,
         (state, header) ->
-            responder.sendAndClose(
-                AuthStatusResponse.newBuilder()
-                    .setHeader(header)
-                    .setEnabled(state.isEnabled())
-                    .setAuthRevision(state.revision())
-                    .build()));
+            AuthStatusResponse.newBuilder()
+                .setHeader(header)
+                .setEnabled(state.isEnabled())
+                .setAuthRevision(state.revision())
+                .build());
   }
 
   private void userGet(AuthUserGetRequest request, Responder responder) {
@@ -179,13 +180,12 @@ public record AuthService(ServiceContext context, AuthenticationManager authMana
           User user = state.user(request.getName());
           if (user == null) {
             responder.fail(EtcdError.USER_NOT_FOUND);
-            return;
+            return null;
           }
-          responder.sendAndClose(
-              AuthUserGetResponse.newBuilder()
-                  .setHeader(header)
-                  .addAllRoles(user.getRolesList())
-                  .build());
+          return AuthUserGetResponse.newBuilder()
+              .setHeader(header)
+              .addAllRoles(user.getRolesList())
+              .build();
         });
   }
 
@@ -194,11 +194,10 @@ public record AuthService(ServiceContext context, AuthenticationManager authMana
         responder,
         RequiredPermission.ADMIN,
         (state, header) ->
-            responder.sendAndClose(
-                AuthUserListResponse.newBuilder()
-                    .setHeader(header)
-                    .addAllUsers(state.userNames())
-                    .build()));
+            AuthUserListResponse.newBuilder()
+                .setHeader(header)
+                .addAllUsers(state.userNames())
+                .build());
   }
 
   private void roleGet(AuthRoleGetRequest request, Responder responder) {
@@ -209,7 +208,7 @@ public record AuthService(ServiceContext context, AuthenticationManager authMana
           Role role = state.role(request.getRole());
           if (role == null) {
             responder.fail(EtcdError.ROLE_NOT_FOUND);
-            return;
+            return null;
           }
           AuthRoleGetResponse.Builder response = AuthRoleGetResponse.newBuilder().setHeader(header);
           if (request.getRole().equals(AuthState.ROOT)) {
@@ -217,7 +216,7 @@ public record AuthService(ServiceContext context, AuthenticationManager authMana
           } else {
             response.addAllPerm(role.getKeyPermissionList());
           }
-          responder.sendAndClose(response.build());
+          return response.build();
         });
   }
 
@@ -226,18 +225,20 @@ public record AuthService(ServiceContext context, AuthenticationManager authMana
         responder,
         RequiredPermission.ADMIN,
         (state, header) ->
-            responder.sendAndClose(
-                AuthRoleListResponse.newBuilder()
-                    .setHeader(header)
-                    .addAllRoles(state.roleNames())
-                    .build()));
+            AuthRoleListResponse.newBuilder()
+                .setHeader(header)
+                .addAllRoles(state.roleNames())
+                .build());
   }
 
-  /** Runs a linearizable query against the same auth state that authorized it. */
+  /**
+   * Runs a linearizable query against the same auth state that authorized it, and again if its
+   * response had to wait for memory. The query returns null if it has failed the call.
+   */
   private void query(
       Responder responder,
       RequiredPermission required,
-      BiConsumer<AuthState, ResponseHeader> query) {
+      BiFunction<AuthState, ResponseHeader, @Nullable MessageLite> query) {
     context
         .readHandler()
         .afterReadBarrier(
@@ -249,8 +250,12 @@ public record AuthService(ServiceContext context, AuthenticationManager authMana
                   context.authorizer().authorize(responder, required);
               if (authorization.rejection() != null) {
                 responder.fail(authorization.rejection());
-              } else {
-                query.accept(authorization.state(), context.header(context.store().revision()));
+                return;
+              }
+              MessageLite response =
+                  query.apply(authorization.state(), context.header(context.store().revision()));
+              if (response != null) {
+                responder.sendOrRetry(response, () -> query(responder, required, query));
               }
             });
   }

@@ -52,11 +52,14 @@ record ElectionService(
 
   private void leader(LeaderRequest request, Responder responder) {
     LocalKvClient client = clients.apply(responder);
-    respond(
+    CallRejectedException.reportFailure(
         responder,
         client
             .range(WaitQueueKeys.firstCreate(WaitQueueKeys.prefix(request.getName())))
-            .thenApply(found -> leaderResponse(client, found)));
+            .thenAccept(
+                found ->
+                    responder.sendOrRetry(
+                        leaderResponse(client, found), () -> leader(request, responder))));
   }
 
   private static LeaderResponse leaderResponse(LocalKvClient client, RangeResponse found) {

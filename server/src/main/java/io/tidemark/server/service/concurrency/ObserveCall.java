@@ -1,5 +1,6 @@
 package io.tidemark.server.service.concurrency;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Status;
@@ -13,6 +14,7 @@ import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.watch.model.EncodedEvent;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One Observe call. Streams the values of the election's leader and its successors until the client
@@ -31,6 +33,10 @@ final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.Termin
   private final KeyWatcher watcher;
   private boolean hasLeader;
 
+  /** Reads the value again that could not be sent; null unless the call waits to send one. */
+  @GuardedBy("this")
+  private @Nullable Runnable retry;
+
   ObserveCall(LocalKvClient client, ByteString name, LeaderLossMonitor leaderLossMonitor) {
     this.client = client;
 
@@ -41,7 +47,7 @@ final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.Termin
   }
 
   void start() {
-    responder.setOnReadyHandler(watcher::resume);
+    responder.setOnReadyHandler(this::resume);
     responder.setOnDoneHandler(this::close);
     CallRejectedException.reportFailure(
         responder,
@@ -59,9 +65,16 @@ final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.Termin
     for (EncodedEvent encoded : events) {
       Event event = decodeEvent(encoded);
       if (event.getType() == Event.EventType.PUT) {
-        sendLeader(event.getKv(), encoded.revision());
+        long revision = encoded.revision();
+        KeyRange watched =
+            hasLeader
+                ? new KeyRange(event.getKv().getKey(), ByteString.EMPTY)
+                : KeyRange.prefix(prefix);
+        if (!trySend(event.getKv(), revision, () -> watcher.start(watched, revision, false))) {
+          return;
+        }
         if (!hasLeader) {
-          watchLeaderKey(event.getKv().getKey(), encoded.revision());
+          watchLeaderKey(event.getKv().getKey(), revision);
           return;
         }
       } else if (hasLeader) {
@@ -89,12 +102,14 @@ final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.Termin
   private void onCurrentLeader(RangeResponse oldest) {
     long revision = oldest.getHeader().getRevision();
     if (oldest.getKvsCount() == 0) {
+      responder.cancelReservation();
       hasLeader = false;
       watcher.start(KeyRange.prefix(prefix), revision + 1, false);
       return;
     }
-    sendLeader(oldest.getKvs(0), revision);
-    watchLeaderKey(oldest.getKvs(0).getKey(), revision);
+    if (trySend(oldest.getKvs(0), revision, this::onWatchLost)) {
+      watchLeaderKey(oldest.getKvs(0).getKey(), revision);
+    }
   }
 
   private void watchLeaderKey(ByteString key, long revision) {
@@ -102,10 +117,26 @@ final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.Termin
     watcher.start(new KeyRange(key, ByteString.EMPTY), revision + 1, false);
   }
 
-  private void sendLeader(KeyValue leader, long revision) {
-    responder.sendMessage(
-        CompositeMessage.of(
-            LeaderResponse.newBuilder().setHeader(client.header(revision)).setKv(leader).build()));
+  /** Sends a value, or drops it, stops the watch and runs {@code onCapacity} later. */
+  private synchronized boolean trySend(KeyValue leader, long revision, Runnable onCapacity) {
+    LeaderResponse response =
+        LeaderResponse.newBuilder().setHeader(client.header(revision)).setKv(leader).build();
+    if (responder.isReady() && responder.reserve(response.getSerializedSize(), this::resume)) {
+      responder.sendMessage(CompositeMessage.of(response));
+      return true;
+    }
+    watcher.stop();
+    retry = onCapacity;
+    return false;
+  }
+
+  private synchronized void resume() {
+    if (retry == null) {
+      watcher.resume();
+    } else {
+      client.executor().execute(retry);
+      retry = null;
+    }
   }
 
   private void close() {

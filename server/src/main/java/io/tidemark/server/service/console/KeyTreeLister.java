@@ -17,6 +17,10 @@ import org.jspecify.annotations.Nullable;
 final class KeyTreeLister {
   private static final int MAX_CHILDREN = 1000;
   private static final int DEFAULT_CHILDREN = 200;
+
+  /** A soft limit on the keys of one response, because they may be long. */
+  private static final int MAX_KEY_BYTES = 1 << 20;
+
   private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
   private final ReadView view;
@@ -27,6 +31,8 @@ final class KeyTreeLister {
 
   /** The key at which the scan resumes; null when the scan is complete. */
   private @Nullable ByteString nextKey;
+
+  private long keyBytes;
 
   private KeyTreeLister(ReadView view, ChildrenRequest request) {
     this.view = view;
@@ -65,11 +71,13 @@ final class KeyTreeLister {
   }
 
   private boolean visit(KeyValue kv) {
-    if (response.getChildrenCount() == limit) {
+    if (response.getChildrenCount() == limit || keyBytes > MAX_KEY_BYTES) {
       response.setMore(true);
       return false;
     }
     ByteString key = kv.getKey();
+    keyBytes += key.size();
+    view.reserveResponseBytes(2L * key.size()); // as read and as sent
     int separator = indexOfSeparator(key);
     if (separator < 0) {
       response.addChildren(

@@ -7,8 +7,10 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeStreamResponse;
 import io.tidemark.common.concurrent.DaemonThreads;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.RangeResult;
+import io.tidemark.server.request.ReadExecutors;
 import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.CallAttributes;
@@ -17,6 +19,7 @@ import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.statemachine.kv.ResponseEncoder;
+import io.tidemark.statemachine.read.KvReader;
 import io.tidemark.statemachine.read.RangeChunkIterator;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -46,7 +49,10 @@ final class ChunkedRangeCall {
   /** The target size of a Range response's parts. A part may have up to twice this size. */
   private static final int PART_BYTES = 512 * 1024;
 
-  /** A message of a RangeStream may have this multiple of its target size, or of 1 MiB. */
+  /**
+   * A message of a RangeStream may have this multiple of its target size, or of 1 MiB, if the heap
+   * has room for one on each scan thread.
+   */
   private static final long MAX_CHUNK_SIZE_FACTOR = 16;
 
   /**
@@ -124,7 +130,11 @@ final class ChunkedRangeCall {
   /** Creates a RangeStream call whose messages have a target size of {@code chunkBytes}. */
   static ChunkedRangeCall forStream(
       ServiceContext context, RangeRequest request, Responder responder, int chunkBytes) {
-    long maxBytes = MAX_CHUNK_SIZE_FACTOR * Math.max(1 << 20, chunkBytes);
+    MemoryBudget.Heap heap = MemoryBudget.Heap.current();
+    long maxBytes =
+        Math.min(
+            MAX_CHUNK_SIZE_FACTOR * Math.max(1 << 20, chunkBytes),
+            heap.largestReadBytes() / heap.readThreads());
     return new ChunkedRangeCall(
         context,
         request,
@@ -134,8 +144,8 @@ final class ChunkedRangeCall {
   }
 
   /**
-   * Opens the read view and sends the first chunk. Runs on a scan thread, after the read barrier if
-   * there is one.
+   * Opens the read view and schedules the first chunk. Runs on a scan thread, after the read
+   * barrier if there is one.
    */
   void start() {
     synchronized (this) {
@@ -153,7 +163,7 @@ final class ChunkedRangeCall {
       view = pinned;
       chunks = newIterator.apply(pinned);
     }
-    sendNextChunk();
+    scheduleNextChunk();
   }
 
   /**
@@ -256,7 +266,11 @@ final class ChunkedRangeCall {
   }
 
   private void scheduleNextChunk() {
-    ReadHandler.submit(context.readExecutors().scans(), responder, this::sendNextChunk);
+    // A stream that is not sorted by key has a single chunk, of up to the largest response size.
+    boolean whole = !KvReader.canReadInChunks(request);
+    ReadExecutors executors = context.readExecutors();
+    ReadHandler.submit(
+        whole ? executors.oversizeReads() : executors.scans(), responder, this::sendNextChunk);
   }
 
   /**

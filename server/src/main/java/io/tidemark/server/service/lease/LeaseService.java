@@ -1,5 +1,7 @@
 package io.tidemark.server.service.lease;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
@@ -24,6 +26,8 @@ import io.tidemark.statemachine.auth.PermissionChecker;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.lease.Lease;
 import io.tidemark.statemachine.lease.LeaseReader;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -37,6 +41,9 @@ import java.util.function.LongSupplier;
  */
 public final class LeaseService implements AutoCloseable {
   private static final long TTL_NOT_FOUND = -1;
+
+  /** The heap that listing a lease takes: its entry in the sorted list, and its serialized ID. */
+  private static final int LISTED_LEASE_BYTES = 56;
 
   private final LeaderLossMonitor leaderLossMonitor;
   private final ServiceContext context;
@@ -140,15 +147,27 @@ public final class LeaseService implements AutoCloseable {
     long clock = leaseClock.getAsLong();
     List<RemainingTtl> remainingTtls = new ArrayList<>();
     LeaseReader.forEach(
-        view, (id, lease) -> remainingTtls.add(new RemainingTtl(id, lease.remainingMillis(clock))));
+        view,
+        (id, lease) -> {
+          view.reserveResponseBytes(LISTED_LEASE_BYTES);
+          remainingTtls.add(new RemainingTtl(id, lease.remainingMillis(clock)));
+        });
     remainingTtls.sort(
         Comparator.comparingLong(RemainingTtl::millis).thenComparingLong(RemainingTtl::id));
-    LeaseLeasesResponse.Builder response =
-        LeaseLeasesResponse.newBuilder().setHeader(context.header(view.revision()));
-    for (RemainingTtl lease : remainingTtls) {
-      response.addLeases(LeaseStatus.newBuilder().setID(lease.id));
+    ByteString.Output leases = ByteString.newOutput();
+    CodedOutputStream out = CodedOutputStream.newInstance(leases);
+    try {
+      for (RemainingTtl lease : remainingTtls) {
+        out.writeMessage(
+            LeaseLeasesResponse.LEASES_FIELD_NUMBER,
+            LeaseStatus.newBuilder().setID(lease.id).build());
+      }
+      out.flush();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
-    return CompositeMessage.of(response.build());
+    return CompositeMessage.of(
+        context.responseHeaders().encodeField(view.revision()), leases.toByteString());
   }
 
   private ServerCall.Listener<RawRequest> keepAlive(

@@ -64,11 +64,12 @@ public record PolicyService(ServiceContext context) {
   }
 
   private void list(PolicyListRequest request, Responder responder) {
-    responder.sendAndClose(
+    responder.sendOrRetry(
         PolicyListResponse.newBuilder()
             .setHeader(context.header(context.store().revision()))
             .addAllPolicies(context.store().policies().all())
-            .build());
+            .build(),
+        () -> list(request, responder));
   }
 
   private static void reject(Responder responder, Status status, String reason) {
