@@ -50,7 +50,7 @@ final class LimitReference {
         + "|---".repeat(BUDGETS.size() + 1)
         + "|\n"
         + row(
-            "Response to a sorted range, a read-only transaction or the JSON gateway",
+            "Response to a sorted range or a read-only transaction, or a list of leases or their keys",
             heap -> bytes(heap.largestReadBytes()))
         + row(
             "One revision, for a watch without fragments",
