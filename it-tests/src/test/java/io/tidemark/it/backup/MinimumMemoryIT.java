@@ -70,7 +70,7 @@ final class MinimumMemoryIT {
    */
   private static final Duration ARCHIVE_TIMEOUT = Duration.ofMinutes(6);
 
-  private static final ApplyLimits LIMITS = FeatureLevel.LEVEL_2.limits();
+  private static final ApplyLimits LIMITS = FeatureLevel.LEVEL_3.limits();
   private static final int REQUEST_BYTES = 1_550_000;
   private static final long LEASE = 7;
   private static final String OK = "OK";

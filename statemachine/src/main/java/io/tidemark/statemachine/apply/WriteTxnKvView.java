@@ -7,6 +7,7 @@ import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
+import io.tidemark.mvcc.model.SortOrder;
 import io.tidemark.statemachine.kv.ApplyBudget;
 import io.tidemark.statemachine.kv.KvView;
 import java.util.function.Predicate;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param budget records the reads of several keys
  */
 record WriteTxnKvView(WriteTxn txn, long maxResponseBytes, ApplyBudget budget) implements KvView {
+  private static final int HEAP_LEVELS_PER_UNIT = 8;
 
   /**
    * Returns the current revision, which advances as soon as the running command makes its first
@@ -50,6 +52,12 @@ record WriteTxnKvView(WriteTxn txn, long maxResponseBytes, ApplyBudget budget) i
       if (!query.range().isSingle()) {
         budget.recordScan(
             query.requiresFullScan() ? result.count() : result.size(), result.kvs().size());
+      }
+      if (!query.isInKeyOrder()
+          && (query.order() != SortOrder.NONE || query.limit() == 0 || !query.bounds().isUnset())) {
+        // Each key may pass through a heap of the result's size.
+        int heapLevels = Integer.SIZE - Integer.numberOfLeadingZeros(result.size() / 2);
+        budget.addWork(result.count() * heapLevels / HEAP_LEVELS_PER_UNIT);
       }
       return result;
     } catch (ResponseTooLargeException e) {

@@ -70,13 +70,13 @@ public record FeatureLevel(
               /* maxVisitedKeys= */ 2048),
           /* separatesLargeValues= */ true);
 
-  /** Limits the work of applying a command. */
+  /** Counts the work of applying a command. The limit still admits one scan of a million keys. */
   public static final FeatureLevel LEVEL_3 =
       new FeatureLevel(
           3,
           "0.3",
           LEVEL_2.commandKinds,
-          LEVEL_2.limits.withMaxScannedKeys(1_500_000),
+          LEVEL_2.limits.withMaxScannedKeys(1_050_000),
           /* separatesLargeValues= */ true);
 
   public FeatureLevel {
