@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
 public final class WatchStream implements AutoCloseable {
   private static final int MAX_PENDING_REQUESTS = 1024;
 
+  /** The heap of a queued request without its keys, or of its response. */
+  private static final int REQUEST_BYTES = 256;
+
   private final String owner;
   private final WatchSendQueue sendQueue;
   private final WatchCounters counters;
@@ -59,6 +62,10 @@ public final class WatchStream implements AutoCloseable {
   /** Whether the stream is already queued for the dispatcher, so that it is not queued twice. */
   @GuardedBy("this")
   private boolean scheduled;
+
+  /** The keys of the queued create requests. */
+  @GuardedBy("this")
+  private long queuedKeyBytes;
 
   @GuardedBy("this")
   private boolean drained;
@@ -150,11 +157,21 @@ public final class WatchStream implements AutoCloseable {
 
   /** Returns whether the transport may submit another request now. */
   public boolean acceptsRequests() {
-    int waiting;
+    return pendingRequestBytes() < MAX_PENDING_REQUESTS * REQUEST_BYTES;
+  }
+
+  /** Returns the heap of the queued requests, and of their responses that have not been polled. */
+  public long pendingRequestBytes() {
+    long responses = sendQueue.controlMessageCount();
     synchronized (this) {
-      waiting = requestQueue.size();
+      return queuedKeyBytes + (requestQueue.size() + responses) * REQUEST_BYTES;
     }
-    return waiting + sendQueue.controlMessageCount() < MAX_PENDING_REQUESTS;
+  }
+
+  private static int keyBytes(@Nullable WatchStreamRequest request) {
+    return request instanceof WatchStreamRequest.Create create
+        ? create.spec().range().key().size() + create.spec().range().rangeEnd().size()
+        : 0;
   }
 
   /**
@@ -223,6 +240,7 @@ public final class WatchStream implements AutoCloseable {
         return;
       }
       requestQueue.add(request);
+      queuedKeyBytes += keyBytes(request);
     }
     schedule();
   }
@@ -253,6 +271,7 @@ public final class WatchStream implements AutoCloseable {
   }
 
   synchronized @Nullable WatchStreamRequest pollRequest() {
+    queuedKeyBytes -= keyBytes(requestQueue.peek());
     return requestQueue.poll();
   }
 

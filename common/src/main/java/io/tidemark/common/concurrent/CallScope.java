@@ -55,18 +55,18 @@ public final class CallScope {
   public <T> CompletableFuture<T> bind(CompletionStage<T> stage, Consumer<T> ifClosed) {
     CompletableFuture<T> bound = new CompletableFuture<>();
     Supplier<@Nullable CompletableFuture<T>> held = hold(bound);
-    var unused =
-        stage.whenComplete(
-            (result, failure) -> {
-              CompletableFuture<T> open = held.get();
-              if (open != null && failure != null) {
-                open.completeExceptionally(failure);
-              } else if (open != null) {
-                open.complete(result);
-              } else if (failure == null) {
-                ifClosed.accept(result);
-              }
-            });
+    Futures.whenComplete(
+        stage,
+        (result, failure) -> {
+          CompletableFuture<T> open = held.get();
+          if (open != null && failure != null) {
+            open.completeExceptionally(failure);
+          } else if (open != null) {
+            open.complete(result);
+          } else if (failure == null) {
+            ifClosed.accept(result);
+          }
+        });
     return bound;
   }
 

@@ -33,6 +33,8 @@ public final class ClientAccount {
     INBOUND_BYTES,
     /** The declared size of large requests that are being received or processed. */
     ADMITTED_BYTES,
+    /** The heap by which requests have grown through decompression and parsing. */
+    PARSED_BYTES,
     /** The bytes of responses in network buffers, other than those of watches. */
     RESPONSE_BYTES,
     /** The bytes of watch responses in network buffers. */

@@ -131,6 +131,21 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
       return bytes / 12;
     }
 
+    /** Returns the limit on what requests grow by when they are decompressed and parsed. */
+    public long parsedRequestBytes() {
+      return bytes / 64;
+    }
+
+    /** Returns the most that one request may grow by. Such a request is processed alone. */
+    public long largestRequestBytes() {
+      return bytes / 8;
+    }
+
+    /** Returns the number of reads that may wait for the leader, including cancelled ones. */
+    public int leaderRequests() {
+      return (int) Math.min(bytes / (8 * 1024), 1 << 20);
+    }
+
     /** Returns the limit on the bytes that unfinished TLS handshakes have sent to one port. */
     public long handshakeBytes() {
       return bytes / 16;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Checks that no future callback can swallow an exception, which happens when the dependent stage
  * is discarded. Such a chain must end in {@code exceptionally}, {@code Futures} or {@code
- * Responder.failOnException}.
+ * Responder.after}.
  */
 final class DiscardedFuturesTest {
   /** Matches a {@code var unused = ...} statement, including its continuation lines. */

@@ -24,9 +24,6 @@ import io.tidemark.tools.bench.client.BenchTarget;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
-import io.tidemark.tools.process.ExternalCommand;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -104,18 +101,18 @@ final class WatchScaleIT {
                 new BenchTarget(
                     List.of(BenchEndpoint.parse(cluster.endpoint(0))), CONNECTIONS, 1))) {
       cluster.client(0).put("warm-up", "").orThrow();
-      long empty = liveHeapBytes(cluster);
+      long empty = cluster.member(0).liveHeapBytes();
       connect(channels);
-      long connected = liveHeapBytes(cluster);
+      long connected = cluster.member(0).liveHeapBytes();
       List<ClientCall<WatchRequest, WatchResponse>> streams = openStreams(channels);
-      long streaming = liveHeapBytes(cluster);
+      long streaming = cluster.member(0).liveHeapBytes();
       long startNanos = System.nanoTime();
       for (int stream = 0; stream < STREAMS; stream++) {
         createWatchers(streams.get(stream), stream);
       }
       awaitResponses();
       long createSeconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos);
-      long watching = liveHeapBytes(cluster);
+      long watching = cluster.member(0).liveHeapBytes();
       assertEquals(STREAMS, cluster.metrics(0).get("etcd_debugging_mvcc_watch_stream_total"));
       assertEquals(WATCHERS, cluster.metrics(0).get("tidemark_watch_synced_watchers"));
 
@@ -205,18 +202,5 @@ final class WatchScaleIT {
 
   private static ByteString key(int index) {
     return ByteString.copyFromUtf8("/scale/" + (100_000_000 + index));
-  }
-
-  /**
-   * Returns the size of the member's reachable objects, which the last line of a class histogram
-   * has.
-   */
-  private static long liveHeapBytes(ProcessCluster cluster) throws IOException {
-    String pid = Long.toString(cluster.member(0).pid());
-    Path jcmd = Path.of("/proc", pid, "exe").toRealPath().resolveSibling("jcmd");
-    String histogram =
-        ExternalCommand.of(jcmd.toString(), pid, "GC.class_histogram").run(TIMEOUT).out().strip();
-    histogram.lines().limit(16).forEach(System.out::println);
-    return Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1));
   }
 }

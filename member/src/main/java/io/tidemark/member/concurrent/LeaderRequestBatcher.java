@@ -57,6 +57,8 @@ public abstract class LeaderRequestBatcher<R, W extends LeaderRequestBatcher.Wai
      */
     long deadlineNanos;
 
+    int operations;
+
     /** Completes the operation unless it has completed before. Call on the completion executor. */
     public final void complete(R result) {
       future.complete(result);
@@ -83,7 +85,7 @@ public abstract class LeaderRequestBatcher<R, W extends LeaderRequestBatcher.Wai
   protected final LongSupplier nanoClock;
 
   private final Limits limits;
-  private final long timeoutNanos;
+  protected final long timeoutNanos;
   private final Runnable requestTick;
   private final LongAdder failed = new LongAdder();
 
@@ -96,6 +98,9 @@ public abstract class LeaderRequestBatcher<R, W extends LeaderRequestBatcher.Wai
   /** Requests in flight, oldest first. */
   @GuardedBy("this")
   private final Deque<Request> inFlight = new ArrayDeque<>();
+
+  @GuardedBy("this")
+  private long operations;
 
   @GuardedBy("this")
   private boolean backingOff;
@@ -140,16 +145,21 @@ public abstract class LeaderRequestBatcher<R, W extends LeaderRequestBatcher.Wai
     return EtcdError.TIMEOUT;
   }
 
-  /** Starts an operation. The future never completes exceptionally. */
-  protected final CompletableFuture<R> submit(W waiter) {
+  /** Starts {@code count} operations with one result. The future never completes exceptionally. */
+  protected final CompletableFuture<R> submit(W waiter, int count) {
+    waiter.operations = count;
     waiter.deadlineNanos = nanoClock.getAsLong() + timeoutNanos;
     synchronized (this) {
-      if (closed || byDeadline.size() >= limits.maxWaiters()) {
+      while (!byDeadline.isEmpty() && byDeadline.element().future.isDone()) {
+        operations -= byDeadline.remove().operations;
+      }
+      if (closed || operations >= limits.maxWaiters()) {
         return CompletableFuture.completedFuture(
             failure(closed ? EtcdError.STOPPED : EtcdError.TOO_MANY_REQUESTS));
       }
       unsent.add(waiter);
       byDeadline.add(waiter);
+      operations += count;
     }
     requestTick.run();
     maybeSend(false);
@@ -179,6 +189,7 @@ public abstract class LeaderRequestBatcher<R, W extends LeaderRequestBatcher.Wai
         requeueInFlight();
       }
       while (!byDeadline.isEmpty() && byDeadline.element().isDoneOrExpired(now)) {
+        operations -= byDeadline.element().operations;
         expired.add(byDeadline.remove());
       }
       if (!expired.isEmpty()) {

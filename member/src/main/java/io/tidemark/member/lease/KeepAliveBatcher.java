@@ -1,6 +1,7 @@
 package io.tidemark.member.lease;
 
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.concurrent.LeaderRequestBatcher;
 import java.time.Duration;
 import java.util.List;
@@ -15,15 +16,15 @@ import java.util.function.BooleanSupplier;
  * <p>A small batch waits until no request is in flight. A large batch is pipelined, because the
  * leader puts many requests into one log entry and a request that misses it must wait for the next.
  *
- * <p>Tracks at most 262,144 keep-alives and rejects more with "too many requests". Thread-safe;
- * never blocks.
+ * <p>Tracks one keep-alive per 4 KiB of heap and rejects more with "too many requests".
+ * Thread-safe; never blocks.
  */
 public final class KeepAliveBatcher
     extends LeaderRequestBatcher<KeepAliveResult, KeepAliveBatcher.KeepAlive> {
   /** A slow request is not resent; the transport fails it after its own timeout. */
   private static final Limits LIMITS =
       new Limits(
-          /* maxWaiters= */ 1 << 18,
+          /* maxWaiters= */ 2 * MemoryBudget.Heap.current().leaderRequests(),
           /* maxBatch= */ 2048,
           /* minPipelinedBatch= */ 64,
           /* maxInFlight= */ 32,
@@ -46,7 +47,7 @@ public final class KeepAliveBatcher
 
   /** Renews a lease. The future never completes exceptionally. */
   public CompletableFuture<KeepAliveResult> keepAlive(long id) {
-    return submit(new KeepAlive(id));
+    return submit(new KeepAlive(id), 1);
   }
 
   @Override

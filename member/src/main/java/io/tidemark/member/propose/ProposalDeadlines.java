@@ -48,12 +48,17 @@ final class ProposalDeadlines {
   }
 
   /**
-   * Returns the timed-out proposals.
+   * Returns the timed-out proposals, and the queued ones whose callers have stopped waiting.
    *
    * @param nowNanos the current {@link System#nanoTime}
    */
   List<PendingProposal> expired(long nowNanos) {
-    return proposals.stream().takeWhile(head -> head.deadlineNanos - nowNanos <= 0).toList();
+    return proposals.stream()
+        .filter(
+            next ->
+                next.deadlineNanos - nowNanos <= 0
+                    || (next.batch == null && next.cancelled.getAsBoolean()))
+        .toList();
   }
 
   boolean isEmpty() {

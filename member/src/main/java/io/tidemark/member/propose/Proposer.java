@@ -359,7 +359,8 @@ public final class Proposer implements Proposals {
     lock.lock();
     try {
       for (PendingProposal expired : deadlines.expired(now)) {
-        expire(expired, completions, EtcdError.TIMEOUT);
+        boolean timedOut = expired.deadlineNanos - now <= 0;
+        expire(expired, completions, timedOut ? EtcdError.TIMEOUT : EtcdError.CANCELED);
       }
       throttle.setPressure(compactionPressure.getAsDouble());
       if (!deadlines.isEmpty()) {

@@ -12,4 +12,9 @@ public interface LinearizableReads {
    *     blocked
    */
   CompletableFuture<ReadBarrierResult> readBarrier();
+
+  /** Starts one barrier for several reads, which all count against the limit on waiting reads. */
+  default CompletableFuture<ReadBarrierResult> readBarrier(int reads) {
+    return readBarrier();
+  }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.member.read;
 
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.concurrent.LeaderRequestBatcher;
 import io.tidemark.member.concurrent.LeaderRequestBatcher.Waiter;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
@@ -29,13 +30,10 @@ public final class ReadIndexBatcher
    */
   private static final long RETRY_TIMEOUT_NANOS = 500_000_000;
 
-  /**
-   * Batches are unbounded, because one ReadIndex request serves any number of reads. The client
-   * transport already limits how many reads can wait.
-   */
+  /** Batches are unbounded, because one ReadIndex request serves any number of reads. */
   private static final Limits LIMITS =
       new Limits(
-          /* maxWaiters= */ Integer.MAX_VALUE,
+          /* maxWaiters= */ MemoryBudget.Heap.current().leaderRequests(),
           /* maxBatch= */ Integer.MAX_VALUE,
           /* minPipelinedBatch= */ 1,
           /* maxInFlight= */ 1,
@@ -69,7 +67,12 @@ public final class ReadIndexBatcher
 
   @Override
   public CompletableFuture<ReadBarrierResult> readBarrier() {
-    return submit(new Waiter<>());
+    return readBarrier(1);
+  }
+
+  @Override
+  public CompletableFuture<ReadBarrierResult> readBarrier(int reads) {
+    return submit(new Waiter<>(), reads);
   }
 
   /** Returns the number of ReadIndex requests since startup that took more than 500 ms. */
@@ -103,9 +106,9 @@ public final class ReadIndexBatcher
 
   private void passWhenApplied(List<Waiter<ReadBarrierResult>> reads, long index) {
     ReadBarrierResult passed = new ReadBarrierResult.Passed(index);
-    appliedIndex.whenReached(
-        index,
-        () -> completionExecutor.execute(() -> reads.forEach(read -> read.complete(passed))));
+    Runnable pass =
+        () -> completionExecutor.execute(() -> reads.forEach(read -> read.complete(passed)));
+    appliedIndex.whenReached(index, pass, timeoutNanos);
   }
 
   @Override

@@ -21,6 +21,9 @@ public final class AppliedIndexTracker {
   @GuardedBy("this")
   private final PriorityQueue<Waiter> waiters = new PriorityQueue<>();
 
+  @GuardedBy("this")
+  private long lastPurgeNanos = System.nanoTime();
+
   /** Creates a tracker that starts at the store's applied index. */
   public AppliedIndexTracker(long applied, Executor completionExecutor) {
     this.applied = applied;
@@ -44,12 +47,22 @@ public final class AppliedIndexTracker {
 
   /** Runs an action once the applied index has reached {@code index}. The action must not block. */
   public void whenReached(long index, Runnable action) {
+    whenReached(index, action, Long.MAX_VALUE);
+  }
+
+  /** Like {@link #whenReached(long, Runnable)}, but the action may be dropped after a timeout. */
+  public void whenReached(long index, Runnable action, long timeoutNanos) {
     if (applied >= index) {
       action.run();
       return;
     }
     synchronized (this) {
-      waiters.add(new Waiter(index, action));
+      long now = System.nanoTime();
+      if (now - lastPurgeNanos > timeoutNanos) {
+        lastPurgeNanos = now;
+        waiters.removeIf(waiter -> now - waiter.deadlineNanos > 0);
+      }
+      waiters.add(new Waiter(index, action, now + timeoutNanos));
       minWaiterIndex = Math.min(minWaiterIndex, index);
     }
     if (applied >= index) {
@@ -71,7 +84,8 @@ public final class AppliedIndexTracker {
     reached.forEach(Runnable::run);
   }
 
-  private record Waiter(long index, Runnable action) implements Comparable<Waiter> {
+  private record Waiter(long index, Runnable action, long deadlineNanos)
+      implements Comparable<Waiter> {
     @Override
     public int compareTo(Waiter other) {
       return Long.compare(index, other.index);

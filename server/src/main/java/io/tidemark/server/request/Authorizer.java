@@ -146,8 +146,7 @@ public final class Authorizer {
    * read barrier fails.
    */
   public void afterReadBarrier(Responder responder, Runnable action) {
-    responder.failOnException(
-        readBarrier().thenAccept(failure -> failure.ifPresentOrElse(responder::fail, action)));
+    responder.after(readBarrier(), failure -> failure.ifPresentOrElse(responder::fail, action));
   }
 
   /**
@@ -157,7 +156,12 @@ public final class Authorizer {
    *     error if the barrier fails
    */
   public CompletableFuture<Optional<EtcdError>> readBarrier() {
-    return reads.readBarrier().thenApply(result -> result.accept(TO_ERROR));
+    return readBarrier(1);
+  }
+
+  /** Like {@link #readBarrier()}, for a number of reads that share the barrier. */
+  CompletableFuture<Optional<EtcdError>> readBarrier(int count) {
+    return reads.readBarrier(count).thenApply(result -> result.accept(TO_ERROR));
   }
 
   private static final ReadBarrierResult.Visitor<Optional<EtcdError>> TO_ERROR =

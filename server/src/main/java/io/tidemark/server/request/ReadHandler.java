@@ -34,6 +34,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -80,10 +81,10 @@ public final class ReadHandler {
   static final int MAX_QUEUED_SHARED_TASKS = 64;
 
   private final AtomicInteger queuedSharedTasks = new AtomicInteger();
-  private final EventLoopBatcher<PendingRead> readsWithBarrier =
+  private final EventLoopBatcher<Supplier<@Nullable PendingRead>> readsWithBarrier =
       new EventLoopBatcher<>(this::dispatchAfterBarrier);
-  private final EventLoopBatcher<PendingRead> readsWithoutBarrier =
-      new EventLoopBatcher<>(this::dispatch);
+  private final EventLoopBatcher<Supplier<@Nullable PendingRead>> readsWithoutBarrier =
+      new EventLoopBatcher<>((eventLoop, held) -> dispatch(eventLoop, takeOpen(held)));
   private final LocalStore store;
   private final Authorizer authorizer;
   private final Executor scanExecutor;
@@ -187,24 +188,36 @@ public final class ReadHandler {
       responder.enterStage(CallStage.BARRIER);
     }
     (barrier ? readsWithBarrier : readsWithoutBarrier)
-        .add(CallAttributes.eventLoop(responder.attributes()), read);
+        .add(CallAttributes.eventLoop(responder.attributes()), responder.scope().hold(read));
   }
 
   /** The barrier starts after all the reads have arrived, so it is valid for each of them. */
-  private void dispatchAfterBarrier(Executor eventLoop, List<PendingRead> reads) {
+  private void dispatchAfterBarrier(
+      Executor eventLoop, List<Supplier<@Nullable PendingRead>> held) {
     Futures.whenComplete(
-        authorizer
-            .readBarrier()
-            .thenAccept(
-                failure ->
-                    failure.ifPresentOrElse(
-                        error -> reads.forEach(read -> read.responder().fail(error)),
-                        () -> dispatch(eventLoop, reads))),
-        (done, bug) -> {
+        authorizer.readBarrier(held.size()),
+        (failure, bug) -> {
+          List<PendingRead> reads = takeOpen(held);
           if (bug != null) {
             reads.forEach(read -> read.responder().failInternal(Futures.unwrap(bug)));
+          } else if (failure.isPresent()) {
+            reads.forEach(read -> read.responder().fail(failure.get()));
+          } else {
+            dispatch(eventLoop, reads);
           }
         });
+  }
+
+  /** Takes the reads whose calls are still open out of their scopes. */
+  private static <T> List<T> takeOpen(List<Supplier<@Nullable T>> held) {
+    List<T> open = new ArrayList<>(held.size());
+    for (Supplier<@Nullable T> reference : held) {
+      T read = reference.get();
+      if (read != null) {
+        open.add(read);
+      }
+    }
+    return open;
   }
 
   private void dispatch(Executor eventLoop, List<PendingRead> reads) {
@@ -243,17 +256,19 @@ public final class ReadHandler {
   /** Queues one task for the reads, and calls {@code onDequeued} when it starts or is rejected. */
   private void submitBatch(
       Executor eventLoop, Flow flow, List<PointRead> batch, Runnable onDequeued) {
-    long bytes = batch.stream().mapToLong(read -> read.responder.retainedBytes()).sum();
+    long bytes = (long) batch.size() * FairExecutor.TASK_OVERHEAD_BYTES;
+    List<Supplier<@Nullable PointRead>> held = new ArrayList<>(batch.size());
+    batch.forEach(read -> held.add(read.responder.scope().hold(read)));
     Runnable action =
         () -> {
           onDequeued.run();
-          readBatch(eventLoop, batch);
+          readBatch(eventLoop, takeOpen(held));
         };
     try {
       batch.get(0).executor.execute(new FairExecutor.Task(flow, bytes, action));
     } catch (RejectedExecutionException full) {
       onDequeued.run();
-      batch.forEach(this::submitSeparately); // some of them may still fit
+      takeOpen(held).forEach(this::submitSeparately); // some of them may still fit
     }
   }
 
@@ -271,10 +286,11 @@ public final class ReadHandler {
     int next = 0;
     AuthState authState = authorizer.authState();
     try (ReadView view = store.view()) {
-      do {
+      while (next < batch.size()
+          && (next == 0 || System.nanoTime() - startNanos < MAX_BATCH_NANOS)) {
         PointRead read = batch.get(next++);
         runOrFail(read.responder, () -> readInBatch(read, view, authState, sends));
-      } while (next < batch.size() && System.nanoTime() - startNanos < MAX_BATCH_NANOS);
+      }
     } catch (RuntimeException e) {
       // The view could not be opened. Each of the remaining reads tries again and reports its
       // error.

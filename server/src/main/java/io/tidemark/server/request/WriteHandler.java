@@ -54,10 +54,9 @@ public record WriteHandler(
         new Command.Compact(request),
         responder,
         response ->
-            responder.failOnException(
-                store
-                    .physicalCompaction(request.getRevision())
-                    .thenRun(() -> responder.sendAndClose(responseHeaders.withHeader(response)))));
+            responder.after(
+                store.physicalCompaction(request.getRevision()),
+                removed -> responder.sendAndClose(responseHeaders.withHeader(response))));
   }
 
   /**
@@ -65,32 +64,28 @@ public record WriteHandler(
    * has taken effect, because an operator may stop a member as soon as its removal is acknowledged.
    */
   public void changeMembers(MemberChange change, Responder responder) {
-    responder.failOnException(
-        admin
-            .validateMemberChange(change)
-            .thenAccept(
-                rejection ->
-                    rejection.ifPresentOrElse(
-                        responder::fail,
-                        () ->
-                            authorizeAndPropose(
-                                new Command.ChangeMembers(change),
-                                responder,
-                                response -> respondWhenEffective(change, response, responder)))));
+    responder.startOperation(
+        () -> admin.validateMemberChange(change),
+        rejection ->
+            rejection.ifPresentOrElse(
+                responder::fail,
+                () ->
+                    authorizeAndPropose(
+                        new Command.ChangeMembers(change),
+                        responder,
+                        response -> respondWhenEffective(change, response, responder))));
   }
 
   private void respondWhenEffective(MemberChange change, ByteString response, Responder responder) {
-    responder.failOnException(
-        admin
-            .awaitMemberChange(change)
-            .thenAccept(
-                effective -> {
-                  if (effective) {
-                    responder.sendAndClose(responseHeaders.withHeader(response));
-                  } else {
-                    responder.fail(EtcdError.TIMEOUT);
-                  }
-                }));
+    responder.after(
+        admin.awaitMemberChange(change),
+        effective -> {
+          if (effective) {
+            responder.sendAndClose(responseHeaders.withHeader(response));
+          } else {
+            responder.fail(EtcdError.TIMEOUT);
+          }
+        });
   }
 
   private void authorizeAndPropose(
@@ -139,15 +134,13 @@ public record WriteHandler(
       return;
     }
     responder.enterStage(CallStage.LOG);
-    responder.failOnException(
-        proposals
-            .propose(
-                command,
-                responder.flow(),
-                CallAttributes.eventLoop(responder.attributes()),
-                responder::isDone)
-            .thenAccept(
-                result -> result.accept(new ResultHandler(responder, onSuccess, onRejected))));
+    responder.after(
+        proposals.propose(
+            command,
+            responder.flow(),
+            CallAttributes.eventLoop(responder.attributes()),
+            responder.scope()::isClosed),
+        result -> result.accept(new ResultHandler(responder, onSuccess, onRejected)));
   }
 
   private record ResultHandler(

@@ -7,6 +7,7 @@ import io.tidemark.clusterconfig.tls.SubjectNames;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
+import io.tidemark.server.transport.limits.RequestLimiter;
 import io.tidemark.server.transport.limits.ResponseLimiter;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
@@ -15,6 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
@@ -26,6 +28,10 @@ public final class CallAttributes {
    */
   public static final Attributes.Key<ScheduledExecutorService> EVENT_LOOP =
       Attributes.Key.create("tidemark-call-loop");
+
+  /** Creates the limiter of a call's parsed requests; present on every call. */
+  public static final Attributes.Key<Supplier<RequestLimiter>> REQUEST_LIMITERS =
+      Attributes.Key.create("tidemark-request-limiters");
 
   /** Creates the limiter of a call's unsent responses; present on every call. */
   public static final Attributes.Key<ResponseLimiter.Factory> RESPONSE_LIMITERS =
@@ -45,6 +51,10 @@ public final class CallAttributes {
   public static ClientAccount connectionAccount(Attributes attributes) {
     ClientAccount account = attributes.get(ACCOUNT);
     return account != null ? account : Flow.shared(Priority.NORMAL).client();
+  }
+
+  public static RequestLimiter newRequestLimiter(Attributes attributes) {
+    return Objects.requireNonNull(attributes.get(REQUEST_LIMITERS)).get();
   }
 
   /** Creates the limiter of a call's unsent responses; see {@link ResponseLimiter.Factory}. */

@@ -1,11 +1,7 @@
 package io.tidemark.server.rpc;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.DiscardUnknownFieldsParser;
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
-import com.google.protobuf.MessageLite;
-import com.google.protobuf.Parser;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -19,9 +15,13 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.ClientOptions;
 import io.tidemark.common.flow.ClientRegistry;
+import io.tidemark.common.flow.Flow;
+import io.tidemark.server.transport.limits.RequestLimiter;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 public final class MethodRegistry {
   private final Map<String, ServerMethodDefinition<RawRequest, CompositeMessage>> byName =
       new HashMap<>();
-  private final RawRequestMarshaller requestMarshaller;
+  private final RequestParser parser;
   private final CompositeMessageMarshaller responseMarshaller = new CompositeMessageMarshaller();
   private final int maxMessageBytes;
   private final ClientRegistry clients;
@@ -60,13 +60,10 @@ public final class MethodRegistry {
     this.maxMessageBytes = maxMessageBytes;
     this.clients = clients;
     this.interceptors = interceptors;
-    this.requestMarshaller = new RawRequestMarshaller(maxMessageBytes);
+    this.parser = new RequestParser(maxMessageBytes);
   }
 
-  /**
-   * Registers a unary or server-streaming method. Unknown fields of its requests are discarded. In
-   * the Raft log, they would change the outcome on members of a later release that knows them.
-   */
+  /** Registers a unary or server-streaming method. */
   public <ReqT extends Message> MethodRegistry add(
       MethodDescriptor<ReqT, ?> method, RequestHandler<ReqT> handler) {
     return add(method, method.getType(), handler);
@@ -88,9 +85,8 @@ public final class MethodRegistry {
         method.getType() == MethodType.UNARY && SlowCallLogger.isTimed(method.getFullMethodName());
     String name = method.getFullMethodName();
     @SuppressWarnings("unchecked") // the prototype is a ReqT
-    Parser<ReqT> parser =
-        (Parser<ReqT>) prototype(method.getRequestMarshaller()).getParserForType();
-    Parser<ReqT> discarding = DiscardUnknownFieldsParser.wrap(parser);
+    ReqT prototype = (ReqT) prototype(method.getRequestMarshaller());
+    Semaphore operationBytes = new Semaphore(Responder.MAX_OPERATION_BYTES);
     RequestHandler<ReqT> filtered =
         (request, responder) -> {
           EtcdError rejection = interceptors.filter().check(name, responder.headers(), request);
@@ -103,7 +99,13 @@ public final class MethodRegistry {
     return addRaw(
         method,
         grpcType,
-        (call, headers) -> new SingleRequestListener<>(discarding, filtered, timed, call, headers));
+        (call, headers) ->
+            new SingleRequestListener<>(
+                prototype,
+                filtered,
+                timed,
+                call,
+                new Responder(call, headers, interceptors, operationBytes)));
   }
 
   /** Registers a client-streaming or bidirectional method. Its handler must call {@link #audit}. */
@@ -139,7 +141,7 @@ public final class MethodRegistry {
       MethodType grpcType,
       ServerCallHandler<RawRequest, CompositeMessage> handler) {
     MethodDescriptor<RawRequest, CompositeMessage> descriptor =
-        method.toBuilder(requestMarshaller, responseMarshaller).setType(grpcType).build();
+        method.toBuilder(parser, responseMarshaller).setType(grpcType).build();
     interceptors.grpcMetrics().register(method);
     byName.put(
         descriptor.getFullMethodName(),
@@ -205,22 +207,15 @@ public final class MethodRegistry {
   }
 
   /**
-   * Parses a request message.
+   * Parses a message of a stream. The caller must charge whatever it retains of it.
    *
    * @throws InvalidMessageException if the message is too large or malformed; the call should be
    *     closed with the exception's status
    */
-  public <ReqT extends MessageLite> ReqT parse(RawRequest rawRequest, Parser<ReqT> parser)
+  public <ReqT extends Message> ReqT parse(RawRequest rawRequest, ReqT prototype)
       throws InvalidMessageException {
-    if (rawRequest.isOversize()) {
-      throw new InvalidMessageException(
-          RpcStatus.tooLarge(rawRequest.oversizeBytes(), maxMessageBytes));
-    }
-    try {
-      return parser.parseFrom(rawRequest.bytes());
-    } catch (InvalidProtocolBufferException e) {
-      throw new InvalidMessageException(RpcStatus.malformed(String.valueOf(e.getMessage())));
-    }
+    var unused = parser.heapBytes(rawRequest, prototype);
+    return parser.parse(rawRequest, prototype);
   }
 
   /** Thrown when a request message is too large or malformed, or its metadata is invalid. */
@@ -240,25 +235,27 @@ public final class MethodRegistry {
 
   private final class SingleRequestListener<ReqT extends Message>
       extends ServerCall.Listener<RawRequest> {
-    private final Parser<ReqT> parser;
+    private final ReqT prototype;
     private final RequestHandler<ReqT> handler;
 
     /** False for streams, and for methods that are expected to block, as Lock and Campaign are. */
     private final boolean timed;
 
     private final Responder responder;
+    private final RequestLimiter limiter;
     private @Nullable RawRequest rawRequest;
 
     SingleRequestListener(
-        Parser<ReqT> parser,
+        ReqT prototype,
         RequestHandler<ReqT> handler,
         boolean timed,
         ServerCall<RawRequest, CompositeMessage> call,
-        Metadata headers) {
-      this.parser = parser;
+        Responder responder) {
+      this.prototype = prototype;
       this.handler = handler;
       this.timed = timed;
-      this.responder = new Responder(call, headers, interceptors);
+      this.responder = responder;
+      this.limiter = CallAttributes.newRequestLimiter(call.getAttributes());
 
       // Request two messages, to detect a client that sends more than one.
       call.request(2);
@@ -280,20 +277,43 @@ public final class MethodRegistry {
         responder.fail(Status.INTERNAL.withDescription("no request message"));
         return;
       }
-      rawRequest = new RawRequest(ByteString.EMPTY, 0);
+      rawRequest = null;
       try {
-        ReqT message = parse(received, parser);
+        CallClassifier.Classification caller =
+            classify(responder.headers(), responder.attributes());
+        Flow flow = caller.flow(ByteString.EMPTY);
+        long heapBytes = parser.heapBytes(received, prototype);
+        long growth = heapBytes - received.bytes().size();
+        Runnable handle = responder.scope().bind(() -> handle(received, heapBytes, caller));
+        if (timed ? limiter.acquire(flow, growth, handle) : limiter.tryHold(flow, growth)) {
+          handle.run();
+        } else if (!timed) {
+          responder.fail(EtcdError.TOO_MANY_REQUESTS);
+        }
+      } catch (InvalidMessageException e) {
+        responder.fail(e.status());
+      }
+    }
+
+    private void handle(RawRequest received, long heapBytes, CallClassifier.Classification caller) {
+      // A client that does not read its response must not keep other requests waiting.
+      if (timed && heapBytes - received.bytes().size() > RequestLimiter.UNTRACKED_BYTES) {
+        Executor eventLoop = CallAttributes.eventLoop(responder.attributes());
+        responder.setOnCloseHandler(() -> CallAttributes.execute(eventLoop, limiter::release));
+      }
+      try {
+        ReqT message = parser.parse(received, prototype);
         responder.startAudit(message);
         responder.setFlow(
-            classify(responder.headers(), responder.attributes())
-                .flow(RequestKeys.firstKey(message)),
-            received.bytes().size());
+            caller.flow(RequestKeys.firstKey(message)), received.bytes().size(), heapBytes);
         if (timed) {
           responder.onRequest(message);
         }
         handler.handle(message, responder);
       } catch (InvalidMessageException e) {
         responder.fail(e.status());
+      } catch (RuntimeException e) {
+        responder.failInternal(e);
       }
     }
 
@@ -304,12 +324,13 @@ public final class MethodRegistry {
 
     @Override
     public void onCancel() {
+      limiter.release();
       responder.notifyDone();
     }
 
     @Override
     public void onComplete() {
-      responder.notifyDone();
+      onCancel();
     }
   }
 }

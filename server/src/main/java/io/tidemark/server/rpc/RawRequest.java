@@ -3,20 +3,17 @@ package io.tidemark.server.rpc;
 import com.google.protobuf.ByteString;
 
 /**
- * An unparsed request message.
+ * A request message as it was received.
  *
  * @param bytes the serialized message; empty if it exceeded the size limit
  * @param oversizeBytes the size of the message if it exceeded the limit, otherwise 0
+ * @param compressed whether the bytes are still compressed with gzip
  */
-public record RawRequest(ByteString bytes, int oversizeBytes) {
-  /** Wraps a request from an in-process caller and applies the size limit. */
+public record RawRequest(ByteString bytes, int oversizeBytes, boolean compressed) {
+  /** Wraps an uncompressed request and applies the size limit. */
   public static RawRequest of(ByteString bytes, int maxBytes) {
     return bytes.size() > maxBytes
-        ? new RawRequest(ByteString.EMPTY, bytes.size())
-        : new RawRequest(bytes, 0);
-  }
-
-  boolean isOversize() {
-    return oversizeBytes > 0;
+        ? new RawRequest(ByteString.EMPTY, bytes.size(), false)
+        : new RawRequest(bytes, 0, false);
   }
 }

@@ -5,11 +5,11 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import io.grpc.Attributes;
-import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.FairExecutor;
@@ -17,8 +17,12 @@ import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.server.transport.limits.ResponseLimiter;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,8 +41,8 @@ public final class Responder extends CallStageTimer {
    */
   public static final int UNTRACKED_RESPONSE_BYTES = 8 * 1024;
 
-  /** The heap that the name or the value of a header takes, besides its bytes. */
-  private static final int HEADER_PART_OVERHEAD_BYTES = 24;
+  /** The limit of each method for {@link #startOperation}: 256 calls with small requests. */
+  static final int MAX_OPERATION_BYTES = 256 * FairExecutor.TASK_OVERHEAD_BYTES;
 
   private static final Logger LOG = LoggerFactory.getLogger(Responder.class);
 
@@ -46,6 +50,8 @@ public final class Responder extends CallStageTimer {
   private final Metadata headers;
   private final CallInterceptors interceptors;
   private final @Nullable CallAuditor auditor;
+  private final Semaphore operationBytes;
+  private final CallScope scope = new CallScope();
   private final Object lock = new Object();
 
   @GuardedBy("lock")
@@ -78,7 +84,8 @@ public final class Responder extends CallStageTimer {
   // Set on the event loop before the request is handled. Until then, the flow is that of the
   // connection.
   private Flow flow;
-  private long retainedBytes = FairExecutor.TASK_OVERHEAD_BYTES;
+  private long requestHeapBytes;
+  private Runnable closeCallback = () -> {};
 
   private volatile boolean done;
   private volatile boolean partUnwritten;
@@ -88,7 +95,9 @@ public final class Responder extends CallStageTimer {
   Responder(
       ServerCall<RawRequest, CompositeMessage> call,
       Metadata headers,
-      CallInterceptors interceptors) {
+      CallInterceptors interceptors,
+      Semaphore operationBytes) {
+    this.operationBytes = operationBytes;
     this.interceptors = interceptors;
     this.auditor = interceptors.auditor();
     this.call = call;
@@ -98,12 +107,9 @@ public final class Responder extends CallStageTimer {
   }
 
   /** Assigns the call to its flow, and counts its request. */
-  void setFlow(Flow flow, int requestBytes) {
+  void setFlow(Flow flow, int requestBytes, long heapBytes) {
     this.flow = flow;
-    retainedBytes += requestBytes;
-    for (byte[] part : InternalMetadata.serialize(headers)) {
-      retainedBytes += HEADER_PART_OVERHEAD_BYTES + part.length;
-    }
+    requestHeapBytes = heapBytes;
     flow.client().add(Usage.REQUESTS, 1);
     flow.client().add(Usage.RECEIVED_BYTES, requestBytes);
   }
@@ -148,18 +154,36 @@ public final class Responder extends CallStageTimer {
     return flow;
   }
 
-  /**
-   * Returns the estimated heap that the call holds while it waits in a queue. It includes the
-   * request and the headers, because a cancelled call stays queued but no longer counts against the
-   * transport's limits.
-   */
-  public long retainedBytes() {
-    return retainedBytes;
+  /** Returns the scope of the call's pending work, which is closed when the call is done. */
+  public CallScope scope() {
+    return scope;
   }
 
-  /** Returns an action as a task of this call, for a {@link FairExecutor}. */
+  /** Returns a task for a {@link FairExecutor}, which runs an action unless the call is done. */
   public FairExecutor.Task task(Runnable action) {
-    return new FairExecutor.Task(flow, retainedBytes(), action);
+    return new FairExecutor.Task(flow, FairExecutor.TASK_OVERHEAD_BYTES, scope.bind(action));
+  }
+
+  /**
+   * Starts an administrative operation that has no bounded queue and that a cancellation does not
+   * stop. Fails the call instead if its method has too many operations in progress.
+   */
+  public <T> void startOperation(Supplier<CompletableFuture<T>> operation, Consumer<T> next) {
+    Semaphore permits = operationBytes;
+    int bytes =
+        (int) Math.min(MAX_OPERATION_BYTES, FairExecutor.TASK_OVERHEAD_BYTES + requestHeapBytes);
+    if (!permits.tryAcquire(bytes)) {
+      fail(EtcdError.TOO_MANY_REQUESTS);
+      return;
+    }
+    CompletableFuture<T> result =
+        CompletableFuture.completedFuture(operation).thenCompose(Supplier::get);
+    after(result.whenComplete((value, failure) -> permits.release(bytes)), next);
+  }
+
+  /** Sets the action to run under the lock when the call gets its status. */
+  void setOnCloseHandler(Runnable action) {
+    closeCallback = action;
   }
 
   @Override
@@ -349,16 +373,19 @@ public final class Responder extends CallStageTimer {
   }
 
   /**
-   * Calls {@link #failInternal} if the stage completes exceptionally, so that the call does not
-   * hang.
+   * Passes the result of a stage to {@code next}, unless the call is done by then. Calls {@link
+   * #failInternal} if either fails, so that the call does not hang.
    */
-  public void failOnException(CompletionStage<?> stage) {
+  public <T> void after(CompletionStage<T> stage, Consumer<T> next) {
     var unused =
-        stage.exceptionally(
-            failure -> {
-              failInternal(Futures.unwrap(failure));
-              return null;
-            });
+        scope
+            .bind(stage)
+            .thenAccept(next)
+            .exceptionally(
+                failure -> {
+                  failInternal(Futures.unwrap(failure));
+                  return null;
+                });
   }
 
   /** Returns whether the call has completed, been cancelled or exceeded its deadline. */
@@ -402,6 +429,7 @@ public final class Responder extends CallStageTimer {
 
   void notifyDone() {
     done = true;
+    scope.close();
     synchronized (lock) {
       if (limiter != null) {
         limiter.release();
@@ -459,6 +487,7 @@ public final class Responder extends CallStageTimer {
   @GuardedBy("lock")
   private void close(Status status) {
     closed = true;
+    closeCallback.run();
     audit(status, null);
     releaseIfWritten();
     call.close(status, new Metadata());

@@ -22,6 +22,7 @@ import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.transport.limits.Budget;
 import io.tidemark.server.transport.limits.ConnectionLimiter;
+import io.tidemark.server.transport.limits.RequestLimiter;
 import io.tidemark.server.transport.limits.ResponseLimiter;
 import io.tidemark.server.transport.limits.SendProgressTracker;
 import io.tidemark.server.transport.limits.StallDetector;
@@ -52,6 +53,11 @@ final class ClientConnection extends ChannelDuplexHandler {
    */
   static final int CALL_OVERHEAD_BYTES = 8 * 1024;
 
+  /** The header fields and query parameters whose objects {@link #CALL_OVERHEAD_BYTES} covers. */
+  private static final int USUAL_FIELDS = 16;
+
+  private static final int FIELD_OVERHEAD_BYTES = 256;
+
   private static final Pattern ESSENTIAL_PATH =
       Pattern.compile(
           "/(livez|readyz|health)([/?].*)?|/grpc.health.v1.Health/Check"
@@ -70,6 +76,7 @@ final class ClientConnection extends ChannelDuplexHandler {
   private final Budget.Account calls;
   private final Budget.Account inbound;
   private final Budget.Account admitted;
+  private final Budget.Account parsed;
   private final Budget.Account responses;
   private final Budget.Account watchResponses;
   private final StallDetector stallDetector;
@@ -88,6 +95,7 @@ final class ClientConnection extends ChannelDuplexHandler {
     this.calls = limiters.callMemory().newAccount(eventLoop);
     this.inbound = limiters.inboundBytes().newAccount(eventLoop);
     this.admitted = limiters.requestBytes().newAccount(eventLoop);
+    this.parsed = limiters.parsedBytes().newAccount(eventLoop);
     this.responses = limiters.responseBytes().newAccount(eventLoop);
     this.watchResponses = limiters.watchResponseBytes().newAccount(eventLoop);
     this.stallDetector = new StallDetector(eventLoop, this::closeStalled);
@@ -117,6 +125,11 @@ final class ClientConnection extends ChannelDuplexHandler {
                   methodRegistry.clients().close(connection.client);
                   connection.leaveAnonymous();
                 });
+  }
+
+  /** Returns the heap that a number of header fields take, besides their names and values. */
+  static int fieldOverheadBytes(int fields) {
+    return Math.max(0, fields - USUAL_FIELDS) * FIELD_OVERHEAD_BYTES;
   }
 
   private void leaveAnonymous() {
@@ -159,6 +172,7 @@ final class ClientConnection extends ChannelDuplexHandler {
         .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, callChannel.remoteAddress())
         .set(CallAttributes.EVENT_LOOP, callChannel.eventLoop())
         .set(CallAttributes.ACCOUNT, client)
+        .set(CallAttributes.REQUEST_LIMITERS, () -> new RequestLimiter(inbound, parsed))
         .set(
             CallAttributes.RESPONSE_LIMITERS,
             (flow, headers, watch) ->

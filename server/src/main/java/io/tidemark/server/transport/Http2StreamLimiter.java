@@ -205,7 +205,7 @@ final class Http2StreamLimiter extends Http2FrameListenerDecorator {
   }
 
   private static long headerBytes(Http2Headers headers) {
-    long bytes = 0;
+    long bytes = ClientConnection.fieldOverheadBytes(headers.size());
     for (Map.Entry<CharSequence, CharSequence> field : headers) {
       bytes += field.getKey().length() + field.getValue().length() + HEADER_FIELD_OVERHEAD_BYTES;
     }

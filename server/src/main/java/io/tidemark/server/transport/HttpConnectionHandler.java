@@ -1,5 +1,6 @@
 package io.tidemark.server.transport;
 
+import com.google.common.base.CharMatcher;
 import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 import io.netty.buffer.ByteBuf;
@@ -25,6 +26,8 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.ssl.SslHandler;
+import io.tidemark.common.concurrent.CallScope;
+import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.server.http.HttpHandler;
@@ -43,6 +46,7 @@ import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -76,6 +80,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
 
   private final HttpRequestLimiter requestLimiter;
   private final ArrayDeque<PendingRequest> pending = new ArrayDeque<>();
+  private final CallScope scope = new CallScope();
   private final boolean hostRequired;
   private boolean busy;
   private boolean upgraded;
@@ -137,7 +142,8 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
 
   @Override
   protected void channelRead0(ChannelHandlerContext ctx, FullHttpRequest request) {
-    if (!outputShutdown) {
+    // The connection closes after a rejection, so later requests would only take memory.
+    if (!outputShutdown && (pending.isEmpty() || !pending.getLast().rejected())) {
       pending.add(admit(ctx, request));
       processNext(ctx);
     }
@@ -157,6 +163,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     Budget.Permit permit = client.newCallPermit(flow, ClientConnection.isEssential(request.uri()));
     // An HTTP/2 stream has been charged for everything but its body.
     long bytes = request.content().readableBytes() + (hostRequired ? headBytes(request) : 0);
+    bytes += ClientConnection.fieldOverheadBytes(CharMatcher.anyOf("&;").countIn(request.uri()));
     if (!ConnectionLimiter.tryAdmitRequest(connection, request.method().equals(HttpMethod.GET))
         || (bytes > 0 && !permit.tryAdd(bytes))) {
       flow.client().add(Usage.REJECTIONS, 1);
@@ -180,8 +187,16 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
         return rejected(ServerHttpResponse.text(403, "origin is not allowed: add it to --cors\n"));
       }
       String origin = accessPolicy.allowedOrigin(serverRequest.headers().get("origin"));
+      // The body is dropped as soon as the handler has converted it.
+      Supplier<@Nullable ServerHttpRequest> once = scope.hold(serverRequest);
       return new PendingRequest(
-          () -> dispatch(serverRequest), context, permit, keepAlive, chunked, false, origin);
+          () -> dispatch(Objects.requireNonNull(once.get())),
+          context,
+          permit,
+          keepAlive,
+          chunked,
+          false,
+          origin);
     } catch (IllegalArgumentException malformedUri) {
       permit.release();
       return rejected(HttpErrorResponses.badRequest());
@@ -202,6 +217,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
   /** Estimates the memory that a request retains while its call is open, without its body. */
   private static long headBytes(FullHttpRequest request) {
     long bytes = ClientConnection.CALL_OVERHEAD_BYTES + request.uri().length();
+    bytes += ClientConnection.fieldOverheadBytes(request.headers().size());
     for (Map.Entry<String, String> header : request.headers()) {
       bytes += header.getKey().length() + header.getValue().length();
     }
@@ -245,6 +261,8 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
 
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
+    outputShutdown = true;
+    scope.close();
     discardPending();
     release(currentPermit);
     currentContext.markDisconnected();
@@ -275,12 +293,10 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     if (inputShutdown) {
       currentContext.markDisconnected();
     }
-    first
-        .response()
-        .get()
-        .whenComplete(
-            (response, failure) ->
-                ctx.executor().execute(() -> sendResponse(ctx, first, orError(response, failure))));
+    Futures.whenComplete(
+        scope.bind(first.response().get()),
+        (response, failure) ->
+            ctx.executor().execute(() -> sendResponse(ctx, first, orError(response, failure))));
   }
 
   private static ServerHttpResponse orError(

@@ -10,14 +10,17 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.DecoderResult;
 import io.netty.handler.codec.http.DefaultFullHttpRequest;
+import io.netty.handler.codec.http.DefaultHttpHeadersFactory;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpHeadersFactory;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import io.tidemark.common.flow.Flow;
@@ -64,6 +67,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   /** The bytes of the current read, which are charged once the request's client is known. */
   private int unchargedBytes;
 
+  private int headerFields;
   private long bodyBytes;
   private long declaredBytes;
   private boolean countsRawBytes;
@@ -106,6 +110,19 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   ChannelHandler rawBytesCounter() {
     countsRawBytes = true;
     return new RawBytesCounter();
+  }
+
+  /** Returns a factory whose headers are charged while the codec collects them. */
+  HttpHeadersFactory charging(DefaultHttpHeadersFactory factory) {
+    return factory.withNameValidator(
+        name -> {
+          factory.getNameValidator().validateName(name);
+          int before = ClientConnection.fieldOverheadBytes(headerFields++);
+          int bytes = ClientConnection.fieldOverheadBytes(headerFields) - before;
+          if (bytes > 0 && !rejected && !admission.tryCharge(bytes, Long.MAX_VALUE)) {
+            throw new TooLongHttpHeaderException();
+          }
+        });
   }
 
   /** Returns the flow of the latest request. */
@@ -306,6 +323,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   private void onRequestComplete() {
     receiving = false;
     declaredBytes = 0;
+    headerFields = 0;
     admission.retainAtMost(0);
     admission.onRequestComplete();
     if (!responding) {

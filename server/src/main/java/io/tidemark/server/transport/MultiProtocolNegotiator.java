@@ -11,6 +11,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.group.ChannelGroup;
+import io.netty.handler.codec.http.DefaultHttpHeadersFactory;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpServerCodec;
@@ -120,6 +121,10 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
     HttpServerCodec codec =
         new HttpServerCodec(
             new HttpDecoderConfig()
+                .setHeadersFactory(
+                    requestLimiter.charging(DefaultHttpHeadersFactory.headersFactory()))
+                .setTrailersFactory(
+                    requestLimiter.charging(DefaultHttpHeadersFactory.trailersFactory()))
                 .setMaxInitialLineLength(HttpErrorResponses.MAX_HEADER_BYTES)
                 .setMaxHeaderSize(HttpErrorResponses.MAX_HEADER_BYTES));
     ctx.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);

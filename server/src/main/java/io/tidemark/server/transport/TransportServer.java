@@ -25,6 +25,7 @@ import io.tidemark.raftcore.metrics.ConnectionQuota;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.rpc.MethodRegistry;
+import io.tidemark.server.rpc.RequestParser;
 import io.tidemark.server.transport.limits.ConnectionLimiter;
 import io.tidemark.server.transport.tls.ServerTlsContext;
 import java.io.IOException;
@@ -223,6 +224,7 @@ public final class TransportServer implements AutoCloseable {
         NettyServerBuilder.forAddress(
                 unix ? new DomainSocketAddress(Urls.address(url)) : address(url))
             .directExecutor()
+            .decompressorRegistry(RequestParser.DECOMPRESSORS)
             .bossEventLoopGroup(bossGroup)
             .workerEventLoopGroup(workerGroup)
             .channelFactory(() -> withConnectionLimiter(newChannel(unix)))

@@ -49,7 +49,7 @@ final class ReadBatchingTest {
 
       services.manualTimerEventLoop.execute(() -> arrivals.forEach(Runnable::run));
       FairExecutor.Task batch = (FairExecutor.Task) tasks.take();
-      assertEquals(3 * (FairExecutor.TASK_OVERHEAD_BYTES + 4), batch.bytes());
+      assertEquals(3 * FairExecutor.TASK_OVERHEAD_BYTES, batch.bytes());
       batch.run();
       assertEquals(2, tasks.size());
       tasks.forEach(Runnable::run);
@@ -62,7 +62,7 @@ final class ReadBatchingTest {
   }
 
   @Test
-  void backlogIsQueuedByClientAndChargedForItsHeaders() throws Exception {
+  void backlogIsQueuedByClient() throws Exception {
     try (SingleMemberCluster server = SingleMemberCluster.start(data);
         ServiceFixture services = new ServiceFixture(server.member)) {
       Metadata.Key<String> name = Metadata.Key.of("name", Metadata.ASCII_STRING_MARSHALLER);
@@ -95,7 +95,7 @@ final class ReadBatchingTest {
       services.manualTimerEventLoop.execute(arrivals.get(0));
       FairExecutor.Task alone = tasks.take();
       assertEquals("a", alone.flow().client().name());
-      assertEquals(FairExecutor.TASK_OVERHEAD_BYTES + 2 * 24 + "namea".length(), alone.bytes());
+      assertEquals(FairExecutor.TASK_OVERHEAD_BYTES, alone.bytes());
 
       List<FairExecutor.Task> shared = new ArrayList<>();
       while (shared.size() < ReadHandler.MAX_QUEUED_SHARED_TASKS) {

@@ -14,6 +14,7 @@ import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.transport.limits.Budget;
+import io.tidemark.server.transport.limits.RequestLimiter;
 import io.tidemark.server.transport.limits.ResponseLimiter;
 import io.tidemark.server.transport.limits.StallDetector;
 import java.util.Objects;
@@ -53,6 +54,7 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
     this.attributes =
         Attributes.newBuilder()
             .set(CallAttributes.EVENT_LOOP, loop)
+            .set(CallAttributes.REQUEST_LIMITERS, () -> unlimitedRequests(loop))
             .set(
                 CallAttributes.RESPONSE_LIMITERS,
                 (flow, metadata, watch) ->
@@ -62,6 +64,12 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
                         () -> StallDetector.NOTHING_TO_TRANSFER))
             .build();
     this.listener = method.getServerCallHandler().startCall(this, headers);
+  }
+
+  /** Returns a limiter with ample memory. */
+  public static RequestLimiter unlimitedRequests(ScheduledExecutorService loop) {
+    Budget.Account account = new Budget(Integer.MAX_VALUE, Usage.INBOUND_BYTES).newAccount(loop);
+    return new RequestLimiter(account, account);
   }
 
   /** Starts a call, delivers one request and half-closes. */

@@ -176,6 +176,18 @@ public final class MemberProcess implements AutoCloseable {
     return current().pid();
   }
 
+  /** Returns the size of the reachable objects, which the last line of a class histogram has. */
+  public long liveHeapBytes() {
+    Path java = Path.of(ProcessHandle.of(pid()).orElseThrow().info().command().orElseThrow());
+    String histogram =
+        ExternalCommand.of(
+                java.resolveSibling("jcmd").toString(), Long.toString(pid()), "GC.class_histogram")
+            .run(Duration.ofMinutes(2))
+            .out()
+            .strip();
+    return Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1));
+  }
+
   /** Sends SIGKILL and waits for the process to exit. */
   public void kill() {
     current().destroyForcibly();

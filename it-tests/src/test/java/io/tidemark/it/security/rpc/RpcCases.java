@@ -3,10 +3,24 @@ package io.tidemark.it.security.rpc;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.grpc.MethodDescriptor;
+import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.AuthGrpc;
+import io.tidemark.api.etcdserverpb.ClusterGrpc;
+import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.LeaseGrpc;
+import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
+import io.tidemark.api.etcdserverpb.WatchGrpc;
+import io.tidemark.api.healthpb.HealthGrpc;
+import io.tidemark.api.tidemarkpb.ConsoleGrpc;
+import io.tidemark.api.tidemarkpb.PoliciesGrpc;
+import io.tidemark.api.v3electionpb.ElectionGrpc;
+import io.tidemark.api.v3lockpb.LockGrpc;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Lists a request for each RPC, the access that it requires, and its outcome for an authorized
@@ -41,6 +55,25 @@ final class RpcCases {
       MessageLite request,
       RequiredAccess requiredAccess,
       String authorizedOutcome) {}
+
+  /** Returns the methods of all services of the client port. */
+  static List<MethodDescriptor<?, ?>> methods() {
+    return Stream.of(
+            KVGrpc.getServiceDescriptor(),
+            WatchGrpc.getServiceDescriptor(),
+            LeaseGrpc.getServiceDescriptor(),
+            ClusterGrpc.getServiceDescriptor(),
+            MaintenanceGrpc.getServiceDescriptor(),
+            AuthGrpc.getServiceDescriptor(),
+            LockGrpc.getServiceDescriptor(),
+            ElectionGrpc.getServiceDescriptor(),
+            HealthGrpc.getServiceDescriptor(),
+            ConsoleGrpc.getServiceDescriptor(),
+            PoliciesGrpc.getServiceDescriptor())
+        .map(ServiceDescriptor::getMethods)
+        .flatMap(Collection::stream)
+        .toList();
+  }
 
   static String statusText(EtcdError error) {
     return Status.fromCodeValue(error.code()).getCode() + " " + error.message();

@@ -6,22 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
-import io.grpc.ServiceDescriptor;
 import io.grpc.netty.NettyChannelBuilder;
 import io.tidemark.api.etcdserverpb.AuthGrpc;
 import io.tidemark.api.etcdserverpb.AuthStatusRequest;
 import io.tidemark.api.etcdserverpb.AuthStatusResponse;
 import io.tidemark.api.etcdserverpb.AuthUserChangePasswordRequest;
-import io.tidemark.api.etcdserverpb.ClusterGrpc;
-import io.tidemark.api.etcdserverpb.KVGrpc;
-import io.tidemark.api.etcdserverpb.LeaseGrpc;
-import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
-import io.tidemark.api.etcdserverpb.WatchGrpc;
-import io.tidemark.api.healthpb.HealthGrpc;
-import io.tidemark.api.tidemarkpb.ConsoleGrpc;
-import io.tidemark.api.tidemarkpb.PoliciesGrpc;
-import io.tidemark.api.v3electionpb.ElectionGrpc;
-import io.tidemark.api.v3lockpb.LockGrpc;
 import io.tidemark.it.security.rpc.PermissionMatrix.Tokens;
 import io.tidemark.it.security.rpc.RpcCases.RpcCase;
 import io.tidemark.testkit.TidemarkCluster;
@@ -31,7 +20,6 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -40,7 +28,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterEach;
@@ -73,20 +60,7 @@ final class RpcPermissionsIT {
   @Test
   void casesCoverEveryRpc() {
     Set<String> missing =
-        Stream.of(
-                KVGrpc.getServiceDescriptor(),
-                WatchGrpc.getServiceDescriptor(),
-                LeaseGrpc.getServiceDescriptor(),
-                ClusterGrpc.getServiceDescriptor(),
-                MaintenanceGrpc.getServiceDescriptor(),
-                AuthGrpc.getServiceDescriptor(),
-                LockGrpc.getServiceDescriptor(),
-                ElectionGrpc.getServiceDescriptor(),
-                HealthGrpc.getServiceDescriptor(),
-                ConsoleGrpc.getServiceDescriptor(),
-                PoliciesGrpc.getServiceDescriptor())
-            .map(ServiceDescriptor::getMethods)
-            .flatMap(Collection::stream)
+        RpcCases.methods().stream()
             .map(MethodDescriptor::getFullMethodName)
             .collect(Collectors.toCollection(TreeSet::new));
     RpcCases.all("http://127.0.0.1:1").stream()

@@ -1,6 +1,7 @@
 package io.tidemark.server.http.gateway;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.Descriptor;
 import io.tidemark.server.http.WebSocket;
 import io.tidemark.server.rpc.RawRequest;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +36,7 @@ final class JsonRequestReader {
     if (exhausted) {
       return null;
     }
-    String json = values.next();
+    ByteString json = values.next();
     while (json == null && socket != null) {
       ByteString message = socket.poll();
       values = new JsonValueSplitter(message == null ? ByteString.EMPTY : message);
@@ -45,9 +46,12 @@ final class JsonRequestReader {
       json = values.next();
     }
     exhausted = json == null || !gatewayRoute.clientStreaming();
+    if (exhausted) {
+      values = new JsonValueSplitter(ByteString.EMPTY); // the message takes the place of the body
+    }
     if (json != null) {
-      return RawRequest.of(
-          JsonMessageCodec.decode(json, gatewayRoute.requestPrototype()).toByteString(), maxBytes);
+      Descriptor type = gatewayRoute.requestPrototype().getDescriptorForType();
+      return RawRequest.of(JsonRequestTranscoder.transcode(json, type), maxBytes);
     }
     return gatewayRoute.clientStreaming() ? null : RawRequest.of(ByteString.EMPTY, maxBytes);
   }

@@ -14,6 +14,12 @@ final class JsonValueSplitter {
    */
   private static final int MAX_DEPTH = 256;
 
+  /**
+   * A longer string must be ASCII, as base64 is. One other character would double the size of each
+   * of the copies that the parser makes.
+   */
+  private static final int MAX_TEXT_BYTES = 256 * 1024;
+
   private final ByteString body;
   private int position;
 
@@ -22,11 +28,11 @@ final class JsonValueSplitter {
   }
 
   /**
-   * Returns the next value, decoded as UTF-8, or null at the end of the body.
+   * Returns the next value, or null at the end of the body.
    *
-   * @throws BadRequestException if the value is truncated or nested too deeply
+   * @throws BadRequestException if the value is truncated or exceeds a limit
    */
-  @Nullable String next() throws BadRequestException {
+  @Nullable ByteString next() throws BadRequestException {
     while (position < body.size() && isWhitespace(body.byteAt(position))) {
       position++;
     }
@@ -35,7 +41,7 @@ final class JsonValueSplitter {
     }
     int start = position;
     position = findEnd(start);
-    return body.substring(start, position).toStringUtf8();
+    return body.substring(start, position);
   }
 
   private int findEnd(int start) throws BadRequestException {
@@ -48,17 +54,11 @@ final class JsonValueSplitter {
       return end;
     }
     int depth = 0;
-    boolean inString = false;
+
     for (int i = start; i < body.size(); i++) {
       byte b = body.byteAt(i);
-      if (inString) {
-        if (b == '\\') {
-          i++;
-        } else if (b == '"') {
-          inString = false;
-        }
-      } else if (b == '"') {
-        inString = true;
+      if (b == '"') {
+        i = findClosingQuote(i);
       } else if (b == '{' || b == '[') {
         depth++;
         if (depth > MAX_DEPTH) {
@@ -67,8 +67,26 @@ final class JsonValueSplitter {
       } else if (b == '}' || b == ']') {
         depth--;
       }
-      if (depth == 0 && !inString) {
+      if (depth == 0) {
         return i + 1;
+      }
+    }
+    throw new BadRequestException("unexpected EOF");
+  }
+
+  private int findClosingQuote(int start) throws BadRequestException {
+    boolean wide = false;
+    for (int i = start + 1; i < body.size(); i++) {
+      byte b = body.byteAt(i);
+      if (b == '"') {
+        if (wide && i - start > MAX_TEXT_BYTES) {
+          throw new BadRequestException("a string above 256 KiB must be ASCII: use gRPC");
+        }
+        return i;
+      }
+      wide |= b < 0;
+      if (b == '\\' && ++i + 2 < body.size() && body.byteAt(i) == 'u') {
+        wide |= body.byteAt(i + 1) != '0' || body.byteAt(i + 2) != '0';
       }
     }
     throw new BadRequestException("unexpected EOF");

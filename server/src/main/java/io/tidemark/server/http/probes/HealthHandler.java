@@ -158,7 +158,8 @@ public final class HealthHandler {
                 });
       }
     }
-    return errors.thenApply(list -> report(names, list, request.flag("verbose")));
+    boolean verbose = request.flag("verbose"); // a pending check must not retain the request
+    return errors.thenApply(list -> report(names, list, verbose));
   }
 
   /** Registers the metrics of a check, so that they are exported as zero before its first run. */

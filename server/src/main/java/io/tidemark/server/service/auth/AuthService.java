@@ -32,7 +32,6 @@ import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.command.Command;
 import java.util.Base64;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -131,20 +130,11 @@ public record AuthService(ServiceContext context, AuthenticationManager authMana
         .authorizeWriteThen(
             responder,
             RequiredPermission.ADMIN,
-            authorization -> {
-              try {
-                authManager
-                    .passwordHasher()
-                    .executor()
-                    .execute(
-                        responder.task(
-                            () ->
-                                ReadHandler.runOrFail(
-                                    responder, () -> hashAndPropose(password, responder, change))));
-              } catch (RejectedExecutionException full) {
-                responder.fail(EtcdError.TOO_MANY_REQUESTS);
-              }
-            });
+            authorization ->
+                ReadHandler.submit(
+                    authManager.passwordHasher().executor(),
+                    responder,
+                    () -> hashAndPropose(password, responder, change)));
   }
 
   /** Hashes the password and proposes the change. Runs on a password hashing thread. */

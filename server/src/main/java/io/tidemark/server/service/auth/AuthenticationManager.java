@@ -96,27 +96,25 @@ public final class AuthenticationManager implements AutoCloseable {
       return jwt.issuer(() -> context.header(statusReporter.status().appliedRevision()));
     }
     return (user, authRevision, responder, onStaleRevision) ->
-        responder.failOnException(
-            needsPlaintextTokens()
-                .thenAccept(
-                    plaintext -> {
-                      String secret = randomTokenPrefix();
-                      String logged = plaintext ? secret : SimpleTokenProvider.hash(secret);
-                      context
-                          .writeHandler()
-                          .proposeWithoutAuthorization(
-                              new Command.Auth(
-                                  new AuthChange.IssueToken(user, logged, authRevision)),
-                              responder,
-                              response -> replaceInToken(response, logged, secret),
-                              error -> {
-                                if (error == EtcdError.AUTH_OLD_REVISION) {
-                                  onStaleRevision.run();
-                                } else {
-                                  responder.fail(error);
-                                }
-                              });
-                    }));
+        responder.after(
+            needsPlaintextTokens(),
+            plaintext -> {
+              String secret = randomTokenPrefix();
+              String logged = plaintext ? secret : SimpleTokenProvider.hash(secret);
+              context
+                  .writeHandler()
+                  .proposeWithoutAuthorization(
+                      new Command.Auth(new AuthChange.IssueToken(user, logged, authRevision)),
+                      responder,
+                      response -> replaceInToken(response, logged, secret),
+                      error -> {
+                        if (error == EtcdError.AUTH_OLD_REVISION) {
+                          onStaleRevision.run();
+                        } else {
+                          responder.fail(error);
+                        }
+                      });
+            });
   }
 
   /**

@@ -24,7 +24,7 @@ final class CampaignCall extends WaiterCall {
   CompletableFuture<Void> enqueue(long lease) {
     ByteString key = WaitQueueKeys.key(name, lease);
     return client
-        .txn(WaitQueueKeys.enqueueTxn(name, request.getValue(), lease))
+        .enqueue(name, request.getValue(), lease)
         .thenCompose(enqueued -> onEnqueued(key, lease, enqueued));
   }
 

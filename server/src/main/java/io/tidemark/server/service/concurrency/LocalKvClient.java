@@ -31,14 +31,15 @@ import io.tidemark.watch.model.WatchAuthorizer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * An in-process KV and lease client that acts with the permissions of the user who made the Lock or
  * Election call. Comparable to etcd's {@code v3client}.
  *
- * <p>Futures fail with {@link CallRejectedException}. Thread-safe; only {@link #serializableRange}
- * blocks.
+ * <p>Futures fail with {@link CallRejectedException}, and never complete once the call is done.
+ * Thread-safe; only {@link #serializableRange} blocks.
  */
 final class LocalKvClient {
   /**
@@ -52,8 +53,11 @@ final class LocalKvClient {
   private final Executor executor;
   private final Responder call;
 
-  /** The user of the last authorized write; null before the first write. */
-  private volatile @Nullable AuthInfo lastAuthInfo;
+  /** The user of the last authorized write. */
+  private volatile AuthInfo lastAuthInfo = AuthInfo.ANONYMOUS;
+
+  /** The key of an {@link #enqueue} in progress. */
+  private volatile @Nullable ByteString enqueuedKey;
 
   /**
    * Creates a client.
@@ -93,6 +97,13 @@ final class LocalKvClient {
         .thenApply(granted -> grant.request().getID());
   }
 
+  /** Writes a waiter's key. If that creates the key after the call is done, deletes it again. */
+  CompletableFuture<TxnResponse> enqueue(ByteString name, ByteString value, long lease) {
+    enqueuedKey = WaitQueueKeys.key(name, lease);
+    return txn(WaitQueueKeys.enqueueTxn(name, value, lease))
+        .whenComplete((response, failure) -> enqueuedKey = null);
+  }
+
   CompletableFuture<TxnResponse> txn(TxnRequest request) {
     return execute(
             new Command.Txn(request),
@@ -125,34 +136,56 @@ final class LocalKvClient {
    * blocked until the lease expires. The future completes after the first attempt.
    */
   CompletableFuture<Void> cleanUp(TxnRequest request) {
+    return cleanUp(context, executor, lastAuthInfo, request);
+  }
+
+  /** Static, because the retries must not retain the call. */
+  private static CompletableFuture<Void> cleanUp(
+      ServiceContext context, Executor executor, AuthInfo authInfo, TxnRequest request) {
     Command command = new Command.Txn(request);
     Executor retryExecutor = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, executor);
     return new WaiterKeyCleanup(
-            context.proposals()::propose, retryExecutor, () -> withLastAuthInfo(command))
+            context.proposals()::propose, retryExecutor, () -> asUser(context, authInfo, command))
         .start();
   }
 
   /**
-   * Attaches the user of this call's last authorized write to a command. Uses the current auth
-   * revision, because the state machine rejects a command with an older one.
+   * Attaches a user to a command. Uses the current auth revision, because the state machine rejects
+   * a command with an older one.
    */
-  private Command withLastAuthInfo(Command command) {
-    AuthInfo authInfo = lastAuthInfo;
-    return authInfo == null || authInfo.isAnonymous()
+  private static Command asUser(ServiceContext context, AuthInfo authInfo, Command command) {
+    return authInfo.isAnonymous()
         ? command
         : new Command.Authenticated(
             new AuthInfo(authInfo.user(), context.authorizer().authState().revision()), command);
   }
 
+  private static Consumer<ProposalResult> deleteIfCreated(
+      ServiceContext context, Executor executor, AuthInfo authInfo, @Nullable ByteString key) {
+    return result -> {
+      if (key != null
+          && result instanceof ProposalResult.Applied applied
+          && applied.commandResult() instanceof CommandResult.Success success) {
+        TxnRequest delete =
+            WaitQueueKeys.deleteIfUnmodifiedTxn(key, success.revision()).toBuilder()
+                .addCompare(WaitQueueKeys.createRevisionEquals(key, success.revision()))
+                .build();
+        var unused = cleanUp(context, executor, authInfo, delete);
+      }
+    };
+  }
+
   /** Performs a linearizable range read. */
   CompletableFuture<RangeResponse> range(RangeRequest request) {
-    return readBarrier().thenApplyAsync(passed -> serializableRange(request), executor);
+    return readBarrier()
+        .thenApplyAsync(
+            passed -> serializableRange(request),
+            read -> executor.execute(call.scope().bind(read)));
   }
 
   private CompletableFuture<Void> readBarrier() {
-    return context
-        .authorizer()
-        .readBarrier()
+    return call.scope()
+        .bind(context.authorizer().readBarrier())
         .thenAccept(
             failure -> {
               if (failure.isPresent()) {
@@ -236,13 +269,16 @@ final class LocalKvClient {
       return CompletableFuture.failedFuture(toException(authorization.rejection()));
     }
     lastAuthInfo = authorization.authInfo();
-    return context
-        .proposals()
-        .propose(
-            authorization.withAuthInfo(command),
-            call.flow(),
-            CallAttributes.eventLoop(call.attributes()),
-            () -> false) // a cancelled call still has to delete its key
+    CompletableFuture<ProposalResult> proposal =
+        context
+            .proposals()
+            .propose(
+                authorization.withAuthInfo(command),
+                call.flow(),
+                CallAttributes.eventLoop(call.attributes()),
+                call.scope()::isClosed);
+    return call.scope()
+        .bind(proposal, deleteIfCreated(context, executor, lastAuthInfo, enqueuedKey))
         .thenCompose(
             result ->
                 usedStaleAuthState(authorization, result)

@@ -18,7 +18,7 @@ final class LockCall extends WaiterCall {
   CompletableFuture<Void> enqueue(long lease) {
     ByteString key = WaitQueueKeys.key(name, lease);
     return client
-        .txn(WaitQueueKeys.enqueueTxn(name, ByteString.EMPTY, lease))
+        .enqueue(name, ByteString.EMPTY, lease)
         .thenCompose(enqueued -> awaitOwnership(key, enqueued));
   }
 

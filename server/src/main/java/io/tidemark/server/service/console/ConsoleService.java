@@ -65,10 +65,8 @@ public record ConsoleService(
 
     boolean isRoot =
         context.authorizer().authorize(responder, RequiredPermission.ADMIN).rejection() == null;
-    responder.failOnException(
-        statusReporter
-            .clusterStatus()
-            .thenAccept(views -> responder.sendAndClose(members(views, isRoot))));
+    responder.startOperation(
+        statusReporter::clusterStatus, views -> responder.sendAndClose(members(views, isRoot)));
   }
 
   private MembersResponse members(List<MemberView> views, boolean isRoot) {

@@ -3,7 +3,9 @@ package io.tidemark.server.service.lease;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.FairExecutor;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
@@ -17,6 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,33 +35,54 @@ record AuthorizingLeaseRenewer(
     Attributes attributes) {
   private static final Logger LOG = LoggerFactory.getLogger(AuthorizingLeaseRenewer.class);
 
-  /** Authorizes and renews a lease. The future never completes exceptionally. */
-  CompletableFuture<KeepAliveResult> renew(long id, ClientAccount client) {
+  /**
+   * Authorizes and renews a lease. The future never fails, and never completes once the scope is
+   * closed. The renewal counts as pending for as long as it is queued, even then.
+   */
+  CompletableFuture<KeepAliveResult> renew(long id, ClientAccount client, CallScope scope) {
     if (!context.authorizer().authState().isEnabled()) {
-      return keepAlives.keepAlive(id);
+      return counted(keepAlives.keepAlive(id), client, scope);
     }
     CompletableFuture<Optional<EtcdError>> ready =
         context.authorizer().needsReadBarrier(credentials)
-            ? context.authorizer().readBarrier()
+            ? counted(context.authorizer().readBarrier(), client, scope)
             : CompletableFuture.completedFuture(Optional.empty());
     return ready.thenCompose(
-        failure -> failure.isPresent() ? failed(failure.get()) : authorizeAndRenew(id, client));
+        failure ->
+            failure.isPresent() ? failed(failure.get()) : authorizeAndRenew(id, client, scope));
   }
 
-  private CompletableFuture<KeepAliveResult> authorizeAndRenew(long id, ClientAccount client) {
+  private static <T> CompletableFuture<T> counted(
+      CompletableFuture<T> step, ClientAccount client, CallScope scope) {
+    client.add(Usage.PENDING_RENEWALS, 1);
+    return scope.bind(
+        step.whenComplete((result, failure) -> client.add(Usage.PENDING_RENEWALS, -1)));
+  }
+
+  private CompletableFuture<KeepAliveResult> authorizeAndRenew(
+      long id, ClientAccount client, CallScope scope) {
     // Priorities do not apply to renewals: the lease of a low-priority client must not expire.
     Flow flow = new Flow(client, Priority.NORMAL);
     Executor executor =
-        check ->
+        task ->
             context
                 .readExecutors()
                 .leaseRenewals()
-                .execute(new FairExecutor.Task(flow, FairExecutor.TASK_OVERHEAD_BYTES, check));
+                .execute(new FairExecutor.Task(flow, FairExecutor.TASK_OVERHEAD_BYTES, task));
+    Supplier<@Nullable AuthorizingLeaseRenewer> open = scope.hold(this);
+    Supplier<Optional<EtcdError>> check =
+        () -> {
+          AuthorizingLeaseRenewer renewer = open.get();
+          return Optional.ofNullable(
+              renewer == null ? EtcdError.CANCELED : renewer.checkPermission(id));
+        };
     try {
-      return CompletableFuture.supplyAsync(() -> Optional.ofNullable(checkPermission(id)), executor)
+      return counted(CompletableFuture.supplyAsync(check, executor), client, scope)
           .thenCompose(
               rejection ->
-                  rejection.isPresent() ? failed(rejection.get()) : keepAlives.keepAlive(id))
+                  rejection.isPresent()
+                      ? failed(rejection.get())
+                      : counted(keepAlives.keepAlive(id), client, scope))
           .exceptionally(
               storeClosed -> {
                 LOG.atWarn()

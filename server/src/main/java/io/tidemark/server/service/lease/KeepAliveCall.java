@@ -6,9 +6,12 @@ import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.LeaseKeepAliveRequest;
 import io.tidemark.api.etcdserverpb.LeaseKeepAliveResponse;
+import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientAccount.Usage;
+import io.tidemark.common.flow.Flow;
+import io.tidemark.common.flow.Priority;
 import io.tidemark.member.lease.KeepAliveResult;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.rpc.CallAttributes;
@@ -16,6 +19,7 @@ import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.RpcStatus;
+import io.tidemark.server.transport.limits.RequestLimiter;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
@@ -30,8 +34,8 @@ import java.util.function.Consumer;
  *
  * <p>At most {@value #MAX_PENDING_RENEWALS} renewals are pending, and only one while the client's
  * streams together have {@value #MAX_PENDING_PER_CLIENT}, so that one client cannot fill the queues
- * that all renewals share. At either limit the call stops reading requests (backpressure). Confined
- * to the connection's event loop.
+ * that all renewals share. At either limit, or if the client has no memory left for them, the call
+ * stops reading requests (backpressure). Confined to the connection's event loop.
  */
 final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     implements LeaderLossMonitor.TerminableStream {
@@ -39,12 +43,17 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
   private static final int MAX_PENDING_RENEWALS = 1024;
   static final int MAX_PENDING_PER_CLIENT = 8192;
 
+  /** The heap of a pending renewal, with its futures. */
+  private static final long RENEWAL_BYTES = 512;
+
   private final ServerCall<RawRequest, CompositeMessage> call;
   private final MethodRegistry methodRegistry;
   private final AuthorizingLeaseRenewer renewer;
 
   private final ScheduledExecutorService eventLoop;
   private final Consumer<KeepAliveCall> onClose;
+  private final RequestLimiter limiter;
+  private final CallScope scope = new CallScope();
   private final Deque<PendingRenewal> pending = new ArrayDeque<>();
   private final AtomicBoolean flushScheduled = new AtomicBoolean();
 
@@ -67,6 +76,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     this.renewer = renewer;
     this.eventLoop = CallAttributes.eventLoop(call.getAttributes());
     this.onClose = onClose;
+    this.limiter = CallAttributes.newRequestLimiter(call.getAttributes());
     this.client = CallAttributes.connectionAccount(call.getAttributes());
   }
 
@@ -90,13 +100,13 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     client.add(Usage.REQUESTS, 1);
     client.add(Usage.RECEIVED_BYTES, message.bytes().size());
     try {
-      long id = methodRegistry.parse(message, LeaseKeepAliveRequest.parser()).getID();
+      long id = methodRegistry.parse(message, LeaseKeepAliveRequest.getDefaultInstance()).getID();
       // Read the revision before the renewal, so that the response proves that the lease was alive
       // at that revision.
       long revision = renewer.context().store().revision();
-      PendingRenewal renewal = new PendingRenewal(id, revision, renewer.renew(id, client));
+      PendingRenewal renewal = new PendingRenewal(id, revision, renewer.renew(id, client, scope));
       pending.add(renewal);
-      client.add(Usage.PENDING_RENEWALS, 1);
+
       Futures.logFailure(renewal.result.thenRun(this::onRenewalDone));
     } catch (MethodRegistry.InvalidMessageException e) {
       end(e.status());
@@ -147,7 +157,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
 
   /** Schedules sending the completed responses on the event loop. May be called from any thread. */
   private void onRenewalDone() {
-    client.add(Usage.PENDING_RENEWALS, -1);
+
     if (flushScheduled.compareAndSet(false, true)) {
       CallAttributes.execute(
           eventLoop,
@@ -174,16 +184,22 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
       end(RpcStatus.of(EtcdError.STOPPED));
     } else if (requestsPaused) {
       requestNextMessage();
+    } else {
+      chargePending();
     }
   }
 
   private void requestNextMessage() {
     int limit =
         client.get(Usage.PENDING_RENEWALS) < MAX_PENDING_PER_CLIENT ? MAX_PENDING_RENEWALS : 1;
-    requestsPaused = stopping || pending.size() >= limit || !call.isReady();
+    requestsPaused = !chargePending() || stopping || pending.size() >= limit || !call.isReady();
     if (!requestsPaused) {
       call.request(1);
     }
+  }
+
+  private boolean chargePending() {
+    return limiter.tryHold(new Flow(client, Priority.LOW), pending.size() * RENEWAL_BYTES);
   }
 
   private void end(Status status) {
@@ -195,6 +211,8 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
 
   private void cleanUp() {
     closed = true;
+    scope.close();
+    limiter.release();
     pending.clear();
     onClose.accept(this);
   }

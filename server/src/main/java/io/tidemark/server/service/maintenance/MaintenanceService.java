@@ -33,6 +33,7 @@ import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.alarm.ActiveAlarms;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.feature.ClusterVersion;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -165,15 +166,18 @@ public final class MaintenanceService {
    * dropped when it returns. Reads and writes are not blocked.
    */
   private void defragment(DefragmentRequest request, Responder responder) {
+    responder.startOperation(
+        this::startDefragment,
+        done -> responder.sendAndClose(DefragmentResponse.getDefaultInstance()));
+  }
+
+  private CompletableFuture<Void> startDefragment() {
     LOG.info("starting defragment");
     long startNanos = System.nanoTime();
     defragsInFlight.inc();
-    responder.failOnException(
-        backgroundTasks
-            .defragment()
-            .whenComplete(
-                (done, failure) -> onDefragmentDone(System.nanoTime() - startNanos, failure))
-            .thenRun(() -> responder.sendAndClose(DefragmentResponse.getDefaultInstance())));
+    return backgroundTasks
+        .defragment()
+        .whenComplete((done, failure) -> onDefragmentDone(System.nanoTime() - startNanos, failure));
   }
 
   private void onDefragmentDone(long nanos, @Nullable Throwable failure) {
@@ -190,10 +194,9 @@ public final class MaintenanceService {
   }
 
   private void moveLeader(MoveLeaderRequest request, Responder responder) {
-    responder.failOnException(
-        admin
-            .transferLeadership(request.getTargetID())
-            .thenAccept(result -> respondToMoveLeader(result, responder)));
+    responder.startOperation(
+        () -> admin.transferLeadership(request.getTargetID()),
+        result -> respondToMoveLeader(result, responder));
   }
 
   private static void respondToMoveLeader(LeadershipTransferResult result, Responder responder) {

@@ -7,6 +7,8 @@ import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.api.etcdserverpb.WatchRequest;
+import io.tidemark.common.concurrent.CallScope;
+import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.ClientOptions;
 import io.tidemark.common.flow.Flow;
@@ -19,12 +21,14 @@ import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.RpcStatus;
+import io.tidemark.server.transport.limits.RequestLimiter;
 import io.tidemark.server.transport.limits.ResponseLimiter;
 import io.tidemark.watch.WatchStream;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -39,8 +43,8 @@ import org.slf4j.LoggerFactory;
  * transport's buffers, which {@link ResponseLimiter} bounds across all calls. A client that
  * half-closes keeps receiving events; a cancelled call is released immediately.
  *
- * <p>Confined to the connection's event loop, except for {@link #scheduleSend}, {@link
- * #startOnEventLoop} and {@link #terminate}.
+ * <p>Confined to the connection's event loop, except for {@link #scheduleSend} and {@link
+ * #terminate}.
  *
  * <p>See also etcd's {@code sendLoop} and {@code recvLoop}.
  */
@@ -71,6 +75,8 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private final WatchSendScheduler scheduler;
   private final WatchStream stream;
   private final ResponseLimiter limiter;
+  private final RequestLimiter requestLimiter;
+  private final CallScope scope = new CallScope();
   private final LongPredicate hasCapacity = this::acquire;
   private final Runnable onCapacity = this::scheduleSend;
   private final AtomicBoolean sendScheduled = new AtomicBoolean();
@@ -79,6 +85,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private Function<KeyRange, ClientOptions> options = range -> ClientOptions.NONE;
 
   private boolean requestsPaused;
+  private boolean requestsCharged;
 
   /**
    * Whether a timer is pending that checks if reading client requests can resume. One timer is
@@ -111,6 +118,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     if (headers.containsKey(CLIENT_API_VERSION)) {
       stream.allowUnrequestedFragments();
     }
+    this.requestLimiter = CallAttributes.newRequestLimiter(call.getAttributes());
     this.limiter =
         CallAttributes.newResponseLimiter(call.getAttributes(), stream.flow(), headers, true);
   }
@@ -132,15 +140,11 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     call.request(1);
   }
 
-  /** Starts the call from any thread. */
-  void startOnEventLoop(Metadata headers) {
-    CallAttributes.execute(
-        eventLoop,
-        () -> {
-          if (!closed) {
-            start(headers);
-          }
-        });
+  /** Starts the call after a read barrier, whether or not that passes. */
+  void startAfter(CompletableFuture<?> barrier, Metadata headers) {
+    Runnable start = scope.bind(() -> start(headers));
+    Futures.logFailure(
+        barrier.handle((passed, failed) -> start).thenAcceptAsync(Runnable::run, eventLoop));
   }
 
   @Override
@@ -151,12 +155,13 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     flow().client().add(Usage.REQUESTS, 1);
     flow().client().add(Usage.RECEIVED_BYTES, message.bytes().size());
     try {
-      handle(service.methodRegistry().parse(message, WatchRequest.parser()));
+      handle(service.methodRegistry().parse(message, WatchRequest.getDefaultInstance()));
     } catch (MethodRegistry.InvalidMessageException e) {
       end(e.status());
       return;
     }
-    requestNextMessage();
+    requestsPaused = true;
+    checkRequests();
   }
 
   @Override
@@ -249,8 +254,8 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
       limiter.release();
     }
     hasBacklog = notReady && stream.hasQueuedEvents();
-    if (requestsPaused) {
-      requestNextMessage();
+    if (requestsPaused || requestsCharged) {
+      checkRequests();
     }
     return sent;
   }
@@ -260,18 +265,21 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     return !awaitsCapacity;
   }
 
-  /**
-   * Applies backpressure to requests: stops reading them while too many are awaiting a response.
-   */
-  private void requestNextMessage() {
-    requestsPaused = !closed && !stream.acceptsRequests();
+  /** Charges the requests that await a response, and reads another if there is room for it. */
+  private void checkRequests() {
     if (closed) {
       return;
     }
-    if (!requestsPaused) {
-      call.request(1);
-    } else if (!recheckScheduled) {
+    long bytes = stream.pendingRequestBytes();
+    requestsCharged = bytes > RequestLimiter.UNTRACKED_BYTES;
+    if (requestsCharged && !recheckScheduled) {
       scheduleRecheck();
+    }
+    if (requestLimiter.tryHold(flow(), bytes)
+        && requestsPaused
+        && (!requestsCharged || stream.acceptsRequests())) {
+      requestsPaused = false;
+      call.request(1);
     }
   }
 
@@ -285,9 +293,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
         eventLoop.schedule(
             () -> {
               recheckScheduled = false;
-              if (requestsPaused) {
-                requestNextMessage();
-              }
+              checkRequests();
             },
             RECHECK_INTERVAL_MILLIS,
             TimeUnit.MILLISECONDS);
@@ -310,6 +316,12 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     ByteString key = request.getKey().isEmpty() ? FIRST_KEY : request.getKey();
     WatchSpec spec = toSpec(key, request);
     EtcdError rejection = authorizer.authorizeCreate(spec.range());
+    long keyBytes = (long) key.size() + request.getRangeEnd().size();
+    if (rejection == null
+        && keyBytes > RequestLimiter.UNTRACKED_BYTES
+        && !requestLimiter.tryHold(flow(), stream.pendingRequestBytes() + keyBytes)) {
+      rejection = EtcdError.TOO_MANY_REQUESTS;
+    }
     service.methodRegistry().audit(call, authorizer.credentials(), request, rejection);
     if (rejection == null) {
       stream.create(spec);
@@ -357,6 +369,8 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     closed = true;
     requestsPaused = false;
     stream.close();
+    scope.close();
+    requestLimiter.release();
     if (!limiter.hasUnsent()) {
       limiter.release();
     }

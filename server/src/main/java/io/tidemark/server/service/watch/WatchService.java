@@ -7,7 +7,6 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
-import io.tidemark.common.concurrent.Futures;
 import io.tidemark.raftcore.metrics.BucketHistogram;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.LeaderLossMonitor;
@@ -89,8 +88,7 @@ public final class WatchService implements AutoCloseable {
     if (authorizer.needsReadBarrier(headers) || authorizer.mayLagBehindAuthEnable(headers)) {
       // This member may not have applied the client's login or AuthEnable yet. Requests wait in the
       // transport until the read barrier completes.
-      Futures.whenComplete(
-          authorizer.readBarrier(), (passed, failed) -> watch.startOnEventLoop(headers));
+      watch.startAfter(authorizer.readBarrier(), headers);
     } else {
       watch.start(headers);
     }

@@ -8,7 +8,11 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
 import io.tidemark.api.etcdserverpb.AuthRoleListResponse;
+import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
+import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeResponse;
+import io.tidemark.api.etcdserverpb.ResponseHeader;
+import io.tidemark.api.etcdserverpb.StatusResponse;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -32,6 +36,38 @@ class JsonResponsePrinterTest {
       json = json.concat(chunk);
     }
     return json.toStringUtf8();
+  }
+
+  private static String written(Message message) {
+    return print("", message, "");
+  }
+
+  @Test
+  void numbersOf64BitsAreTextBytesAreBase64AndZeroesAreLeftOut() {
+    assertEquals("{}", written(StatusResponse.getDefaultInstance()));
+    assertEquals(
+        "{\"header\":{\"cluster_id\":\"18446744073709551615\",\"raft_term\":\"2\"},"
+            + "\"dbSize\":\"-1\",\"isLearner\":true}",
+        written(
+            StatusResponse.newBuilder()
+                .setHeader(ResponseHeader.newBuilder().setClusterId(-1).setRaftTerm(2))
+                .setDbSize(-1)
+                .setIsLearner(true)
+                .build()));
+    assertEquals(
+        "{\"key\":\"AP/+\",\"sort_order\":\"DESCEND\"}",
+        written(
+            RangeRequest.newBuilder()
+                .setKey(ByteString.copyFrom(new byte[] {0, -1, -2}))
+                .setSortOrder(RangeRequest.SortOrder.DESCEND)
+                .build()));
+  }
+
+  @Test
+  void writesPrefixAndSuffix() {
+    assertEquals(
+        "{\"result\":{\"ID\":\"7\"}}\n",
+        print("{\"result\":", LeaseGrantRequest.newBuilder().setID(7).build(), "}\n"));
   }
 
   @Test

@@ -12,8 +12,8 @@ class JsonValueSplitterTest {
   private static List<String> values(String body) throws Exception {
     JsonValueSplitter values = new JsonValueSplitter(ByteString.copyFromUtf8(body));
     List<String> all = new ArrayList<>();
-    for (String value = values.next(); value != null; value = values.next()) {
-      all.add(value);
+    for (ByteString value = values.next(); value != null; value = values.next()) {
+      all.add(value.toStringUtf8());
     }
     return all;
   }

@@ -73,8 +73,9 @@ final class SharedLeaseLockTest {
   /** Cancels the call, and only then delivers the result of its proposal. */
   private static void cancelBeforeProposalCompletes(FakeServerCall call)
       throws InterruptedException {
+    Runnable result = services.deferredResults.take(); // a queued proposal would be dropped
     call.listener.onCancel();
-    services.deferredResults.take().run();
+    result.run();
   }
 
   /**

@@ -60,7 +60,7 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
                 WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build())
             .build()
             .toByteString();
-    listener.onMessage(new RawRequest(request, 0));
+    listener.onMessage(new RawRequest(request, 0, false));
   }
 
   /** Delivers the same request every time the server requests another message. */
@@ -74,7 +74,7 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
       delivering = true;
       while (requested > 0) {
         requested--;
-        listener.onMessage(new RawRequest(repeatedRequest, 0));
+        listener.onMessage(new RawRequest(repeatedRequest, 0, false));
       }
       delivering = false;
     }

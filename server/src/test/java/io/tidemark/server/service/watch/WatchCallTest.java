@@ -29,6 +29,7 @@ import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
+import io.tidemark.server.testing.FakeServerCall;
 import io.tidemark.server.transport.limits.Budget;
 import io.tidemark.server.transport.limits.ResponseLimiter;
 import io.tidemark.server.transport.limits.StallDetector;
@@ -164,6 +165,7 @@ final class WatchCallTest {
     Attributes attributes =
         Attributes.newBuilder()
             .set(CallAttributes.EVENT_LOOP, loop)
+            .set(CallAttributes.REQUEST_LIMITERS, () -> FakeServerCall.unlimitedRequests(loop))
             .set(
                 CallAttributes.RESPONSE_LIMITERS,
                 (flow, headers, watch) ->

@@ -4,68 +4,94 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import com.google.protobuf.util.JsonFormat;
 import io.tidemark.api.etcdserverpb.Compare;
-import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.MemberRemoveRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
-import io.tidemark.api.etcdserverpb.ResponseHeader;
-import io.tidemark.api.etcdserverpb.StatusResponse;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-class JsonMessageCodecTest {
-  private static String written(Message message) {
-    return JsonResponsePrinterTest.print("", message, "");
-  }
-
-  private static <M extends Message> Message read(String json, M empty) throws Exception {
-    return JsonMessageCodec.decode(json, empty);
-  }
-
-  @Test
-  void numbersOf64BitsAreTextBytesAreBase64AndZeroesAreLeftOut() {
-    assertEquals("{}", written(StatusResponse.getDefaultInstance()));
-    assertEquals(
-        "{\"header\":{\"cluster_id\":\"18446744073709551615\",\"raft_term\":\"2\"},"
-            + "\"dbSize\":\"-1\",\"isLearner\":true}",
-        written(
-            StatusResponse.newBuilder()
-                .setHeader(ResponseHeader.newBuilder().setClusterId(-1).setRaftTerm(2))
-                .setDbSize(-1)
-                .setIsLearner(true)
-                .build()));
-    assertEquals(
-        "{\"key\":\"AP/+\",\"sort_order\":\"DESCEND\"}",
-        written(
-            RangeRequest.newBuilder()
-                .setKey(ByteString.copyFrom(new byte[] {0, -1, -2}))
-                .setSortOrder(RangeRequest.SortOrder.DESCEND)
-                .build()));
+class JsonRequestTranscoderTest {
+  private static Message read(String json, Message empty) throws Exception {
+    ByteString value =
+        Objects.requireNonNull(new JsonValueSplitter(ByteString.copyFromUtf8(json)).next());
+    return empty
+        .getParserForType()
+        .parseFrom(JsonRequestTranscoder.transcode(value, empty.getDescriptorForType()));
   }
 
   @Test
-  void requestWithTooManyValuesIsRejectedBeforeItIsParsed() {
-    for (String values : List.of("{},", "0,", "0;", "[", "{a:")) {
-      String json = "{\"unknown\":[" + values.repeat(100_000);
+  void readsEveryFieldOfEveryRequestAsProtobufPrintsIt() throws Exception {
+    for (GatewayRoutes routes :
+        List.of(
+            GatewayRoutes.etcdRoutes(),
+            GatewayRoutes.consoleRoutes(),
+            GatewayRoutes.policyRoutes())) {
+      for (GatewayRoute route : routes.all().values()) {
+        for (Message request : withEachField(route.requestPrototype(), 4)) {
+          assertEquals(
+              request, read(JsonFormat.printer().print(request), route.requestPrototype()));
+        }
+      }
+    }
+  }
+
+  private static List<Message> withEachField(Message empty, int depth) {
+    List<Message> all = new ArrayList<>(List.of(empty));
+    for (FieldDescriptor field : empty.getDescriptorForType().getFields()) {
+      List<?> values =
+          switch (field.getJavaType()) {
+            case MESSAGE ->
+                depth == 0
+                    ? List.of()
+                    : withEachField(empty.toBuilder().newBuilderForField(field).build(), depth - 1);
+            case ENUM -> field.getEnumType().getValues();
+            case STRING -> List.of("", "a=\"€\n");
+            case BYTE_STRING ->
+                List.of(ByteString.EMPTY, ByteString.fromHex("00fffe01".repeat(50)));
+            case BOOLEAN -> List.of(false, true);
+            case INT -> List.of(0, -1, Integer.MAX_VALUE);
+            default -> List.of(0L, -1L, Long.MIN_VALUE, Long.MAX_VALUE);
+          };
+      for (Object value : values) {
+        all.add(
+            empty.toBuilder()
+                .setField(field, field.isRepeated() ? List.of(value, value) : value)
+                .build());
+      }
+    }
+    return all;
+  }
+
+  @Test
+  void base64MayBeUrlSafeUnpaddedOrWrapped() throws Exception {
+    for (String key : List.of("AP/+AQ==", "AP_-AQ", "AP/+\\r\\nAQ==\\n")) {
       assertEquals(
-          "request has more than 65536 JSON values: split it, or use gRPC",
-          assertThrows(
-                  BadRequestException.class, () -> read(json, RangeRequest.getDefaultInstance()))
-              .getMessage());
+          RangeRequest.newBuilder().setKey(ByteString.fromHex("00fffe01")).build(),
+          read("{\"key\":\"" + key + "\"}", RangeRequest.getDefaultInstance()));
     }
   }
 
   @Test
-  void writesPrefixAndSuffix() {
+  void onlyLongStringsThatAreNotAsciiAreLimited() throws Exception {
+    RangeRequest empty = RangeRequest.getDefaultInstance();
+    String text = "x".repeat(300_000);
     assertEquals(
-        "{\"result\":{\"ID\":\"7\"}}\n",
-        JsonResponsePrinterTest.print(
-            "{\"result\":", LeaseGrantRequest.newBuilder().setID(7).build(), "}\n"));
+        empty, read("{\"a\":[" + "{},".repeat(100_000) + "\"\\u003d" + text + "\"]}", empty));
+    for (String wide : List.of("€", "\\u20ac")) {
+      assertEquals(
+          "a string above 256 KiB must be ASCII: use gRPC",
+          assertThrows(BadRequestException.class, () -> read("{\"" + text + wide + "\":0}", empty))
+              .getMessage());
+    }
   }
 
   @Test
@@ -124,7 +150,7 @@ class JsonMessageCodecTest {
 
   private static void assertInvalid(String field, String json, Message empty) {
     BadRequestException rejection =
-        assertThrows(BadRequestException.class, () -> JsonMessageCodec.decode(json, empty));
+        assertThrows(BadRequestException.class, () -> read(json, empty));
     assertEquals("invalid value for field " + field, rejection.getMessage());
   }
 
@@ -142,7 +168,7 @@ class JsonMessageCodecTest {
           nested.repeat(20_000),
           nested.repeat(20_000) + "{}" + "}]}".repeat(20_000)
         }) {
-      assertThrows(BadRequestException.class, () -> JsonMessageCodec.decode(json, txn));
+      assertThrows(BadRequestException.class, () -> read(json, txn));
     }
   }
 
@@ -153,9 +179,9 @@ class JsonMessageCodecTest {
     String digits = "1".repeat(200_000);
     RangeRequest range = RangeRequest.getDefaultInstance();
     assertInvalid("limit", "{\"key\":\"YQ==\",\"limit\":\"" + digits + "\"}", range);
-    assertInvalid("limit", "{\"limit\":" + digits + "}", range);
+    assertThrows(BadRequestException.class, () -> read("{\"limit\":" + digits + "}", range));
     assertInvalid("limit", "{\"limit\":[\"" + digits + "\"]}", range);
-    assertInvalid("sort_order", "{\"sortOrder\":\"" + digits + "\",\"x\":[{}]}", range);
+    assertEquals(range, read("{\"sortOrder\":\"" + digits + "\",\"x\":[{}]}", range));
     assertInvalid(
         "lease",
         "{\"success\":[{\"request_put\":{\"lease\":\"" + digits + "\"}}]}",
