@@ -109,14 +109,15 @@ final class LocalKvClient {
             new Command.Txn(request),
             BackendQuota.cost(request),
             context.validator().validateTxn(request))
-        .thenApply(
-            success -> {
-              try {
-                return TxnResponse.parseFrom(success.response());
-              } catch (InvalidProtocolBufferException e) {
-                throw new IllegalStateException("failed to parse locally generated TxnResponse", e);
-              }
-            });
+        .thenApply(LocalKvClient::txnResponse);
+  }
+
+  private static TxnResponse txnResponse(CommandResult.Success success) {
+    try {
+      return TxnResponse.parseFrom(success.response());
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("failed to parse locally generated TxnResponse", e);
+    }
   }
 
   /**
@@ -165,11 +166,9 @@ final class LocalKvClient {
     return result -> {
       if (key != null
           && result instanceof ProposalResult.Applied applied
-          && applied.commandResult() instanceof CommandResult.Success success) {
-        TxnRequest delete =
-            WaitQueueKeys.deleteIfUnmodifiedTxn(key, success.revision()).toBuilder()
-                .addCompare(WaitQueueKeys.createRevisionEquals(key, success.revision()))
-                .build();
+          && applied.commandResult() instanceof CommandResult.Success success
+          && txnResponse(success).getSucceeded()) {
+        TxnRequest delete = WaitQueueKeys.deleteIfUnmodifiedTxn(key, success.revision());
         var unused = cleanUp(context, executor, authInfo, delete);
       }
     };
