@@ -347,6 +347,11 @@ public final class MvccStore implements AutoCloseable {
     return flushScheduler.compactionPressure();
   }
 
+  /** Returns the bytes of long keys that RocksDB kept in memory a second ago. Does not block. */
+  public long longKeyBytes() {
+    return backend.fileBoundaries().longKeyBytes();
+  }
+
   /** Returns the uncompressed bytes that the next flushes will write to disk. Does not block. */
   public long unflushedBytes() {
     return flushScheduler.unflushedBytes();

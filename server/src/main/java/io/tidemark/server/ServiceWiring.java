@@ -8,6 +8,7 @@ import io.tidemark.clusterconfig.model.BootstrapConfig;
 import io.tidemark.clusterconfig.model.MemberLimits;
 import io.tidemark.common.flow.ClientRegistry;
 import io.tidemark.common.io.ResourceCloser;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.status.StatusReporter;
@@ -67,22 +68,26 @@ record ServiceWiring(
     ResponseHeaders headers =
         new ResponseHeaders(
             raftConfig.clusterId(), raftConfig.memberId(), raft.statusReporter()::term);
-    return new ServiceContext(
-        store,
-        raft.proposals(),
-        authorizer,
+    MemoryBudget.Heap heap = MemoryBudget.Heap.current();
+    BackendQuota quota =
         new BackendQuota(
             store,
             raft.proposals(),
             limits.quotaBackendBytes(),
+            () -> heap,
             raft::isDiskSpaceLow,
             raft.statusReporter()::isReadReplica,
-            raftConfig.memberId()),
+            raftConfig.memberId());
+    return new ServiceContext(
+        store,
+        quota,
+        authorizer,
+        quota,
         new AdmissionValidator(new RequestLimits(limits.maxTxnOps(), limits.maxRequestBytes())),
         readExecutors,
         new ReadHandler(
             store, authorizer, readExecutors.scans(), readExecutors.oversizeReads(), metrics),
-        new WriteHandler(raft.proposals(), raft.admin(), store, authorizer, headers),
+        new WriteHandler(quota, raft.admin(), store, authorizer, headers),
         headers);
   }
 

@@ -114,8 +114,8 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
   }
 
   /**
-   * Divides the heap. The shares, with their spare capacity, add up to at most 7/8 of it. A cache
-   * has an upper limit too, because it stays full.
+   * Divides the heap. The shares, with their spare capacity, add up to at most 7/8 of it, without
+   * the quotas for stored state. A cache has an upper limit too, because it stays full.
    *
    * @param bytes the heap limit
    * @param threads the thread pools, among which some shares are divided
@@ -192,6 +192,14 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
     /** Returns the quota for leases, and the equal one for users and roles. */
     public long storedStateBytes() {
       return bytes / 16;
+    }
+
+    /**
+     * Returns the quota for the long keys that bound RocksDB's files. They take several times this
+     * in native memory, of which the smallest member has the least to spare.
+     */
+    public long longKeyBytes() {
+      return Math.max(bytes / 32, bytes / 16 - 3 * MIB);
     }
 
     /** Returns the limit for simple tokens. */

@@ -17,10 +17,20 @@ import java.util.function.LongPredicate;
 final class LeaseExpiryQueue {
   private static final long SLOT_MILLIS = 100;
 
+  /** A slot takes ten times the memory of an ID, so further leases share slots. */
+  private static final int MAX_EXACT_SLOTS = 4096;
+
+  /** Bounds the time for which one call delays renewals, because a check may read the store. */
+  private static final int MAX_DRAINED_IDS = 16_384;
+
   private final TreeMap<Long, Slot> slots = new TreeMap<>();
   private long size;
 
-  void clear() {
+  /** The slot that was due at the last drain. */
+  private long due;
+
+  void clear(long now) {
+    due = Math.floorDiv(now, SLOT_MILLIS);
     slots.clear();
     size = 0;
   }
@@ -32,18 +42,22 @@ final class LeaseExpiryQueue {
 
   /**
    * Schedules a check of the lease for when the {@link LeaseClock} reads {@code millis}, rounded up
-   * to a multiple of 100 ms.
+   * to a multiple of 100 ms. If there are many slots, a distant check may come up to 1/64 of its
+   * delay early.
    */
   void add(long millis, long id) {
-    slots
-        .computeIfAbsent(Math.floorDiv(millis + SLOT_MILLIS - 1, SLOT_MILLIS), s -> new Slot())
-        .add(id);
+    long slot = Math.floorDiv(millis + SLOT_MILLIS - 1, SLOT_MILLIS);
+    if (slots.size() >= MAX_EXACT_SLOTS) {
+      slot -= slot % Long.highestOneBit(Math.max(1, (slot - due) / 64));
+    }
+    slots.computeIfAbsent(slot, s -> new Slot()).add(id);
     size++;
   }
 
-  /** Removes each due ID and passes it to the visitor, until the visitor returns false. */
+  /** Removes a batch of due IDs and passes each to the visitor, until the visitor returns false. */
   void drainDue(long now, LongPredicate visitor) {
-    long due = Math.floorDiv(now, SLOT_MILLIS);
+    due = Math.floorDiv(now, SLOT_MILLIS);
+    int drained = 0;
     boolean more = true;
     while (more) {
       Map.Entry<Long, Slot> first = slots.firstEntry();
@@ -53,7 +67,7 @@ final class LeaseExpiryQueue {
       Slot slot = first.getValue();
       while (more && slot.size > 0) {
         size--;
-        more = visitor.test(slot.removeLast());
+        more = visitor.test(slot.removeLast()) && ++drained < MAX_DRAINED_IDS;
       }
       if (slot.size == 0) {
         slots.remove(first.getKey());

@@ -3,6 +3,7 @@ package io.tidemark.member.lease;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.common.concurrent.Futures;
+import io.tidemark.common.concurrent.StepoutClock;
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.statemachine.AppliedEntry;
@@ -19,11 +20,14 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -107,6 +111,9 @@ public final class Lessor {
 
   /** Granted leases whose start time has not been written to the log yet. */
   private final Deque<Renewal> unloggedGrants = new ArrayDeque<>();
+
+  /** Such leases from before this term, in a compact form: after a restore, all leases are. */
+  private Iterator<Renewal> inheritedGrants = Collections.emptyIterator();
 
   private long term = NOT_LEADER;
   private long sequence;
@@ -242,8 +249,9 @@ public final class Lessor {
 
   private void changeTerm(long leaderTerm) {
     term = leaderTerm;
-    expiryQueue.clear();
+    expiryQueue.clear(state.leases().clock());
     unloggedGrants.clear();
+    inheritedGrants = Collections.emptyIterator();
     InFlightEntry lost = inFlight;
     inFlight = null;
     if (lost != null) {
@@ -261,13 +269,16 @@ public final class Lessor {
     // Clients could not renew without a leader, so give them time to reach the new one.
     deferExpiries(newLeaderGraceNanos);
     lastLoggedClock = clock.now() - CLOCK_CHECKPOINT_MILLIS;
+    LongStream.Builder unlogged = LongStream.builder();
     leases.forEach(
         (id, lease) -> {
           if (!lease.hasLoggedRenewal()) {
-            unloggedGrants.add(new Renewal(id, clock.now()));
+            unlogged.add(id);
           }
           scheduleExpiry(id, lease);
         });
+    long promotedAt = clock.now();
+    inheritedGrants = unlogged.build().mapToObj(id -> new Renewal(id, promotedAt)).iterator();
   }
 
   /** Schedules an expiry check for the time at which the lease's TTL runs out. */
@@ -303,7 +314,7 @@ public final class Lessor {
   private void pruneExpiryQueue() {
     LeaseTable leases = state.leases();
     if (expiryQueue.size() > 2L * leases.size() + MAX_STALE_IDS) {
-      expiryQueue.clear();
+      expiryQueue.clear(clock.now());
       leases.forEach(this::scheduleExpiry);
     }
   }
@@ -322,6 +333,9 @@ public final class Lessor {
     List<LeaseExpiry> expiries = expiriesPaused ? List.of() : findExpired(now);
     boolean clockDue =
         now - lastLoggedClock >= CLOCK_CHECKPOINT_MILLIS && state.leases().size() > 0;
+    while (inheritedGrants.hasNext() && unloggedGrants.size() < MAX_RENEWALS_PER_ENTRY) {
+      unloggedGrants.add(inheritedGrants.next());
+    }
     boolean full = unloggedGrants.size() >= MAX_RENEWALS_PER_ENTRY;
     if (expiries.isEmpty() && !clockDue && !full && renewalQueue.isEmpty()) {
       if (moreExpired && untilNextExpiry > 0) {
@@ -347,7 +361,8 @@ public final class Lessor {
     List<Renewal> all = new ArrayList<>();
     batches.forEach(batch -> batch.addTo(all));
     List<Renewal> grants = new ArrayList<>();
-    while (!unloggedGrants.isEmpty() && all.size() + grants.size() < MAX_RENEWALS_PER_ENTRY) {
+    // Grants have their own limit, so that a flood of renewals cannot make them pile up.
+    while (!unloggedGrants.isEmpty() && grants.size() < MAX_RENEWALS_PER_ENTRY) {
       grants.add(unloggedGrants.remove());
     }
     all.addAll(grants);
@@ -363,7 +378,7 @@ public final class Lessor {
     ByteString entry =
         EntryCodec.encode(
             new BatchId(incarnationId.memberId(), incarnationId.incarnation(), sent.sequence),
-            state.clusterVersion().level().stampsEntries() ? System.currentTimeMillis() : 0,
+            state.clusterVersion().level().stampsEntries() ? StepoutClock.nowMillis() : 0,
             commands);
     Futures.logFailure(
         log.submit(entry)

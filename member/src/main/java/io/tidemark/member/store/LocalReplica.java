@@ -1,5 +1,6 @@
 package io.tidemark.member.store;
 
+import com.google.common.collect.Sets;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmType;
@@ -34,8 +35,10 @@ import io.tidemark.statemachine.member.InitialCluster;
 import io.tidemark.statemachine.member.MemberTable;
 import io.tidemark.statemachine.policy.PolicyTable;
 import java.nio.file.Path;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,6 +69,7 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
           new OperationHistograms((op, success) -> applyDurations.labels(op, success, "v3")));
   private volatile MvccStore store;
   private volatile KvStateMachine stateMachine;
+  private volatile List<Member> members = List.of();
 
   /** Opens the store, first completing any snapshot installation that a crash interrupted. */
   public LocalReplica(
@@ -78,6 +82,7 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
       this.stateMachine =
           new KvStateMachine(
               store, initialCluster, authStore, SupportedLevels.OF_PROCESS, counters, reporter);
+      loadMembers();
     } catch (RuntimeException | Error e) {
       store.close(); // release the lock so that the store can be reopened
       throw e;
@@ -110,7 +115,26 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
     AppliedEntry applied = stateMachine.apply(term, index, entry, responds);
     logVersionChanges(versionBefore);
     logAlarmChanges(before);
+    if (applied.membersChanged()) {
+      loadMembers();
+    }
     return applied;
+  }
+
+  private void loadMembers() {
+    try (ReadView view = view()) {
+      members = MemberTable.members(view);
+    }
+  }
+
+  @Override
+  public List<Member> members() {
+    return members;
+  }
+
+  @Override
+  public long longKeyBytes() {
+    return store.longKeyBytes();
   }
 
   private void logVersionChanges(ClusterVersion before) {
@@ -136,12 +160,10 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
     if (after.equals(before)) {
       return;
     }
-    after.all().stream()
-        .filter(alarm -> !before.all().contains(alarm))
-        .forEach(alarm -> logAlarm("alarm raised", alarm));
-    before.all().stream()
-        .filter(alarm -> !after.all().contains(alarm))
-        .forEach(alarm -> logAlarm("alarm disarmed", alarm));
+    Set<AlarmMember> was = new LinkedHashSet<>(before.all());
+    Set<AlarmMember> is = new LinkedHashSet<>(after.all());
+    Sets.difference(is, was).forEach(alarm -> logAlarm("alarm raised", alarm));
+    Sets.difference(was, is).forEach(alarm -> logAlarm("alarm disarmed", alarm));
   }
 
   private static void logAlarm(String message, AlarmMember alarm) {
@@ -176,6 +198,7 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
   public void forceNewCluster(long term, long index, Member self) {
     ClusterVersion versionBefore = clusterVersion();
     stateMachine.forceNewCluster(term, index, self);
+    loadMembers();
     logVersionChanges(versionBefore);
   }
 
@@ -199,6 +222,7 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
         new KvStateMachine(
             restored, initialCluster, authStore, SupportedLevels.OF_PROCESS, counters, reporter);
     store = restored;
+    loadMembers();
     old.close();
     Futures.logFailure(old.released().thenRun(() -> storeDirectory.deleteGeneration(retired)));
     metrics.recordInstallFinished();

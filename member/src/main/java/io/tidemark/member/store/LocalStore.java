@@ -1,12 +1,15 @@
 package io.tidemark.member.store;
 
+import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.mvcc.model.StorageStats;
 import io.tidemark.statemachine.alarm.ActiveAlarms;
 import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.statemachine.feature.ClusterVersion;
 import io.tidemark.statemachine.kv.KvCounters;
+import io.tidemark.statemachine.lease.LeaseTable;
 import io.tidemark.statemachine.policy.PolicyTable;
 import io.tidemark.watch.history.HistorySource;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -25,6 +28,15 @@ public interface LocalStore extends HistorySource {
 
   /** Returns the auth store. The instance stays the same when a snapshot is installed. */
   AuthStore authStore();
+
+  /** Returns the leases as of the last applied entry. */
+  LeaseTable leases();
+
+  /** Returns the members as of the last applied entry. */
+  List<Member> members();
+
+  /** Returns the bytes of long keys that RocksDB kept in memory a second ago. */
+  long longKeyBytes();
 
   /** Returns the active alarms as of the last applied entry. */
   ActiveAlarms alarms();

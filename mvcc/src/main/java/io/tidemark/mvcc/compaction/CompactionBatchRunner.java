@@ -3,6 +3,7 @@ package io.tidemark.mvcc.compaction;
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.count.CountKeyCodec;
 import io.tidemark.mvcc.model.KeyComparator;
+import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.rocksdb.RowIterator;
@@ -195,7 +196,8 @@ public final class CompactionBatchRunner {
 
   private void deleteVersions(SerializedWriteBatch batch, ByteString key, List<Long> revisions) {
     int history = backend.columnFamilyId(ColumnFamily.HISTORY);
-    if (revisions.size() < RANGE_DELETE_THRESHOLD) {
+    // RocksDB keeps the range tombstones of every open file in memory.
+    if (revisions.size() < RANGE_DELETE_THRESHOLD || key.size() > MvccLimits.MAX_SHORT_KEY_BYTES) {
       revisions.forEach(main -> batch.singleDelete(history, KeyCodec.historyKey(key, main)));
       return;
     }

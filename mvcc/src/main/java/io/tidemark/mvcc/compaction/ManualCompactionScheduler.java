@@ -6,6 +6,7 @@ import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.schema.ColumnFamily;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -16,6 +17,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.CompactRangeOptions;
+import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
 
 /**
  * Reclaims the disk space of deleted rows and of the garbage in {@code values}, with manual RocksDB
@@ -96,6 +98,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
     try {
       while (awaitRequest()) {
         running = takeForced();
+        reclaimLongKeysIfDue(running != null);
         boolean collected = collectGarbageIfDue(running != null);
         if (running != null && collected) {
           running.complete(null);
@@ -176,6 +179,27 @@ final class ManualCompactionScheduler implements AutoCloseable {
         backend.compactRange(family, null, null, options);
       }
     }
+  }
+
+  /**
+   * Frees the memory of deleted long keys, which remain the boundaries of files until those are
+   * rewritten.
+   */
+  private void reclaimLongKeysIfDue(boolean force) {
+    long freed = freedBytes.get();
+    if (backend.fileBoundaries().longKeyBytes() == 0
+        || (!force && freed < logicalBytes.getAsLong())) {
+      return;
+    }
+    freedBytes.addAndGet(-freed);
+    backend.flush();
+    // A file of tombstones may have been moved to the last level as it is.
+    options.setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized);
+    for (ColumnFamily family : EnumSet.complementOf(EnumSet.of(ColumnFamily.VALUES))) {
+      backend.compactRange(family, null, null, options);
+    }
+    options.setBottommostLevelCompaction(BottommostLevelCompaction.kIfHaveCompactionFilter);
+    backend.fileBoundaries().measure();
   }
 
   private void stop() {

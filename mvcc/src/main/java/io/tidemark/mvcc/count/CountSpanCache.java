@@ -2,6 +2,7 @@ package io.tidemark.mvcc.count;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
@@ -16,16 +17,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Caches recently used key ranges with their key counts ({@link CountSpan}s), including the changes
- * of the entry being applied. A miss reads from RocksDB. When the cache exceeds 16,384 spans, it is
- * cleared before the next entry. Confined to the apply thread.
+ * of the entry being applied. A miss reads from RocksDB. When the cache is full, it is cleared
+ * before the next entry. Confined to the apply thread.
  */
 final class CountSpanCache {
-  // About 5 MB, at 300 bytes per span.
-  private static final int MAX_CACHED_SPANS = 16_384;
+  private static final long MAX_BYTES = MemoryBudget.Heap.current().applyBufferBytes();
+  private static final int SPAN_OVERHEAD_BYTES = 200;
 
   private final RocksDbBackend backend;
   private final byte code;
   private final NavigableMap<ByteString, CountSpan> cache = new TreeMap<>(KeyComparator::compare);
+
+  /** The size of the spans that were added since the cache was cleared. */
+  private long bytes;
 
   CountSpanCache(RocksDbBackend backend, byte code) {
     this.backend = backend;
@@ -37,7 +41,8 @@ final class CountSpanCache {
    * the store.
    */
   void clearIfFull() {
-    if (cache.size() > MAX_CACHED_SPANS) {
+    if (bytes > MAX_BYTES) {
+      bytes = 0;
       cache.clear();
     }
   }
@@ -52,7 +57,7 @@ final class CountSpanCache {
       return cached.getValue();
     }
     CountSpan loaded = read(key);
-    cache.put(loaded.start, loaded);
+    add(loaded);
     return loaded;
   }
 
@@ -63,7 +68,7 @@ final class CountSpanCache {
       return cached.getValue();
     }
     CountSpan loaded = readPrevious(span.start);
-    cache.put(loaded.start, loaded);
+    add(loaded);
     return loaded;
   }
 
@@ -76,7 +81,7 @@ final class CountSpanCache {
     span.end = at;
     span.keyCount -= keys;
     span.bucketCount -= buckets;
-    cache.put(at, upper);
+    add(upper);
     return upper;
   }
 
@@ -98,6 +103,11 @@ final class CountSpanCache {
   void delete(SerializedWriteBatch batch, CountSpan span) {
     batch.delete(
         backend.columnFamilyId(ColumnFamily.COUNT), CountKeyCodec.spanKey(code, span.start));
+  }
+
+  private void add(CountSpan span) {
+    cache.put(span.start, span);
+    bytes += SPAN_OVERHEAD_BYTES + span.start.size() + (span.end == null ? 0 : span.end.size());
   }
 
   private CountSpan read(ByteString key) {

@@ -43,13 +43,26 @@ public final class KeyRangeSet {
   }
 
   /**
-   * Returns whether the set contains every key of {@code range}. An empty range counts as contained
-   * only if its start key is, so that it cannot pass every permission check.
+   * Returns whether the sets together contain every key of {@code range}. An empty range counts as
+   * contained only if its start key is, so that it cannot pass every permission check.
    */
-  public boolean encloses(KeyRange range) {
-    return range.isSingle() || range.isEmpty()
-        ? contains(range.key())
-        : ranges.encloses(toRange(range));
+  public static boolean unionEncloses(List<KeyRangeSet> sets, KeyRange range) {
+    boolean startSuffices = range.isSingle() || range.isEmpty();
+    Key next = new Key(range.key());
+    for (int i = 0, misses = 0; misses < sets.size(); i = (i + 1) % sets.size()) {
+      Range<Key> found = sets.get(i).ranges.rangeContaining(next);
+      if (found == null) {
+        misses++;
+      } else if (startSuffices
+          || !found.hasUpperBound()
+          || !range.contains(found.upperEndpoint().bytes())) {
+        return true;
+      } else {
+        next = found.upperEndpoint();
+        misses = 0;
+      }
+    }
+    return false;
   }
 
   /** Returns the parts of {@code range} that are not in this set, in ascending order. */

@@ -4,12 +4,13 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.mvcc.model.MvccLimits;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
  * Flushes the memtables in the background after a configured number of bytes or commands, which
  * bounds the Raft log replay after a restart. It also applies the rate limit that {@link
- * RateLimitController} computes.
+ * RateLimitController} computes, and measures the {@link FileBoundaries}.
  *
  * <p>Thread-safe. Owns the thread {@code tidemark-<member>-flush}.
  */
@@ -55,6 +56,7 @@ public final class FlushScheduler implements AutoCloseable {
   private long bytesSinceRateUpdate;
 
   private volatile double compactionPressure;
+  private final AtomicBoolean enabledAutoCompaction = new AtomicBoolean();
 
   /** Confined to the flush thread. */
   private long lastRateUpdateNanos = System.nanoTime();
@@ -72,6 +74,7 @@ public final class FlushScheduler implements AutoCloseable {
   }
 
   public void start() {
+    backend.fileBoundaries().measure();
     updateRateLimit();
     thread.start();
   }
@@ -145,11 +148,22 @@ public final class FlushScheduler implements AutoCloseable {
     }
     try {
       flushAction.run();
+      throttleLongKeys();
     } finally {
       synchronized (lock) {
         flushingBytes -= claimedBytes;
         lock.notifyAll();
       }
+    }
+  }
+
+  /** Keeps files with long keys from piling up, even during the replay at startup. */
+  private void throttleLongKeys() {
+    long maxBytes = limits.blockCacheBytes() / 16;
+    backend.fileBoundaries().awaitLevel0Below(maxBytes);
+    if (backend.fileBoundaries().longKeyBytes() > maxBytes
+        && !enabledAutoCompaction.getAndSet(true)) {
+      backend.enableAutoCompaction();
     }
   }
 
@@ -217,6 +231,7 @@ public final class FlushScheduler implements AutoCloseable {
         }
         due = isFlushDue();
       }
+      backend.fileBoundaries().measure();
       updateRateLimit();
       if (due) {
         return true;

@@ -64,6 +64,7 @@ public final class RocksDbBackend {
   private final RocksDbOptions options;
   private final CountIndexConfig indexConfig;
   private final RocksDB db;
+  private final FileBoundaries fileBoundaries;
 
   /** Replaced, never modified, when {@code values} is created. */
   private volatile Map<ColumnFamily, ColumnFamilyHandle> handles;
@@ -102,6 +103,7 @@ public final class RocksDbBackend {
     this.indexConfig = indexConfig;
     this.db = db;
     this.handles = handles;
+    this.fileBoundaries = new FileBoundaries(db, this::handleList);
     this.writeOptions = new WriteOptions().setDisableWAL(true);
     this.readOptions = new ReadOptions();
     this.flushOptions = new FlushOptions().setWaitForFlush(true);
@@ -332,6 +334,10 @@ public final class RocksDbBackend {
 
   public CountIndexConfig countIndexConfig() {
     return indexConfig;
+  }
+
+  public FileBoundaries fileBoundaries() {
+    return fileBoundaries;
   }
 
   public TombstoneIndex tombstones() {

@@ -56,6 +56,12 @@ final class RocksDbOptions implements AutoCloseable {
   // Building an index takes about this multiple of its size. Files are small enough for that memory
   // not to exceed the block cache's.
   private static final int INDEX_COPIES = 3;
+  // With long keys, each key gets an index partition, which has buffers of its own.
+  private static final int PARTITIONED_INDEX_COPIES = 10;
+  // The filter of such a file is small enough to be read whole.
+  private static final long SMALL_FILE_BYTES = 4L << 20;
+  // Neighboring index entries share their common prefix.
+  private static final int INDEX_RESTART_INTERVAL = 16;
 
   private static final int MAX_WRITE_BUFFERS = 6;
   // Used as the L0 slowdown and stop triggers, and high enough not to be reached: RocksDB must
@@ -95,7 +101,8 @@ final class RocksDbOptions implements AutoCloseable {
                 RateLimiterMode.WRITES_ONLY,
                 false));
     for (ColumnFamily family : ColumnFamily.values()) {
-      BlockBasedTableConfig tableConfig = newTableConfig(family, cache, bloom);
+      BlockBasedTableConfig tableConfig =
+          newTableConfig(family, isPartitioned(family, limits), cache, bloom);
       columnFamilyOptions.put(
           family, register(newColumnFamilyOptions(family, limits, autoCompaction, tableConfig)));
     }
@@ -176,8 +183,7 @@ final class RocksDbOptions implements AutoCloseable {
 
   /**
    * Returns an LRU cache, because it keeps its capacity. {@code HyperClockCache} is a little
-   * faster, but stops evicting when most of its entries are pinned, as the indexes of many files
-   * are beside a few large blocks.
+   * faster, but stops evicting when most of its entries are in use.
    */
   private static Cache newBlockCache(long bytes) {
     long shards = Math.max(1, Math.min(bytes / MIN_CACHE_SHARD_BYTES, MAX_CACHE_SHARDS));
@@ -186,8 +192,34 @@ final class RocksDbOptions implements AutoCloseable {
         bytes, shardBits, /* strictCapacityLimit= */ false, HIGH_PRIORITY_POOL_RATIO);
   }
 
+  /**
+   * Returns whether indexes and filters are partitioned. If keys can be long, only large filters
+   * justify that.
+   */
+  private static boolean isPartitioned(ColumnFamily family, MvccLimits limits) {
+    return switch (family) {
+      case META, EVENTS, VALUES -> true;
+      case KEYS, RETAINED, COUNT -> false;
+      case LATEST, HISTORY, SYSTEM -> limits.blockCacheBytes() / INDEX_COPIES > SMALL_FILE_BYTES;
+    };
+  }
+
+  private static boolean hasFilter(ColumnFamily family) {
+    return family == ColumnFamily.LATEST
+        || family == ColumnFamily.HISTORY
+        || family == ColumnFamily.SYSTEM;
+  }
+
+  private static long fileBytes(ColumnFamily family, MvccLimits limits) {
+    int copies =
+        hasFilter(family) && isPartitioned(family, limits)
+            ? PARTITIONED_INDEX_COPIES
+            : INDEX_COPIES;
+    return Math.min(MAX_FILE_BYTES, limits.blockCacheBytes() / copies);
+  }
+
   private static BlockBasedTableConfig newTableConfig(
-      ColumnFamily family, Cache cache, BloomFilter bloom) {
+      ColumnFamily family, boolean partitioned, Cache cache, BloomFilter bloom) {
     BlockBasedTableConfig tableConfig =
         new BlockBasedTableConfig()
             // A newer RocksDB may default to a format that the previous release cannot read after a
@@ -203,16 +235,15 @@ final class RocksDbOptions implements AutoCloseable {
                 })
             .setCacheIndexAndFilterBlocks(true)
             .setCacheIndexAndFilterBlocksWithHighPriority(true)
-            .setPinL0FilterAndIndexBlocksInCache(true)
-            .setPinTopLevelIndexAndFilter(true)
-            .setIndexType(IndexType.kTwoLevelIndexSearch)
+            // Pinned blocks ignore the capacity, and the top level can hold every long key.
+            .setPinTopLevelIndexAndFilter(false)
+            .setIndexType(partitioned ? IndexType.kTwoLevelIndexSearch : IndexType.kBinarySearch)
+            .setIndexBlockRestartInterval(INDEX_RESTART_INTERVAL)
             // With the default of 4 KiB, each long key gets an index partition of its own. A
-            // compaction then holds four copies of it, and the pinned top level another.
+            // compaction then holds four copies of it, and the top level another.
             .setMetadataBlockSize(BLOCK_BYTES)
-            .setPartitionFilters(true);
-    if (family == ColumnFamily.LATEST
-        || family == ColumnFamily.HISTORY
-        || family == ColumnFamily.SYSTEM) {
+            .setPartitionFilters(partitioned);
+    if (hasFilter(family)) {
       tableConfig.setFilterPolicy(bloom);
     }
     if (family == ColumnFamily.LATEST) {
@@ -250,7 +281,7 @@ final class RocksDbOptions implements AutoCloseable {
     }
     return options
         .setTableFormatConfig(tableConfig)
-        .setTargetFileSizeBase(Math.min(MAX_FILE_BYTES, limits.blockCacheBytes() / INDEX_COPIES))
+        .setTargetFileSizeBase(fileBytes(family, limits))
         .setWriteBufferSize(limits.memtableBytes())
         .setMaxWriteBufferNumber(MAX_WRITE_BUFFERS)
         .setCompressionType(CompressionType.LZ4_COMPRESSION)

@@ -200,6 +200,7 @@ public final class TxnBatchWriter {
       if (newest != null) {
         addedBytes += latestVersionBytes(key, newest);
         putLatestRow(key, newest);
+        backend.fileBoundaries().onWrite(key.size());
         if (base == null) {
           batch.beginPut(keysId, key, 0);
         }

@@ -63,10 +63,12 @@ final class KeyRangeSetProperties {
       @ForAll @IntRange(min = 0, max = 9) int length) {
     KeyRangeSet set = new KeyRangeSet();
     List<ByteString> covered = new ArrayList<>();
+    List<KeyRangeSet> parts = List.of(new KeyRangeSet(), new KeyRangeSet(), new KeyRangeSet());
     for (int i = 0; i < begins.size(); i++) {
       ByteString key = bytes(begins.get(i));
       ByteString end = end(begins.get(i), lengths.get(i));
       set.add(new KeyRange(key, end));
+      parts.get(i % parts.size()).add(new KeyRange(key, end));
       UNIVERSE.stream().filter(candidate -> contains(key, end, candidate)).forEach(covered::add);
     }
     ByteString key = bytes(begin);
@@ -75,7 +77,8 @@ final class KeyRangeSetProperties {
         UNIVERSE.stream()
             .filter(candidate -> contains(key, end, candidate))
             .allMatch(covered::contains);
-    assertEquals(expected, set.encloses(new KeyRange(key, end)));
+    assertEquals(expected, KeyRangeSet.unionEncloses(parts, new KeyRange(key, end)));
+    assertEquals(expected, KeyRangeSet.unionEncloses(List.of(set), new KeyRange(key, end)));
     List<KeyRange> gaps = set.complementIn(new KeyRange(key, end));
     assertEquals(
         UNIVERSE.stream()
@@ -92,7 +95,7 @@ final class KeyRangeSetProperties {
     set.add(new KeyRange(bytes(120), bytes(130)));
     assertEquals(
         begin >= 120 && begin < 130,
-        set.encloses(new KeyRange(bytes(begin), bytes(begin + length))));
+        KeyRangeSet.unionEncloses(List.of(set), new KeyRange(bytes(begin), bytes(begin + length))));
   }
 
   /** Uses keys around 127, where signed and unsigned byte order differ. */

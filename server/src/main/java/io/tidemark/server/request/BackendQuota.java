@@ -1,5 +1,7 @@
 package io.tidemark.server.request;
 
+import com.google.common.util.concurrent.AtomicLongMap;
+import io.tidemark.api.authpb.User;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmType;
@@ -7,13 +9,23 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.common.concurrent.Futures;
+import io.tidemark.common.flow.Flow;
+import io.tidemark.common.memory.MemoryBudget;
+import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.member.propose.Proposals;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.statemachine.command.Command;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,15 +38,24 @@ import org.slf4j.LoggerFactory;
  * <p>Only the member that receives the request checks its own size, using etcd's cost estimates.
  * Thread-safe; no method blocks.
  *
+ * <p>The commands of clients are proposed through this class, which admits them against the memory
+ * quota of each kind of {@link StoredState}. Exceeding one raises no alarm, so all other requests
+ * continue.
+ *
  * <p>See also etcd's {@code quotaKVServer}.
  */
-public final class BackendQuota {
+public final class BackendQuota implements Proposals {
   private static final Logger LOG = LoggerFactory.getLogger(BackendQuota.class);
 
   /** The estimated cost of a lease, in bytes. */
   public static final long LEASE_COST = 64;
 
   private static final long KV_OVERHEAD_BYTES = 256;
+  private static final List<StoredState> KINDS = List.of(StoredState.values());
+
+  /** Waits until the store has measured the files with a new key. */
+  private static final Executor AFTER_MEASUREMENT =
+      CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Runnable::run);
 
   private final LocalStore store;
   private final Proposals proposals;
@@ -43,11 +64,17 @@ public final class BackendQuota {
   private final BooleanSupplier readReplica;
   private final AlarmMember alarm;
   private final AtomicBoolean raisingAlarm = new AtomicBoolean();
+  private final Supplier<MemoryBudget.Heap> heap;
+  private final AtomicLong nextWarningNanos = new AtomicLong(System.nanoTime());
+
+  /** The cost of the admitted commands that the store does not reflect yet. */
+  private final AtomicLongMap<StoredState> inFlight = AtomicLongMap.create();
 
   /**
    * Creates the quota check of a member.
    *
    * @param quotaBytes the maximum size of the store; negative for no limit
+   * @param heap supplies the heap from which the memory quotas follow
    * @param diskSpaceLow whether a file system of this member is almost full
    * @param readReplica whether this member is a read replica
    * @param memberId the member ID to put in the NOSPACE alarm
@@ -56,6 +83,7 @@ public final class BackendQuota {
       LocalStore store,
       Proposals proposals,
       long quotaBytes,
+      Supplier<MemoryBudget.Heap> heap,
       BooleanSupplier diskSpaceLow,
       BooleanSupplier readReplica,
       long memberId) {
@@ -64,6 +92,7 @@ public final class BackendQuota {
     this.store = store;
     this.proposals = proposals;
     this.quotaBytes = quotaBytes;
+    this.heap = heap;
     this.alarm = AlarmMember.newBuilder().setMemberID(memberId).setAlarm(AlarmType.NOSPACE).build();
   }
 
@@ -100,6 +129,67 @@ public final class BackendQuota {
           onRejected.accept(EtcdError.NO_SPACE);
         });
     return false;
+  }
+
+  @Override
+  public CompletableFuture<ProposalResult> propose(Command command) {
+    return proposals.propose(command);
+  }
+
+  @Override
+  public CompletableFuture<ProposalResult> propose(
+      Command command, Flow flow, Executor callbackExecutor, BooleanSupplier cancelled) {
+    Command request =
+        command instanceof Command.Authenticated wrapper ? wrapper.command() : command;
+    Map<StoredState, Long> costs = new EnumMap<>(StoredState.class);
+    for (StoredState kind : KINDS) {
+      long quota = kind.quota(heap.get());
+      long cost = kind.cost(request, quota);
+      if (cost == 0) {
+        continue;
+      }
+      costs.put(kind, cost);
+      // A user without a role can grant leases, and must leave capacity for those who use them.
+      long limit = hasNoRole(command) ? quota / 2 : quota;
+      if (inFlight.addAndGet(kind, cost) + kind.used(store) > limit) {
+        release(costs);
+        warn(kind, limit);
+        return CompletableFuture.completedFuture(new ProposalResult.NotStarted(kind.error));
+      }
+    }
+    CompletableFuture<ProposalResult> proposed =
+        proposals.propose(command, flow, callbackExecutor, cancelled);
+    if (costs.isEmpty()) {
+      return proposed;
+    }
+    Executor releaser =
+        costs.containsKey(StoredState.LONG_KEYS) ? AFTER_MEASUREMENT : Runnable::run;
+    return proposed.whenComplete((result, failure) -> releaser.execute(() -> release(costs)));
+  }
+
+  private boolean hasNoRole(Command command) {
+    User user =
+        command instanceof Command.Authenticated wrapper
+            ? store.authStore().state().user(wrapper.authInfo().user())
+            : null;
+    // The name in a client certificate need not be a user.
+    return user == null ? command instanceof Command.Authenticated : user.getRolesCount() == 0;
+  }
+
+  private void release(Map<StoredState, Long> costs) {
+    costs.forEach((kind, cost) -> inFlight.addAndGet(kind, -cost));
+  }
+
+  private void warn(StoredState kind, long limit) {
+    long now = System.nanoTime();
+    long due = nextWarningNanos.get();
+    if (now - due >= 0 && nextWarningNanos.compareAndSet(due, now + TimeUnit.SECONDS.toNanos(10))) {
+      LOG.atWarn()
+          .addKeyValue("quota-size-bytes", limit)
+          .addKeyValue("used-bytes", kind.used(store))
+          .addKeyValue("error", kind.error.message())
+          .log("request exceeded a memory quota");
+    }
   }
 
   public static long cost(PutRequest request) {

@@ -127,7 +127,7 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     if (state.user(name) == null) {
       return Optional.of(EtcdError.USER_NOT_FOUND);
     }
-    state = state.withoutUser(name);
+    state = state.withUser(name, null);
     AuthSchema.deleteUser(txn, name);
     tokenEvents.add(listener -> listener.onUserTokensInvalidated(name));
     return bumpRevision();
@@ -216,7 +216,7 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     for (User holder : state.usersWithRole(name)) {
       put(withoutRole(holder, name));
     }
-    state = state.withoutRole(name);
+    state = state.withRole(name, null);
     AuthSchema.deleteRole(txn, name);
     return bumpRevision();
   }
@@ -240,7 +240,12 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     }
     List<Permission> permissions = new ArrayList<>(role.getKeyPermissionList());
     permissions.removeIf(existing -> AuthSchema.PERMISSION_ORDER.compare(existing, requested) == 0);
-    permissions.add(requested);
+    // Copy the bounds: they may be slices that would retain the whole log entry.
+    permissions.add(
+        requested.toBuilder()
+            .setKey(ByteString.copyFrom(requested.getKey().asReadOnlyByteBuffer()))
+            .setRangeEnd(ByteString.copyFrom(requested.getRangeEnd().asReadOnlyByteBuffer()))
+            .build());
     permissions.sort(AuthSchema.PERMISSION_ORDER);
     put(role.toBuilder().clearKeyPermission().addAllKeyPermission(permissions).build());
     return bumpRevision();
@@ -285,12 +290,12 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
   }
 
   private void put(User user) {
-    state = state.withUser(user);
+    state = state.withUser(user.getName().toStringUtf8(), user);
     AuthSchema.putUser(txn, user);
   }
 
   private void put(Role role) {
-    state = state.withRole(role);
+    state = state.withRole(role.getName().toStringUtf8(), role);
     AuthSchema.putRole(txn, role);
   }
 

@@ -39,7 +39,13 @@ public final class AuthSchema {
     Loader loader = new Loader();
     view.tableScan(SystemTable.AUTH, loader::addRow);
     return new AuthState(
-        view.applied().index(), loader.enabled, loader.revision, loader.users, loader.roles);
+        view.applied().index(),
+        loader.enabled,
+        loader.revision,
+        NameMap.copyOf(loader.users),
+        NameMap.copyOf(loader.roles),
+        loader.users.values().stream().mapToLong(AuthMemory::of).sum()
+            + loader.roles.values().stream().mapToLong(AuthMemory::of).sum());
   }
 
   static void putStatus(WriteTxn txn, AuthState state) {

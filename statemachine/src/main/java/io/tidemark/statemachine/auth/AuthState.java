@@ -3,19 +3,20 @@ package io.tidemark.statemachine.auth;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.authpb.Role;
 import io.tidemark.api.authpb.User;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.KeyRangeSet;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The users, the roles and the auth enabled flag as of one log index.
  *
- * <p>Immutable and thread-safe. Each user's merged permissions are computed on first use and
+ * <p>Immutable and thread-safe. Each role's merged permissions are computed on first use and
  * cached.
  */
 public final class AuthState {
@@ -28,32 +29,35 @@ public final class AuthState {
           ByteString::copyFromUtf8, ByteString.unsignedLexicographicalComparator());
 
   /** The state of a new cluster: auth disabled, revision 1, no users or roles. */
-  static final AuthState INITIAL = new AuthState(-1, false, 1, Map.of(), Map.of());
+  static final AuthState INITIAL =
+      new AuthState(-1, false, 1, NameMap.copyOf(Map.of()), NameMap.copyOf(Map.of()), 0);
 
   private final long index;
   private final boolean enabled;
   private final long revision;
-  private final Map<String, User> users;
-  private final Map<String, Role> roles;
-  private final ConcurrentHashMap<String, UserPermissions> permissionCache =
+  private final NameMap<User> users;
+  private final NameMap<Role> roles;
+  private final long memoryBytes;
+  private final ConcurrentHashMap<String, RolePermissions> permissionCache =
       new ConcurrentHashMap<>();
 
-  /** Creates a state that takes ownership of the maps. */
   AuthState(
       long index,
       boolean enabled,
       long revision,
-      Map<String, User> users,
-      Map<String, Role> roles) {
+      NameMap<User> users,
+      NameMap<Role> roles,
+      long memoryBytes) {
     this.index = index;
     this.enabled = enabled;
     this.revision = revision;
     this.users = users;
     this.roles = roles;
+    this.memoryBytes = memoryBytes;
   }
 
   AuthState withIndex(long newIndex) {
-    return new AuthState(newIndex, enabled, revision, users, roles);
+    return new AuthState(newIndex, enabled, revision, users, roles, memoryBytes);
   }
 
   /**
@@ -89,12 +93,12 @@ public final class AuthState {
 
   /** Returns all user names, sorted. */
   public List<String> userNames() {
-    return users.keySet().stream().sorted(NAME_ORDER).toList();
+    return users.names().sorted(NAME_ORDER).toList();
   }
 
   /** Returns all role names, sorted. */
   public List<String> roleNames() {
-    return roles.keySet().stream().sorted(NAME_ORDER).toList();
+    return roles.names().sorted(NAME_ORDER).toList();
   }
 
   /**
@@ -106,52 +110,51 @@ public final class AuthState {
   }
 
   /**
-   * Returns the union of the permissions of the user's roles. The root role's implicit full access
-   * is not included.
+   * Returns whether the user's roles together permit access to a range. The root role's implicit
+   * full access is not included. Merging the roles for each user would take memory for users times
+   * permissions.
    */
-  UserPermissions permissionsOf(User user) {
-    return permissionCache.computeIfAbsent(
-        user.getName().toStringUtf8(),
-        name ->
-            UserPermissions.of(
-                user.getRolesList().stream().map(roles::get).filter(Objects::nonNull).toList()));
+  boolean permits(User user, KeyRange range, boolean writing) {
+    List<KeyRangeSet> permitted = new ArrayList<>(user.getRolesCount());
+    for (String name : user.getRolesList()) {
+      RolePermissions permissions =
+          permissionCache.computeIfAbsent(
+              name,
+              absent ->
+                  RolePermissions.of(
+                      Objects.requireNonNullElse(roles.get(absent), Role.getDefaultInstance())));
+      permitted.add(writing ? permissions.write() : permissions.read());
+    }
+    return KeyRangeSet.unionEncloses(permitted, range);
+  }
+
+  /** Returns the estimated heap that the users and roles take, in bytes. */
+  public long memoryBytes() {
+    return memoryBytes;
   }
 
   List<User> usersWithRole(String role) {
-    return userNames().stream().filter(name -> hasRole(name, role)).map(users::get).toList();
+    return users
+        .names()
+        .filter(name -> hasRole(name, role))
+        .sorted(NAME_ORDER)
+        .map(name -> Objects.requireNonNull(users.get(name)))
+        .toList();
   }
 
   AuthState withStatus(boolean newEnabled, long newRevision) {
-    return new AuthState(index, newEnabled, newRevision, users, roles);
+    return new AuthState(index, newEnabled, newRevision, users, roles, memoryBytes);
   }
 
-  AuthState withUser(User user) {
-    return updateUsers(map -> map.put(user.getName().toStringUtf8(), user));
+  /** Adds or replaces a user, or removes it if {@code user} is null. */
+  AuthState withUser(String name, @Nullable User user) {
+    long bytes = memoryBytes + AuthMemory.of(user) - AuthMemory.of(users.get(name));
+    return new AuthState(index, enabled, revision, users.with(name, user), roles, bytes);
   }
 
-  AuthState withoutUser(String name) {
-    return updateUsers(map -> map.remove(name));
-  }
-
-  AuthState withRole(Role role) {
-    return updateRoles(map -> map.put(role.getName().toStringUtf8(), role));
-  }
-
-  AuthState withoutRole(String name) {
-    return updateRoles(map -> map.remove(name));
-  }
-
-  // Uses a TreeMap, whose copy takes linear time; copying a HashMap is slower if many names have
-  // the same hash code.
-  private AuthState updateUsers(Consumer<Map<String, User>> change) {
-    Map<String, User> changed = new TreeMap<>(users);
-    change.accept(changed);
-    return new AuthState(index, enabled, revision, changed, roles);
-  }
-
-  private AuthState updateRoles(Consumer<Map<String, Role>> change) {
-    Map<String, Role> changed = new TreeMap<>(roles);
-    change.accept(changed);
-    return new AuthState(index, enabled, revision, users, changed);
+  /** Adds or replaces a role, or removes it if {@code role} is null. */
+  AuthState withRole(String name, @Nullable Role role) {
+    long bytes = memoryBytes + AuthMemory.of(role) - AuthMemory.of(roles.get(name));
+    return new AuthState(index, enabled, revision, users, roles.with(name, role), bytes);
   }
 }

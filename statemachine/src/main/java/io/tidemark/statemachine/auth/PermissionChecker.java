@@ -10,7 +10,6 @@ import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.mvcc.model.KeyRange;
-import io.tidemark.mvcc.model.KeyRangeSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -218,9 +217,9 @@ public final class PermissionChecker {
     if (isRoot()) {
       return null;
     }
-    UserPermissions permissions = state.permissionsOf(user);
-    KeyRangeSet permitted = writing ? permissions.write() : permissions.read();
-    return permitted.encloses(new KeyRange(key, rangeEnd)) ? null : EtcdError.PERMISSION_DENIED;
+    return state.permits(user, new KeyRange(key, rangeEnd), writing)
+        ? null
+        : EtcdError.PERMISSION_DENIED;
   }
 
   private boolean isRoot() {

@@ -1,6 +1,7 @@
 package io.tidemark.statemachine.lease;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.SystemTable;
@@ -9,31 +10,55 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An in-memory copy of the store's leases as of the last applied entry, without their attached
- * keys.
+ * The store's leases as of the last applied entry, without their attached keys. They are cached
+ * while they fit; reading the others blocks on disk I/O, and finds nothing once the store is
+ * closed.
  *
  * <p>The apply thread updates it after each commit; any thread may read it. Iteration is weakly
  * consistent and may or may not reflect concurrent changes.
  */
 public final class LeaseTable {
+  private static final int CACHED_LEASE_BYTES = 96;
+
+  private final MvccStore store;
+  private final long maxCached;
   private final Map<Long, Lease> leases = new ConcurrentHashMap<>();
   private final SingleKeyLeaseCache singleKeyCache = new SingleKeyLeaseCache();
   private volatile long clock;
   private boolean restored;
 
-  private LeaseTable() {}
+  private volatile int size;
+
+  /** Whether every lease is cached. Must be read before the cache. */
+  private volatile boolean complete;
+
+  private LeaseTable(MvccStore store, long maxCached) {
+    this.store = store;
+    this.maxCached = maxCached;
+  }
 
   /**
    * Loads the leases from a store. The cost is proportional to the number of leases, not of
    * attached keys.
    */
   public static LeaseTable load(MvccStore store) {
-    LeaseTable table = new LeaseTable();
+    return load(store, MemoryBudget.Heap.current().leaseCacheBytes() / CACHED_LEASE_BYTES);
+  }
+
+  static LeaseTable load(MvccStore store, long maxCached) {
+    LeaseTable table = new LeaseTable(store, maxCached);
     try (ReadView view = store.view()) {
-      LeaseReader.forEach(view, table.leases::put);
+      LeaseReader.forEach(
+          view,
+          (id, lease) -> {
+            table.cache(id, lease);
+            table.resize(1);
+          });
+      table.resize(0);
       table.clock = LeaseReader.clock(view);
       table.restored = view.tableGet(SystemTable.META, LeaseSchema.RESTORED_KEY) != null;
     }
@@ -42,11 +67,24 @@ public final class LeaseTable {
 
   /** Returns the lease, or null if it does not exist. */
   public @Nullable Lease find(long id) {
-    return leases.get(id);
+    return find(
+        id,
+        absent -> {
+          try (ReadView view = viewIfOpen()) {
+            return view == null ? null : LeaseReader.find(view, id);
+          }
+        });
+  }
+
+  /** Like {@link #find(long)}, but reads a lease that is not cached with {@code reader}. */
+  @Nullable Lease find(long id, LongFunction<@Nullable Lease> reader) {
+    boolean allCached = complete;
+    Lease lease = leases.get(id);
+    return lease != null || allCached ? lease : reader.apply(id);
   }
 
   public int size() {
-    return leases.size();
+    return size;
   }
 
   /**
@@ -83,17 +121,46 @@ public final class LeaseTable {
 
   /** Visits every lease in unspecified order. */
   public void forEach(BiConsumer<Long, Lease> visitor) {
-    leases.forEach(visitor);
+    if (complete) {
+      leases.forEach(visitor);
+      return;
+    }
+    try (ReadView view = viewIfOpen()) {
+      if (view != null) {
+        LeaseReader.forEach(view, visitor);
+      }
+    }
   }
 
   /**
    * Applies an entry's changes after its transaction has committed. Must be called on the apply
    * thread.
    */
-  void publish(Map<Long, Optional<Lease>> changes, long newClock) {
+  void publish(Map<Long, Optional<Lease>> changes, int sizeChange, long newClock) {
     changes.forEach(
         (id, lease) ->
-            lease.ifPresentOrElse(present -> leases.put(id, present), () -> leases.remove(id)));
+            lease.ifPresentOrElse(present -> cache(id, present), () -> leases.remove(id)));
+    resize(sizeChange);
     clock = newClock;
+  }
+
+  private void cache(long id, Lease lease) {
+    if (leases.replace(id, lease) == null && leases.size() < maxCached) {
+      leases.put(id, lease);
+    }
+  }
+
+  private void resize(int change) {
+    int newSize = size + change;
+    complete = leases.size() == newSize;
+    size = newSize;
+  }
+
+  private @Nullable ReadView viewIfOpen() {
+    try {
+      return store.view();
+    } catch (IllegalStateException closed) {
+      return null; // the member is stopping, or is a follower that has installed a snapshot
+    }
   }
 }

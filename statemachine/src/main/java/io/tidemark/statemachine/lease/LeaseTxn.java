@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and changes leases while one log entry is applied. Changes go to the entry's write
- * transaction and are visible here at once, but reach the shared in-memory {@link LeaseTable} only
- * in {@link #publish}. Confined to the apply thread.
+ * transaction and are visible here at once, but reach the shared {@link LeaseTable} only in {@link
+ * #publish}. Confined to the apply thread.
  */
 public final class LeaseTxn {
   private final WriteTxn txn;
@@ -36,7 +36,12 @@ public final class LeaseTxn {
   /** Returns the lease, or null if it does not exist. */
   public @Nullable Lease find(long id) {
     Optional<Lease> edit = pendingChanges.get(id);
-    return edit != null ? edit.orElse(null) : table.find(id);
+    return edit != null ? edit.orElse(null) : table.find(id, this::read);
+  }
+
+  private @Nullable Lease read(long id) {
+    ByteString row = txn.tableGet(SystemTable.LEASE, LeaseSchema.encodeId(id));
+    return row == null ? null : LeaseSchema.decodeLease(row);
   }
 
   public boolean exists(long id) {
@@ -133,7 +138,7 @@ public final class LeaseTxn {
     if (pendingChanges.isEmpty() && !clockMoved) {
       return LeaseChanges.NONE;
     }
-    table.publish(pendingChanges, clock);
+    table.publish(pendingChanges, granted.size() - revoked, clock);
     return new LeaseChanges(
         clockMoved ? clock : LeaseChanges.CLOCK_UNCHANGED, granted, revoked, expired);
   }

@@ -4,8 +4,8 @@
  *
  * <p>All changes come from the log. Time is the lease clock, in milliseconds, that the leader
  * writes to the log; this package never reads a system clock. The store's rows are authoritative.
- * {@link io.tidemark.statemachine.lease.LeaseTable} is an in-memory copy of the leases that also
- * caches the key of most single-key leases.
+ * {@link io.tidemark.statemachine.lease.LeaseTable} is a cache of the leases that also caches the
+ * key of most single-key leases.
  *
  * <p>This package depends on the store but not on commands or their results. {@code
  * io.tidemark.statemachine.apply} changes leases on the apply thread; {@code member} and the API

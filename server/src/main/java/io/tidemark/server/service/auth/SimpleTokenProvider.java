@@ -1,7 +1,10 @@
 package io.tidemark.server.service.auth;
 
+import com.google.common.collect.Interner;
+import com.google.common.collect.Interners;
 import com.google.common.hash.Hashing;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.server.request.AuthenticationResult;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthState;
@@ -9,7 +12,11 @@ import io.tidemark.statemachine.auth.TokenListener;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
-import java.util.Iterator;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -25,11 +32,12 @@ import java.util.function.LongSupplier;
  * accepts. Any reader of the log knows it, so using it does not extend its TTL, and it is invalid
  * once a hashed token or the feature level shows that no member runs that release.
  *
- * <p>Holds at most {@value #MAX_TOKENS} tokens; when full, it evicts expired tokens first and then
- * arbitrary ones. Thread-safe.
+ * <p>When full, it evicts expired tokens, and then the least recently used ones of the users that
+ * have the most. Thread-safe.
  */
 final class SimpleTokenProvider implements TokenProvider, TokenListener {
-  private static final int MAX_TOKENS = 200_000;
+  private static final int TOKEN_BYTES = 192;
+  static final long MAX_TOKENS = MemoryBudget.Heap.current().tokenBytes() / TOKEN_BYTES;
   private static final int EVICTION_INTERVAL_TOKENS = 256;
 
   /**
@@ -44,6 +52,9 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
   private final BooleanSupplier isLevel1;
   private final ConcurrentHashMap<String, Session> sessions = new ConcurrentHashMap<>();
 
+  /** The tokens of a user share its name, which can be as long as a request. */
+  private final Interner<String> userNames = Interners.newWeakInterner();
+
   /**
    * The number of tokens issued since expired ones were last evicted. Confined to the apply thread.
    */
@@ -51,6 +62,8 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
 
   /** Whether the last issued token was plaintext. Confined to the apply thread. */
   private boolean hasPlaintext;
+
+  private record Candidate(String token, long idleNanos) {}
 
   private static final class Session {
     final String user;
@@ -114,7 +127,8 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
   @Override
   public void onTokenIssued(String token, String user) {
     issuedSinceEviction++;
-    if (issuedSinceEviction >= EVICTION_INTERVAL_TOKENS || sessions.size() >= MAX_TOKENS) {
+    if (issuedSinceEviction >= Math.max(EVICTION_INTERVAL_TOKENS, sessions.size() / 16)
+        || sessions.size() >= MAX_TOKENS) {
       evict();
     }
     boolean plaintext = !token.startsWith(HASH_MARKER);
@@ -123,7 +137,8 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
     }
     hasPlaintext = plaintext;
     sessions.put(
-        plaintext ? hash(token) : token, new Session(user, plaintext, clockNanos.getAsLong()));
+        plaintext ? hash(token) : token,
+        new Session(userNames.intern(user), plaintext, clockNanos.getAsLong()));
   }
 
   @Override
@@ -145,10 +160,27 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
     issuedSinceEviction = 0;
     long now = clockNanos.getAsLong();
     sessions.values().removeIf(session -> now - session.lastUsedNanos >= ttlNanos);
-    Iterator<String> iterator = sessions.keySet().iterator();
-    while (sessions.size() >= MAX_TOKENS && iterator.hasNext()) {
-      iterator.next();
-      iterator.remove();
+    if (sessions.size() < MAX_TOKENS) {
+      return;
+    }
+    Map<String, Queue<Candidate>> byUser = new HashMap<>();
+    sessions.forEach(
+        (token, session) ->
+            byUser
+                .computeIfAbsent(
+                    session.user,
+                    user ->
+                        new PriorityQueue<>(
+                            Comparator.comparingLong(Candidate::idleNanos).reversed()))
+                .add(new Candidate(token, now - session.lastUsedNanos)));
+    Queue<Queue<Candidate>> largestFirst =
+        new PriorityQueue<>(Comparator.comparingInt(tokens -> -tokens.size()));
+    largestFirst.addAll(byUser.values());
+    // Evicting many at once spreads the cost of this scan.
+    while (sessions.size() > MAX_TOKENS - MAX_TOKENS / 16) {
+      Queue<Candidate> tokens = largestFirst.remove();
+      sessions.remove(tokens.remove().token());
+      largestFirst.add(tokens);
     }
   }
 

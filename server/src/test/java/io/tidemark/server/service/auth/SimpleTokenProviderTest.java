@@ -118,6 +118,20 @@ final class SimpleTokenProviderTest {
   }
 
   @Test
+  void floodOfLoginsEvictsOnlyTheOldestTokensOfItsUser() {
+    issue("a.1", "ann");
+    for (int i = 0; i < SimpleTokenProvider.MAX_TOKENS; i++) {
+      nanos.incrementAndGet();
+      issue("b." + i, "bob");
+    }
+    long evicted = SimpleTokenProvider.MAX_TOKENS / 16;
+    assertEquals(SimpleTokenProvider.MAX_TOKENS + 1 - evicted, tokens.size());
+    assertEquals(ANN, authenticate("a.1"));
+    assertEquals(INVALID, authenticate("b." + (evicted - 1)));
+    assertEquals(AuthenticationResult.of(new AuthInfo("bob", 1)), authenticate("b." + evicted));
+  }
+
+  @Test
   void expiredTokensAreEvictedWhenNewOnesAreIssued() {
     for (int i = 0; i < 200; i++) {
       issue("old." + i, "ann");
