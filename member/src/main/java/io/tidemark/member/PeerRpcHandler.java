@@ -104,6 +104,7 @@ final class PeerRpcHandler {
           new RejectedExecutionException("too many pending DescribeCluster requests"));
     }
     prober.onCall(request);
+    long memberId = request.getMemberId(); // the request may be large, so the wait must not hold it
     // Only half of the permits may wait for a read barrier; the other half is reserved for peer
     // probes.
     CompletableFuture<?> barrier =
@@ -116,9 +117,7 @@ final class PeerRpcHandler {
             .completeOnTimeout(null, LINEARIZABLE_WAIT_SECONDS, TimeUnit.SECONDS)
             .thenApplyAsync(
                 any ->
-                    membership
-                        .describe(request.getMemberId(), prober.isActive(request.getMemberId()))
-                        .toBuilder()
+                    membership.describe(memberId, prober.isActive(memberId)).toBuilder()
                         .setServingMillis(statusReporter.servingMillis())
                         .build(),
                 completionExecutor);

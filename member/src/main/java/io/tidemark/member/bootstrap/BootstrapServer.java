@@ -2,7 +2,6 @@ package io.tidemark.member.bootstrap;
 
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.netty.NettyServerBuilder;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.api.peerpb.JoinResponse;
@@ -11,6 +10,7 @@ import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.peer.DiscoveryRpc;
 import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import java.io.IOException;
@@ -34,6 +34,10 @@ final class BootstrapServer implements AutoCloseable {
   private static final int MAX_MESSAGE_BYTES = 16 << 10;
   private static final int MAX_CALLS_PER_CONNECTION = 16;
   private static final int MAX_CALLERS = 16;
+
+  /** Every poll opens a channel to each URL. */
+  private static final int MAX_URLS_PER_CALLER = 8;
+
   private static final long CLOSE_TIMEOUT_SECONDS = 5;
 
   private final List<Server> servers = new ArrayList<>();
@@ -61,9 +65,11 @@ final class BootstrapServer implements AutoCloseable {
       for (URI url : config.listenPeerUrls()) {
         HostPort address = HostPort.of(url);
         servers.add(
-            NettyServerBuilder.forAddress(new InetSocketAddress(address.host(), address.port()))
-                .protocolNegotiator(transport.serverNegotiator(url))
-                .directExecutor()
+            transport
+                .newBootstrapServer(
+                    url,
+                    new InetSocketAddress(address.host(), address.port()),
+                    RatisNode.group(config.clusterId()))
                 .maxInboundMessageSize(MAX_MESSAGE_BYTES)
                 .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
                 .addService(service)
@@ -93,7 +99,10 @@ final class BootstrapServer implements AutoCloseable {
     // A stale name also leads calls here that are meant for another member.
     if (!Collections.disjoint(caller.getRecipientUrlsList(), config.initialPeerUrls())) {
       lastMemberCallNanos = System.nanoTime();
-      List<URI> urls = PeerAddressBook.dialableUrls(caller.getPeerUrlsList());
+      List<URI> urls =
+          PeerAddressBook.dialableUrls(caller.getPeerUrlsList()).stream()
+              .limit(MAX_URLS_PER_CALLER)
+              .toList();
       long id = caller.getMemberId();
       if (!urls.isEmpty() && callers.size() < MAX_CALLERS) {
         callers.put(id, new PeerInfo(id, Long.toHexString(id), urls));

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +38,9 @@ public final class JoinCoordinator {
   /** Several learners may catch up at once, so that an abandoned one blocks no replacement. */
   private static final int MAX_LEARNERS = 4;
 
+  /** A waiting request is retained, and calls every member. A joining member retries. */
+  private static final int MAX_PENDING_REQUESTS = 8;
+
   private static final String BUSY = "another membership change is in progress";
 
   private final long self;
@@ -44,6 +48,7 @@ public final class JoinCoordinator {
   private final ReplicationGroup group;
   private final Cluster cluster;
   private final AtomicBoolean changing = new AtomicBoolean();
+  private final Semaphore permits = new Semaphore(MAX_PENDING_REQUESTS);
 
   /** The leader's view of the cluster. No future completes exceptionally. */
   public interface Cluster {
@@ -82,8 +87,14 @@ public final class JoinCoordinator {
 
   /** Takes the next step towards adding the member, if this member is the leader. */
   public CompletableFuture<JoinResponse> join(JoinRequest request) {
-    return step(request)
-        .thenApply(status -> JoinResponse.newBuilder().setMemberId(self).setStatus(status).build());
+    CompletableFuture<String> result =
+        permits.tryAcquire()
+            ? CompletableFuture.completedFuture(request)
+                .thenCompose(this::step)
+                .whenComplete((status, failure) -> permits.release())
+            : status(BUSY);
+    return result.thenApply(
+        status -> JoinResponse.newBuilder().setMemberId(self).setStatus(status).build());
   }
 
   private CompletableFuture<String> step(JoinRequest request) {

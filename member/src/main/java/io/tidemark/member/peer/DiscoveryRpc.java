@@ -21,10 +21,11 @@ public final class DiscoveryRpc {
       PeerRpcMethods.unary(
           SERVICE,
           "DescribeCluster",
-          DescribeClusterRequest.parser(),
-          DescribeClusterResponse.parser());
+          DescribeClusterRequest.getDefaultInstance(),
+          DescribeClusterResponse.getDefaultInstance());
   static final MethodDescriptor<JoinRequest, JoinResponse> JOIN =
-      PeerRpcMethods.unary(SERVICE, "Join", JoinRequest.parser(), JoinResponse.parser());
+      PeerRpcMethods.unary(
+          SERVICE, "Join", JoinRequest.getDefaultInstance(), JoinResponse.getDefaultInstance());
 
   private DiscoveryRpc() {}
 

@@ -37,14 +37,23 @@ public final class MemberRpc {
     PeerRpcMethods methods = peers.methods();
     this.peers = peers;
     this.leaseRenew =
-        methods.unary("LeaseRenew", LeaseRenewRequest.parser(), LeaseRenewResponse.parser());
+        methods.unary(
+            "LeaseRenew",
+            LeaseRenewRequest.getDefaultInstance(),
+            LeaseRenewResponse.getDefaultInstance());
     this.validateMemberChange =
         methods.unary(
             "ValidateMemberChange",
-            ValidateMemberChangeRequest.parser(),
-            ValidateMemberChangeResponse.parser());
-    this.hashKv = methods.unary("HashKv", PeerHashKvRequest.parser(), PeerHashKvResponse.parser());
-    this.status = methods.unary("Status", PeerStatusRequest.parser(), MemberStatus.parser());
+            ValidateMemberChangeRequest.getDefaultInstance(),
+            ValidateMemberChangeResponse.getDefaultInstance());
+    this.hashKv =
+        methods.unary(
+            "HashKv",
+            PeerHashKvRequest.getDefaultInstance(),
+            PeerHashKvResponse.getDefaultInstance());
+    this.status =
+        methods.unary(
+            "Status", PeerStatusRequest.getDefaultInstance(), MemberStatus.getDefaultInstance());
   }
 
   /**

@@ -80,18 +80,31 @@ final class JoinCoordinatorTest {
       assertFalse(changes(config, REQUEST));
     }
     leader.reached = JOINING;
-    leader.active = true;
+    leader.active = completedFuture(true);
     assertFalse(changes(config, REQUEST));
-    leader.active = false;
+    leader.active = completedFuture(false);
     assertTrue(changes(config, REQUEST));
     assertEquals(List.of(new MemberChange.Remove(2, true)), leader.proposed);
+  }
+
+  @Test
+  void onlyAFewRequestsWaitForTheOtherMembers() {
+    leader.members = List.of(Member.newBuilder().setID(2).addPeerURLs(URL).build());
+    JoinCoordinator coordinator = new JoinCoordinator(1, config(null, false), leader, leader);
+    for (int round = 0; round < 2; round++) {
+      leader.active = new CompletableFuture<>();
+      for (int i = 0; i < 10; i++) {
+        assertEquals(i >= 8, coordinator.join(REQUEST).isDone());
+      }
+      leader.active.complete(true);
+    }
   }
 
   private static final class Leader implements JoinCoordinator.Cluster, ReadOnlyReplicationGroup {
     final List<MemberChange> proposed = new ArrayList<>();
     List<Member> members = List.of();
     boolean authEnabled;
-    boolean active;
+    CompletableFuture<Boolean> active = completedFuture(false);
     long reached = JOINING;
 
     @Override
@@ -121,7 +134,7 @@ final class JoinCoordinatorTest {
 
     @Override
     public CompletableFuture<Boolean> isActive(long memberId) {
-      return completedFuture(active);
+      return active;
     }
 
     @Override

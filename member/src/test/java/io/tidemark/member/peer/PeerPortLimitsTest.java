@@ -135,6 +135,9 @@ final class PeerPortLimitsTest {
       assertClosedBy(start, repeat(5, i -> frame(DATA, 1, new byte[16_000])));
       assertClosedBy(start, repeat(600, i -> frame(DATA, 1, new byte[1])));
       assertClosedBy(repeat(33, i -> headers(2 * i + 1, method)));
+      // Adds "x: y" to HPACK's dynamic table, and repeats it with one byte each time.
+      byte[] repeated = ByteString.fromHex("4001780179" + "be".repeat(200)).toByteArray();
+      assertClosedBy(repeat(10, i -> headers(2 * i + 1, method, repeated)));
     }
     assertClosedBy(
         repeat(
@@ -374,7 +377,7 @@ final class PeerPortLimitsTest {
   }
 
   /** Encodes the headers of a gRPC request as HPACK literals (RFC 7541, section 6.2.2). */
-  private static byte[] headers(int stream, String method) {
+  private static byte[] headers(int stream, String method, byte... moreFields) {
     ByteArrayOutputStream block = new ByteArrayOutputStream();
     for (String field :
         List.of(
@@ -389,7 +392,7 @@ final class PeerPortLimitsTest {
         block.writeBytes(text.getBytes(US_ASCII));
       }
     }
-    return frame(HEADERS, stream, block.toByteArray());
+    return frame(HEADERS, stream, concat(block.toByteArray(), moreFields));
   }
 
   private static byte[] frame(int type, int stream, byte[] payload) {

@@ -5,8 +5,10 @@ import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.concurrent.Futures;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -29,8 +31,10 @@ public record PeerHandler<Q extends Message, R extends Message>(
   }
 
   private void respond(Q request, StreamObserver<R> observer) {
+    CallScope scope = new CallScope();
+    ((ServerCallStreamObserver<R>) observer).setOnCancelHandler(scope::close);
     Futures.whenComplete(
-        function.apply(request),
+        scope.bind(function.apply(request)),
         (response, failure) -> {
           if (failure != null) {
             observer.onError(Status.UNKNOWN.withCause(failure).asRuntimeException());

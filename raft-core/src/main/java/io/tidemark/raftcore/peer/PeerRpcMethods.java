@@ -2,7 +2,6 @@ package io.tidemark.raftcore.peer;
 
 import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
-import com.google.protobuf.Parser;
 import io.grpc.MethodDescriptor;
 import io.tidemark.api.peerpb.ForwardRequest;
 import io.tidemark.api.peerpb.ForwardResponse;
@@ -30,9 +29,14 @@ public final class PeerRpcMethods {
   public PeerRpcMethods(UUID group) {
     service = "tidemark.peer.v1.Peer." + group;
     reverseService = "tidemark.peer.v1.ReversePeer." + group;
-    forward = unary(FORWARD, ForwardRequest.parser(), ForwardResponse.parser());
-    readIndex = unary(READ_INDEX, ReadIndexRequest.parser(), ReadIndexResponse.parser());
-    ping = unary("Ping", Empty.parser(), Empty.parser());
+    forward =
+        unary(FORWARD, ForwardRequest.getDefaultInstance(), ForwardResponse.getDefaultInstance());
+    readIndex =
+        unary(
+            READ_INDEX,
+            ReadIndexRequest.getDefaultInstance(),
+            ReadIndexResponse.getDefaultInstance());
+    ping = unary("Ping", Empty.getDefaultInstance(), Empty.getDefaultInstance());
   }
 
   /** Returns whether writes or reads wait for a method. Its handler never blocks. */
@@ -47,7 +51,11 @@ public final class PeerRpcMethods {
    */
   public MethodDescriptor<ReverseResponse, ReverseRequest> reverse(MethodDescriptor<?, ?> method) {
     String name = Objects.requireNonNull(method.getBareMethodName());
-    return unary(reverseService, name, ReverseResponse.parser(), ReverseRequest.parser())
+    return unary(
+            reverseService,
+            name,
+            ReverseResponse.getDefaultInstance(),
+            ReverseRequest.getDefaultInstance())
         .toBuilder()
         .setType(MethodDescriptor.MethodType.BIDI_STREAMING)
         .build();
@@ -55,13 +63,13 @@ public final class PeerRpcMethods {
 
   /** Returns a method of this group's {@code Peer} service. */
   public <Q extends Message, R extends Message> MethodDescriptor<Q, R> unary(
-      String method, Parser<Q> request, Parser<R> response) {
+      String method, Q request, R response) {
     return unary(service, method, request, response);
   }
 
   /** Returns a method of any service on the peer port. */
   public static <Q extends Message, R extends Message> MethodDescriptor<Q, R> unary(
-      String service, String method, Parser<Q> request, Parser<R> response) {
+      String service, String method, Q request, R response) {
     return MethodDescriptor.newBuilder(
             new ProtoMarshaller<>(request), new ProtoMarshaller<>(response))
         .setType(MethodDescriptor.MethodType.UNARY)

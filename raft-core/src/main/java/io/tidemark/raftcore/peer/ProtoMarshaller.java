@@ -2,15 +2,14 @@ package io.tidemark.raftcore.peer;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.Message;
-import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.tidemark.common.memory.MessageParser;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -22,12 +21,10 @@ import java.io.OutputStream;
  * A malformed message fails the call with INTERNAL.
  */
 final class ProtoMarshaller<T extends Message> implements MethodDescriptor.Marshaller<T> {
-  private final Parser<T> parser;
+  private final T prototype;
 
-  ProtoMarshaller(Parser<T> parser) {
-    // Discard unknown fields: they take far more heap than wire bytes, and the peer port's limits
-    // count only wire bytes.
-    this.parser = DiscardUnknownFieldsParser.wrap(parser);
+  ProtoMarshaller(T prototype) {
+    this.prototype = prototype;
   }
 
   @Override
@@ -58,9 +55,7 @@ final class ProtoMarshaller<T extends Message> implements MethodDescriptor.Marsh
     CodedInputStream input = bytes.newCodedInput();
     input.enableAliasing(true);
     try {
-      T message = ((ProtoMarshaller<T>) marshaller).parser.parseFrom(input);
-      input.checkLastTagWas(0);
-      return message;
+      return MessageParser.parse(((ProtoMarshaller<T>) marshaller).prototype, input);
     } catch (IOException e) {
       throw malformed(e);
     }

@@ -12,10 +12,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.ServerChannel;
-import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
-import io.netty.channel.epoll.EpollServerSocketChannel;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.clusterconfig.types.Urls;
@@ -128,12 +125,12 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
         // bytes.
         .decompressorRegistry(DecompressorRegistry.emptyInstance().with(compression, false))
         .fallbackHandlerRegistry(TimelineHeader.ignoringSuffix(services))
-        .executor(blockingExecutor)
+        .directExecutor() // only looks up the method
         .callExecutor(this::executorOf);
   }
 
   private <Q, R> Executor executorOf(ServerCall<Q, R> call, Metadata metadata) {
-    return Objects.requireNonNull(raftService).getExecutor(call, metadata);
+    return connectionLimiter.limit(Objects.requireNonNull(raftService).getExecutor(call, metadata));
   }
 
   /** Shuts down the threads gracefully. Ratis has closed the server, but calls may be finishing. */
@@ -174,10 +171,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
   }
 
   private ServerChannel newListener() {
-    if (unix) {
-      return new EpollServerDomainSocketChannel();
-    }
-    return Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
+    return unix ? new EpollServerDomainSocketChannel() : PeerTransport.newTcpListener();
   }
 
   private NettyServerBuilder withEventLoop(NettyServerBuilder builder) {

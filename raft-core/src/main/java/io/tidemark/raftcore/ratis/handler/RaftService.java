@@ -13,6 +13,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
+import io.tidemark.raftcore.ratis.rpc.RaftMarshaller;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import java.util.Map;
 import java.util.Objects;
@@ -98,7 +99,8 @@ public final class RaftService {
         (ServerCallHandler<Q, R>)
             ratis.getMethod(method.getFullMethodName()).getServerCallHandler();
     return ServerMethodDefinition.create(
-        method, (call, metadata) -> newCall.apply(call, metadata).start(service));
+        RaftMarshaller.applyTo(method),
+        (call, metadata) -> newCall.apply(call, metadata).start(service));
   }
 
   private AppendEntriesHandler.Stream newAppendEntriesStream(
@@ -111,7 +113,7 @@ public final class RaftService {
   /** Returns the executor for a call of any service on the peer port. */
   public <Q, R> Executor getExecutor(ServerCall<Q, R> call, Metadata metadata) {
     MethodDescriptor<Q, R> method = call.getMethodDescriptor();
-    if (method.equals(getAppendEntriesMethod())) {
+    if (method.getFullMethodName().equals(getAppendEntriesMethod().getFullMethodName())) {
       StreamExecutor executor = new StreamExecutor();
       unstarted.put(metadata, executor);
       return executor;

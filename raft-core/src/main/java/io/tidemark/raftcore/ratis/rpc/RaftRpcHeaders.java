@@ -1,8 +1,12 @@
 package io.tidemark.raftcore.ratis.rpc;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnknownFieldSet;
+import com.google.protobuf.WireFormat;
+import java.io.IOException;
 import java.util.List;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.jspecify.annotations.Nullable;
 
@@ -27,5 +31,30 @@ public final class RaftRpcHeaders {
         .mergeUnknownFields(
             UnknownFieldSet.newBuilder().mergeLengthDelimitedField(field, value).build())
         .build();
+  }
+
+  /** Adds the {@link #LEADER_HISTORY}, which the parser discards, from the serialized request. */
+  static AppendEntriesRequestProto restoreLeaderHistory(
+      AppendEntriesRequestProto request, CodedInputStream input) throws IOException {
+    if (!skipTo(AppendEntriesRequestProto.SERVERREQUEST_FIELD_NUMBER, input)) {
+      return request;
+    }
+    input.pushLimit(input.readRawVarint32());
+    return skipTo(LEADER_HISTORY, input)
+        ? request.toBuilder()
+            .setServerRequest(
+                withExtension(request.getServerRequest(), LEADER_HISTORY, input.readBytes()))
+            .build()
+        : request;
+  }
+
+  private static boolean skipTo(int field, CodedInputStream input) throws IOException {
+    for (int tag = input.readTag(); tag != 0; tag = input.readTag()) {
+      if (tag == ((field << 3) | WireFormat.WIRETYPE_LENGTH_DELIMITED)) {
+        return true;
+      }
+      input.skipField(tag);
+    }
+    return false;
   }
 }

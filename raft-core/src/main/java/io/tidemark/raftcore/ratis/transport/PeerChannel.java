@@ -18,6 +18,7 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslContext;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.raftcore.ratis.rpc.PeerCompression;
+import io.tidemark.raftcore.ratis.rpc.RaftMarshaller;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -77,7 +78,10 @@ final class PeerChannel extends ManagedChannel {
     // The responses of a read replica wait for a lock that is held during compression. They must
     // stay off the event loop, which also receives the acknowledgements of voters.
     boolean inline = PeerTransport.isOnCriticalPath(method) && options.getCompressor() == null;
-    return select().newCall(method, inline ? options.withExecutor(this::runCallback) : options);
+    return select()
+        .newCall(
+            RaftMarshaller.applyTo(method),
+            inline ? options.withExecutor(this::runCallback) : options);
   }
 
   /**

@@ -23,11 +23,15 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,6 +65,12 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
    */
   private static final int FRAME_OVERHEAD_BYTES = 128;
 
+  /** The overhead of a decoded header field (RFC 9113, section 6.5.2). */
+  private static final int HEADER_OVERHEAD_BYTES = 32;
+
+  /** Each may hold a parsed request, which can take 30 times its size on the wire. */
+  private static final int MAX_UNIDENTIFIED_THREADS = 8;
+
   private static final int MAX_UNIDENTIFIED_STREAMS = 32;
   private static final int MAX_STREAMS = 4096;
 
@@ -81,6 +91,11 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
 
   /** The connections that have not sent this Raft group's ID yet, oldest first. */
   private final Set<Connection> unidentified = new LinkedHashSet<>();
+
+  private final Semaphore unidentifiedThreads = new Semaphore(MAX_UNIDENTIFIED_THREADS);
+
+  /** The connection of the latest HEADERS frame. gRPC does not expose a call's channel. */
+  private @Nullable Connection caller;
 
   /**
    * Creates the limiter of one member.
@@ -119,6 +134,31 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
   @Override
   public void close() {}
 
+  /**
+   * Limits the threads of the call whose headers the event loop is reading. While unidentified
+   * connections occupy all of theirs, the event loop runs their tasks itself, and so reads no
+   * faster than they are served. The returned executor is thread-safe.
+   */
+  public Executor limit(Executor executor) {
+    Connection connection = Objects.requireNonNull(caller);
+    return task -> {
+      if (connection.isIdentified) {
+        executor.execute(task);
+      } else if (unidentifiedThreads.tryAcquire()) {
+        executor.execute(
+            () -> {
+              try {
+                task.run();
+              } finally {
+                unidentifiedThreads.release();
+              }
+            });
+      } else {
+        task.run();
+      }
+    };
+  }
+
   private void admit(Connection connection) {
     while (!quota.tryAcquire()) {
       Connection victim = selectVictim();
@@ -154,7 +194,7 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
     private final Channel channel;
     private final Object host;
     private final long acceptedNanos = System.nanoTime();
-    private boolean isIdentified;
+    private volatile boolean isIdentified;
     private long receivedBytes;
     private long lastReadNanos;
 
@@ -229,6 +269,7 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
   private final class FrameInspector extends Http2FrameListenerDecorator {
     private final GrpcHttp2ConnectionHandler grpc;
     private final Connection connection;
+    private long largestHeaderBytes;
 
     FrameInspector(GrpcHttp2ConnectionHandler grpc, Connection connection) {
       super(grpc.decoder().frameListener());
@@ -258,9 +299,25 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
       if (grpc.connection().numActiveStreams() > maxStreams) {
         connection.reject("more than " + maxStreams + " concurrent streams");
       }
+      if (!connection.isIdentified && ctx.channel().isOpen()) {
+        checkDecodedSize(headers);
+      }
       if (ctx.channel().isOpen()) {
+        caller = connection;
         super.onHeadersRead(
             ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream);
+      }
+    }
+
+    /** An open call retains its headers, in which one byte of HPACK can repeat 4 KiB. */
+    private void checkDecodedSize(Http2Headers headers) {
+      long bytes = 0;
+      for (Map.Entry<CharSequence, CharSequence> field : headers) {
+        bytes += field.getKey().length() + field.getValue().length() + HEADER_OVERHEAD_BYTES;
+      }
+      largestHeaderBytes = Math.max(largestHeaderBytes, bytes);
+      if (largestHeaderBytes * grpc.connection().numActiveStreams() > MAX_UNIDENTIFIED_BYTES) {
+        connection.reject("too many headers without this cluster's ID");
       }
     }
 

@@ -1,15 +1,20 @@
 package io.tidemark.raftcore.ratis.transport;
 
+import io.grpc.DecompressorRegistry;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
+import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -22,16 +27,20 @@ import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.concurrent.ThreadCounts;
+import io.tidemark.raftcore.config.FileDescriptorLimits;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.metrics.ConnectionQuota;
 import io.tidemark.raftcore.peer.PeerRpcMethods;
 import io.tidemark.raftcore.tls.TlsAcceptor;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -109,6 +118,11 @@ public final class PeerTransport implements AutoCloseable {
         Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
   }
 
+  /** Creates an unbound TCP listener for the loops of {@link #newEventLoops}. */
+  public static ServerChannel newTcpListener() {
+    return Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
+  }
+
   /** Shuts event loops down in the background, once the calls on them have finished. */
   public static void shutDown(EventLoopGroup eventLoops) {
     var unused = eventLoops.shutdownGracefully(200, 2000, TimeUnit.MILLISECONDS);
@@ -146,6 +160,25 @@ public final class PeerTransport implements AutoCloseable {
     return Urls.isTls(listenUrl)
         ? new PeerTlsNegotiator(Objects.requireNonNull(acceptor, "peer certificate"))
         : InternalProtocolNegotiators.serverPlaintext();
+  }
+
+  /**
+   * Returns the builder of a server for one listen URL of a member that has no Raft log yet. It has
+   * the limits of the peer port, and runs its calls on one of this transport's event loops.
+   */
+  public NettyServerBuilder newBootstrapServer(
+      URI listenUrl, InetSocketAddress address, UUID group) {
+    EventLoopGroup eventLoop = eventLoops.next();
+    ProtocolNegotiator negotiator = serverNegotiator(listenUrl);
+    ConnectionQuota quota =
+        new ConnectionQuota("peer", FileDescriptorLimits.ofProcess().peerConnections());
+    return NettyServerBuilder.forAddress(address)
+        .channelFactory(PeerTransport::newTcpListener)
+        .bossEventLoopGroup(eventLoop)
+        .workerEventLoopGroup(eventLoop)
+        .protocolNegotiator(new PeerConnectionLimiter(listener -> negotiator, quota, group))
+        .decompressorRegistry(DecompressorRegistry.emptyInstance())
+        .directExecutor();
   }
 
   /** Closes all channels. */
