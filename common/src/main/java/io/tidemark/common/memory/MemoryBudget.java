@@ -196,10 +196,10 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
 
     /**
      * Returns the quota for the long keys that bound RocksDB's files. They take several times this
-     * in native memory, of which the smallest member has the least to spare.
+     * in native memory, of which the small members have the least to spare.
      */
     public long longKeyBytes() {
-      return Math.max(bytes / 32, bytes / 16 - 3 * MIB);
+      return Math.max(bytes / 32, bytes / 16 - 6 * MIB);
     }
 
     /** Returns the limit for simple tokens. */

@@ -56,9 +56,8 @@ final class RocksDbOptions implements AutoCloseable {
   // Building an index takes about this multiple of its size. Files are small enough for that memory
   // not to exceed the block cache's.
   private static final int INDEX_COPIES = 3;
-  // With long keys, each key gets an index partition, which has buffers of its own.
-  private static final int PARTITIONED_INDEX_COPIES = 10;
-  // The filter of such a file is small enough to be read whole.
+  // A filter is read whole, so a file with one is at most this fraction of the cache, or is small.
+  private static final int FILTERED_FILES_PER_CACHE = 10;
   private static final long SMALL_FILE_BYTES = 4L << 20;
   // Neighboring index entries share their common prefix.
   private static final int INDEX_RESTART_INTERVAL = 16;
@@ -101,8 +100,7 @@ final class RocksDbOptions implements AutoCloseable {
                 RateLimiterMode.WRITES_ONLY,
                 false));
     for (ColumnFamily family : ColumnFamily.values()) {
-      BlockBasedTableConfig tableConfig =
-          newTableConfig(family, isPartitioned(family, limits), cache, bloom);
+      BlockBasedTableConfig tableConfig = newTableConfig(family, cache, bloom);
       columnFamilyOptions.put(
           family, register(newColumnFamilyOptions(family, limits, autoCompaction, tableConfig)));
     }
@@ -192,18 +190,6 @@ final class RocksDbOptions implements AutoCloseable {
         bytes, shardBits, /* strictCapacityLimit= */ false, HIGH_PRIORITY_POOL_RATIO);
   }
 
-  /**
-   * Returns whether indexes and filters are partitioned. If keys can be long, only large filters
-   * justify that.
-   */
-  private static boolean isPartitioned(ColumnFamily family, MvccLimits limits) {
-    return switch (family) {
-      case META, EVENTS, VALUES -> true;
-      case KEYS, RETAINED, COUNT -> false;
-      case LATEST, HISTORY, SYSTEM -> limits.blockCacheBytes() / INDEX_COPIES > SMALL_FILE_BYTES;
-    };
-  }
-
   private static boolean hasFilter(ColumnFamily family) {
     return family == ColumnFamily.LATEST
         || family == ColumnFamily.HISTORY
@@ -211,15 +197,17 @@ final class RocksDbOptions implements AutoCloseable {
   }
 
   private static long fileBytes(ColumnFamily family, MvccLimits limits) {
-    int copies =
-        hasFilter(family) && isPartitioned(family, limits)
-            ? PARTITIONED_INDEX_COPIES
-            : INDEX_COPIES;
-    return Math.min(MAX_FILE_BYTES, limits.blockCacheBytes() / copies);
+    long cache = limits.blockCacheBytes();
+    long bytes = Math.min(MAX_FILE_BYTES, cache / INDEX_COPIES);
+    return hasFilter(family)
+        ? Math.min(bytes, Math.max(SMALL_FILE_BYTES, cache / FILTERED_FILES_PER_CACHE))
+        : bytes;
   }
 
   private static BlockBasedTableConfig newTableConfig(
-      ColumnFamily family, boolean partitioned, Cache cache, BloomFilter bloom) {
+      ColumnFamily family, Cache cache, BloomFilter bloom) {
+    // Only for keys of a fixed length: each long key would get a partition, with about ten copies.
+    boolean partitioned = family == ColumnFamily.EVENTS || family == ColumnFamily.VALUES;
     BlockBasedTableConfig tableConfig =
         new BlockBasedTableConfig()
             // A newer RocksDB may default to a format that the previous release cannot read after a
@@ -235,14 +223,12 @@ final class RocksDbOptions implements AutoCloseable {
                 })
             .setCacheIndexAndFilterBlocks(true)
             .setCacheIndexAndFilterBlocksWithHighPriority(true)
-            // Pinned blocks ignore the capacity, and the top level can hold every long key.
+            // Pinned blocks ignore the capacity, and files of release 0.2 can have every long key
+            // in the top level.
             .setPinTopLevelIndexAndFilter(false)
             .setIndexType(partitioned ? IndexType.kTwoLevelIndexSearch : IndexType.kBinarySearch)
             .setIndexBlockRestartInterval(INDEX_RESTART_INTERVAL)
-            // With the default of 4 KiB, each long key gets an index partition of its own. A
-            // compaction then holds four copies of it, and the top level another.
-            .setMetadataBlockSize(BLOCK_BYTES)
-            .setPartitionFilters(partitioned);
+            .setMetadataBlockSize(BLOCK_BYTES);
     if (hasFilter(family)) {
       tableConfig.setFilterPolicy(bloom);
     }
