@@ -212,8 +212,14 @@ public final class MethodRegistry {
    * @throws InvalidMessageException if the message is too large or malformed; the call should be
    *     closed with the exception's status
    */
-  public <ReqT extends Message> ReqT parse(RawRequest rawRequest, ReqT prototype)
+  public <ReqT extends Message> ReqT parse(
+      RawRequest rawRequest, ReqT prototype, RequestLimiter limiter, Flow flow)
       throws InvalidMessageException {
+    boolean acquired = limiter.acquire(flow, parser.decompressionBytes(rawRequest), () -> {});
+    limiter.releaseAcquired();
+    if (!acquired) {
+      throw new InvalidMessageException(RpcStatus.of(EtcdError.TOO_MANY_REQUESTS));
+    }
     var unused = parser.heapBytes(rawRequest, prototype);
     return parser.parse(rawRequest, prototype);
   }
@@ -281,13 +287,37 @@ public final class MethodRegistry {
       try {
         CallClassifier.Classification caller =
             classify(responder.headers(), responder.attributes());
-        Flow flow = caller.flow(ByteString.EMPTY);
+        whenAcquired(caller, parser.decompressionBytes(received), () -> measure(received, caller));
+      } catch (InvalidMessageException e) {
+        responder.fail(e.status());
+      }
+    }
+
+    private void whenAcquired(CallClassifier.Classification caller, long bytes, Runnable action) {
+      if (bytes <= RequestLimiter.UNTRACKED_BYTES) {
+        action.run();
+        return;
+      }
+      // A client that does not read its response must not keep other requests waiting.
+      Executor eventLoop = CallAttributes.eventLoop(responder.attributes());
+      responder.setOnCloseHandler(
+          () -> CallAttributes.execute(eventLoop, limiter::releaseAcquired));
+      Runnable once = responder.scope().bind(action);
+      if (limiter.acquire(caller.flow(ByteString.EMPTY), bytes, once)) {
+        once.run();
+      }
+    }
+
+    private void measure(RawRequest received, CallClassifier.Classification caller) {
+      limiter.releaseAcquired();
+      try {
         long heapBytes = parser.heapBytes(received, prototype);
-        long growth = heapBytes - received.bytes().size();
-        Runnable handle = responder.scope().bind(() -> handle(received, heapBytes, caller));
-        if (timed ? limiter.acquire(flow, growth, handle) : limiter.tryHold(flow, growth)) {
-          handle.run();
-        } else if (!timed) {
+        long growth = Math.max(heapBytes, received.size()) - received.bytes().size();
+        if (timed) {
+          whenAcquired(caller, growth, () -> handle(received, heapBytes, caller));
+        } else if (limiter.tryHold(caller.flow(ByteString.EMPTY), growth)) {
+          handle(received, heapBytes, caller);
+        } else {
           responder.fail(EtcdError.TOO_MANY_REQUESTS);
         }
       } catch (InvalidMessageException e) {
@@ -296,11 +326,6 @@ public final class MethodRegistry {
     }
 
     private void handle(RawRequest received, long heapBytes, CallClassifier.Classification caller) {
-      // A client that does not read its response must not keep other requests waiting.
-      if (timed && heapBytes - received.bytes().size() > RequestLimiter.UNTRACKED_BYTES) {
-        Executor eventLoop = CallAttributes.eventLoop(responder.attributes());
-        responder.setOnCloseHandler(() -> CallAttributes.execute(eventLoop, limiter::release));
-      }
       try {
         ReqT message = parser.parse(received, prototype);
         responder.startAudit(message);

@@ -16,4 +16,16 @@ public record RawRequest(ByteString bytes, int oversizeBytes, boolean compressed
         ? new RawRequest(ByteString.EMPTY, bytes.size(), false)
         : new RawRequest(bytes, 0, false);
   }
+
+  /** Returns the uncompressed size, which for gzip is declared in the trailer (RFC 1952, ISIZE). */
+  int size() {
+    int length = bytes.size();
+    if (!compressed || length < Integer.BYTES) {
+      return Math.max(length, oversizeBytes);
+    }
+    int declared =
+        Integer.reverseBytes(
+            bytes.substring(length - Integer.BYTES).asReadOnlyByteBuffer().getInt());
+    return declared < 0 ? Integer.MAX_VALUE : declared;
+  }
 }

@@ -81,7 +81,7 @@ public final class RequestParser implements MethodDescriptor.Marshaller<RawReque
     }
   }
 
-  /** Returns the heap that a request will take, and rejects one that is too large or malformed. */
+  /** Returns the heap of a request that {@link #decompressionBytes} has accepted, or rejects it. */
   long heapBytes(RawRequest request, Message prototype) throws InvalidMessageException {
     try {
       ByteString message = decompress(request);
@@ -97,16 +97,24 @@ public final class RequestParser implements MethodDescriptor.Marshaller<RawReque
     }
   }
 
-  private ByteString decompress(RawRequest request) throws IOException, InvalidMessageException {
-    if (request.oversizeBytes() > 0) {
-      throw new InvalidMessageException(RpcStatus.tooLarge(request.oversizeBytes(), maxBytes));
+  /** Returns by how much a request grows when it is decompressed, and rejects an oversize one. */
+  int decompressionBytes(RawRequest request) throws InvalidMessageException {
+    if (request.size() > maxBytes) {
+      throw new InvalidMessageException(RpcStatus.tooLarge(request.size(), maxBytes));
     }
+    return request.size() - request.bytes().size();
+  }
+
+  private static ByteString decompress(RawRequest request) throws IOException {
     if (!request.compressed()) {
       return request.bytes();
     }
     try (InputStream gzip = new GZIPInputStream(request.bytes().newInput())) {
-      return decompress(
-          RawRequest.of(ByteString.readFrom(ByteStreams.limit(gzip, maxBytes + 1L)), maxBytes));
+      byte[] bytes = new byte[request.size()];
+      if (gzip.readNBytes(bytes, 0, bytes.length) < bytes.length || gzip.read() >= 0) {
+        throw new IOException("the gzip trailer declares another size than that of the message");
+      }
+      return UnsafeByteOperations.unsafeWrap(bytes);
     }
   }
 }

@@ -172,7 +172,9 @@ final class ClientConnection extends ChannelDuplexHandler {
         .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, callChannel.remoteAddress())
         .set(CallAttributes.EVENT_LOOP, callChannel.eventLoop())
         .set(CallAttributes.ACCOUNT, client)
-        .set(CallAttributes.REQUEST_LIMITERS, () -> new RequestLimiter(inbound, parsed))
+        .set(
+            CallAttributes.REQUEST_LIMITERS,
+            () -> new RequestLimiter(inbound, parsed, channel.eventLoop()))
         .set(
             CallAttributes.RESPONSE_LIMITERS,
             (flow, headers, watch) ->

@@ -100,7 +100,10 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     client.add(Usage.REQUESTS, 1);
     client.add(Usage.RECEIVED_BYTES, message.bytes().size());
     try {
-      long id = methodRegistry.parse(message, LeaseKeepAliveRequest.getDefaultInstance()).getID();
+      long id =
+          methodRegistry
+              .parse(message, LeaseKeepAliveRequest.getDefaultInstance(), limiter, flow())
+              .getID();
       // Read the revision before the renewal, so that the response proves that the lease was alive
       // at that revision.
       long revision = renewer.context().store().revision();
@@ -199,7 +202,11 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
   }
 
   private boolean chargePending() {
-    return limiter.tryHold(new Flow(client, Priority.LOW), pending.size() * RENEWAL_BYTES);
+    return limiter.tryHold(flow(), pending.size() * RENEWAL_BYTES);
+  }
+
+  private Flow flow() {
+    return new Flow(client, Priority.LOW);
   }
 
   private void end(Status status) {

@@ -155,7 +155,10 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     flow().client().add(Usage.REQUESTS, 1);
     flow().client().add(Usage.RECEIVED_BYTES, message.bytes().size());
     try {
-      handle(service.methodRegistry().parse(message, WatchRequest.getDefaultInstance()));
+      handle(
+          service
+              .methodRegistry()
+              .parse(message, WatchRequest.getDefaultInstance(), requestLimiter, flow()));
     } catch (MethodRegistry.InvalidMessageException e) {
       end(e.status());
       return;

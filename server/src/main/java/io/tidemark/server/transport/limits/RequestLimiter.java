@@ -2,6 +2,8 @@ package io.tidemark.server.transport.limits;
 
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,25 +17,30 @@ public final class RequestLimiter {
 
   private final Budget.Account inbound;
   private final Budget.Account parsed;
+  private final ScheduledExecutorService eventLoop;
   private Budget.@Nullable Permit permit;
+  private Budget.@Nullable Permit acquired;
 
-  public RequestLimiter(Budget.Account inbound, Budget.Account parsed) {
+  public RequestLimiter(
+      Budget.Account inbound, Budget.Account parsed, ScheduledExecutorService eventLoop) {
+    this.eventLoop = eventLoop;
     this.inbound = inbound;
     this.parsed = parsed;
   }
 
   /**
-   * Acquires the bytes of a short call, or waits for them. They have a budget of their own, because
-   * the requests that wait already hold inbound bytes.
+   * Acquires bytes for a short time in place of the previous ones, or waits for them. They have a
+   * budget of their own, because the requests that wait already hold inbound bytes.
    *
    * @see Budget.Permit#acquire
    */
   public boolean acquire(Flow flow, long bytes, Runnable onGranted) {
+    releaseAcquired();
     if (bytes <= UNTRACKED_BYTES) {
       return true;
     }
-    permit = parsed.newPermit(flow);
-    return permit.acquire(bytes, onGranted);
+    acquired = parsed.newPermit(flow);
+    return acquired.acquire(bytes, onGranted);
   }
 
   /**
@@ -57,8 +64,21 @@ public final class RequestLimiter {
     return additional <= 0 || permit.tryAdd(additional, Priority.LOW);
   }
 
-  /** Stops waiting and releases the bytes. */
+  /**
+   * Ends the last {@link #acquire} after the event loop has served its connections again. One read
+   * can expand to 64 MB, and the budget thereby also bounds the work of one iteration.
+   */
+  public void releaseAcquired() {
+    Budget.Permit ended = acquired;
+    acquired = null;
+    if (ended != null && !eventLoop.isShutdown()) {
+      var unused = eventLoop.schedule(ended::release, 1, TimeUnit.NANOSECONDS);
+    }
+  }
+
+  /** Stops waiting and releases all bytes. */
   public void release() {
+    releaseAcquired();
     if (permit != null) {
       permit.release();
       permit = null;

@@ -1,0 +1,84 @@
+package io.tidemark.server.transport;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.BytesValue;
+import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.stub.ClientCalls;
+import io.tidemark.server.transport.limits.Budget;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests that gzip requests are served, and wait for the memory that they take uncompressed. */
+class CompressedRequestsTest {
+  private TestTransportServer server;
+  private ManagedChannel channel;
+
+  @BeforeEach
+  void start() throws IOException {
+    server = TestTransportServer.open(TestTransportServer.Wire.PLAIN);
+    channel = server.client().build();
+  }
+
+  @AfterEach
+  void stop() {
+    TestTransportServer.stop(channel);
+    server.close();
+  }
+
+  private Future<BytesValue> call(MethodDescriptor<BytesValue, BytesValue> method, int size) {
+    return ClientCalls.futureUnaryCall(
+        channel.newCall(method, CallOptions.DEFAULT.withCompression("gzip")), zeros(size));
+  }
+
+  private static BytesValue zeros(int size) {
+    return BytesValue.of(ByteString.copyFrom(new byte[size]));
+  }
+
+  @Test
+  void requestsUpToTheLimitAreDecompressed() throws Exception {
+    int largest = TestTransportServer.MAX_MESSAGE_BYTES - 4;
+    for (int size : List.of(0, 1, 5_000, largest)) {
+      assertEquals(zeros(size), call(TestTransportServer.ECHO, size).get());
+    }
+    assertEquals(
+        "RESOURCE_EXHAUSTED: grpc: received message larger than max (2097153 vs. 2097152)",
+        assertThrows(ExecutionException.class, call(TestTransportServer.ECHO, largest + 1)::get)
+            .getCause()
+            .getMessage());
+  }
+
+  @Test
+  void burstWaitsWhileSmallRequestsPass() throws Exception {
+    Budget budget = server.transport.limiters().parsedBytes();
+    int size = 2_000_000;
+    List<Future<BytesValue>> burst = new ArrayList<>();
+    while (burst.size() < 2 * budget.capacity() / size + 2) {
+      burst.add(call(TestTransportServer.NEVER, size));
+    }
+    while (budget.waiters() == 0) {
+      Thread.onSpinWait();
+    }
+    assertEquals(zeros(1), call(TestTransportServer.ECHO, 1).get());
+
+    for (int i = 0; i < burst.size(); i++) {
+      server.pendingReplies.take().sendAndClose(zeros(2));
+    }
+    for (Future<BytesValue> response : burst) {
+      assertEquals(zeros(2), response.get());
+    }
+    while (budget.usedBytes() > 0) {
+      Thread.onSpinWait();
+    }
+  }
+}
