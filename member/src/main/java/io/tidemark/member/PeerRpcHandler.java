@@ -119,6 +119,7 @@ final class PeerRpcHandler {
                 any ->
                     membership.describe(memberId, prober.isActive(memberId)).toBuilder()
                         .setServingMillis(statusReporter.servingMillis())
+                        .mergeFrom(statusReporter.describeMemory())
                         .build(),
                 completionExecutor);
     Futures.whenComplete(

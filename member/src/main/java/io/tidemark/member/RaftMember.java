@@ -26,6 +26,7 @@ import io.tidemark.member.membership.ClusterAdmin;
 import io.tidemark.member.membership.MembershipManager;
 import io.tidemark.member.metrics.CompactionMetrics;
 import io.tidemark.member.metrics.WriteMetrics;
+import io.tidemark.member.monitor.ClusterMemory;
 import io.tidemark.member.monitor.DiskSpaceMonitor;
 import io.tidemark.member.monitor.LeaderContactMonitor;
 import io.tidemark.member.monitor.PeerProber;
@@ -373,6 +374,10 @@ public final class RaftMember implements AutoCloseable {
   /** Returns whether a file system of this member has less free space than its reserve. */
   public boolean isDiskSpaceLow() {
     return diskSpace.isLow();
+  }
+
+  public ClusterMemory clusterMemory() {
+    return prober.memory();
   }
 
   /** Returns how many of the applied entries this member did not have when it started. */

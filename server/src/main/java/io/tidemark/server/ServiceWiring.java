@@ -8,7 +8,6 @@ import io.tidemark.clusterconfig.model.BootstrapConfig;
 import io.tidemark.clusterconfig.model.MemberLimits;
 import io.tidemark.common.flow.ClientRegistry;
 import io.tidemark.common.io.ResourceCloser;
-import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.status.StatusReporter;
@@ -68,13 +67,13 @@ record ServiceWiring(
     ResponseHeaders headers =
         new ResponseHeaders(
             raftConfig.clusterId(), raftConfig.memberId(), raft.statusReporter()::term);
-    MemoryBudget.Heap heap = MemoryBudget.Heap.current();
+
     BackendQuota quota =
         new BackendQuota(
             store,
             raft.proposals(),
             limits.quotaBackendBytes(),
-            () -> heap,
+            raft::clusterMemory,
             raft::isDiskSpaceLow,
             raft.statusReporter()::isReadReplica,
             raftConfig.memberId());

@@ -53,6 +53,7 @@ public final class PeerProber {
   private final Executor executor;
   private final Map<Long, Probe> probes = new ConcurrentHashMap<>();
   private final long startNanos = System.nanoTime();
+  private volatile ClusterMemory memory = ClusterMemory.LOCAL;
   private boolean awaitsSilentPeers = true;
   private @Nullable Runnable onNotFenced;
 
@@ -94,6 +95,7 @@ public final class PeerProber {
           }
         });
     probes.keySet().retainAll(ids);
+    updateMemory();
     peers.forEach(peer -> probes.computeIfAbsent(peer.id(), Probe::new).send(request(peer, all)));
   }
 
@@ -115,6 +117,19 @@ public final class PeerProber {
         .filter(member -> member.id() == config.memberId())
         .forEach(self -> caller.addAllPeerUrls(self.urlStrings()));
     return request.setCaller(caller).build();
+  }
+
+  /** Returns the memory that the members last reported, even those that are down. Thread-safe. */
+  public ClusterMemory memory() {
+    return memory;
+  }
+
+  private void updateMemory() {
+    ClusterMemory all = ClusterMemory.LOCAL;
+    for (Probe probe : probes.values()) {
+      all = all.withPeer(probe.heapBytes, probe.longKeyBytes);
+    }
+    memory = all;
   }
 
   private String timeline() {
@@ -205,6 +220,8 @@ public final class PeerProber {
     private final PeerMetrics.Peer peer;
     private volatile long lastContactNanos = startNanos - silenceTimeout(config).toNanos();
     private volatile @Nullable DescribeClusterResponse lastResponse;
+    private long heapBytes;
+    private long longKeyBytes;
     private boolean completed;
     private boolean inFlight;
     private long warnAtNanos = System.nanoTime() + TIMEOUT_NANOS;
@@ -248,6 +265,9 @@ public final class PeerProber {
         onFailure(TimelineHeader.mismatch(DirectoryIdentity.of(response).timeline(), timeline()));
       } else {
         lastContactNanos = System.nanoTime();
+        heapBytes = response.getHeapBytes();
+        longKeyBytes = response.getLongKeyBytes();
+        updateMemory();
         if (peer.setActive(true)) {
           LOG.atInfo().addKeyValue("peer-id", peerId).log("peer became active");
         }

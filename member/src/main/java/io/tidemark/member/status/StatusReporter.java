@@ -1,12 +1,14 @@
 package io.tidemark.member.status;
 
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.api.tidemarkpb.BackupStatus;
 import io.tidemark.api.tidemarkpb.ClientUsage;
 import io.tidemark.api.tidemarkpb.MemberStatus;
 import io.tidemark.api.tidemarkpb.MemberView;
 import io.tidemark.api.tidemarkpb.WatcherStats;
 import io.tidemark.clusterconfig.TidemarkVersion;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.membership.MembershipManager;
 import io.tidemark.member.peer.MemberRpc;
@@ -66,6 +68,16 @@ public final class StatusReporter {
     this.membership = membership;
     this.rpc = rpc;
     this.completionExecutor = completionExecutor;
+  }
+
+  /** Returns the fields of a probe's response that describe this member's memory. */
+  public DescribeClusterResponse describeMemory() {
+    return isReadReplica()
+        ? DescribeClusterResponse.getDefaultInstance()
+        : DescribeClusterResponse.newBuilder()
+            .setHeapBytes(MemoryBudget.Heap.current().bytes())
+            .setLongKeyBytes(replica.longKeyBytes())
+            .build();
   }
 
   /** Sets the source of the clients in this member's status. It must not block. */

@@ -10,7 +10,7 @@ import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.flow.Flow;
-import io.tidemark.common.memory.MemoryBudget;
+import io.tidemark.member.monitor.ClusterMemory;
 import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.member.propose.Proposals;
 import io.tidemark.member.store.LocalStore;
@@ -64,7 +64,7 @@ public final class BackendQuota implements Proposals {
   private final BooleanSupplier readReplica;
   private final AlarmMember alarm;
   private final AtomicBoolean raisingAlarm = new AtomicBoolean();
-  private final Supplier<MemoryBudget.Heap> heap;
+  private final Supplier<ClusterMemory> memory;
   private final AtomicLong nextWarningNanos = new AtomicLong(System.nanoTime());
 
   /** The cost of the admitted commands that the store does not reflect yet. */
@@ -74,7 +74,7 @@ public final class BackendQuota implements Proposals {
    * Creates the quota check of a member.
    *
    * @param quotaBytes the maximum size of the store; negative for no limit
-   * @param heap supplies the heap from which the memory quotas follow
+   * @param memory supplies the memory from which the quotas for stored state follow
    * @param diskSpaceLow whether a file system of this member is almost full
    * @param readReplica whether this member is a read replica
    * @param memberId the member ID to put in the NOSPACE alarm
@@ -83,7 +83,7 @@ public final class BackendQuota implements Proposals {
       LocalStore store,
       Proposals proposals,
       long quotaBytes,
-      Supplier<MemoryBudget.Heap> heap,
+      Supplier<ClusterMemory> memory,
       BooleanSupplier diskSpaceLow,
       BooleanSupplier readReplica,
       long memberId) {
@@ -92,7 +92,7 @@ public final class BackendQuota implements Proposals {
     this.store = store;
     this.proposals = proposals;
     this.quotaBytes = quotaBytes;
-    this.heap = heap;
+    this.memory = memory;
     this.alarm = AlarmMember.newBuilder().setMemberID(memberId).setAlarm(AlarmType.NOSPACE).build();
   }
 
@@ -143,7 +143,7 @@ public final class BackendQuota implements Proposals {
         command instanceof Command.Authenticated wrapper ? wrapper.command() : command;
     Map<StoredState, Long> costs = new EnumMap<>(StoredState.class);
     for (StoredState kind : KINDS) {
-      long quota = kind.quota(heap.get());
+      long quota = kind.quota(memory.get().heap());
       long cost = kind.cost(request, quota);
       if (cost == 0) {
         continue;
@@ -151,7 +151,7 @@ public final class BackendQuota implements Proposals {
       costs.put(kind, cost);
       // A user without a role can grant leases, and must leave capacity for those who use them.
       long limit = hasNoRole(command) ? quota / 2 : quota;
-      if (inFlight.addAndGet(kind, cost) + kind.used(store) > limit) {
+      if (inFlight.addAndGet(kind, cost) + used(kind) > limit) {
         release(costs);
         warn(kind, limit);
         return CompletableFuture.completedFuture(new ProposalResult.NotStarted(kind.error));
@@ -165,6 +165,12 @@ public final class BackendQuota implements Proposals {
     Executor releaser =
         costs.containsKey(StoredState.LONG_KEYS) ? AFTER_MEASUREMENT : Runnable::run;
     return proposed.whenComplete((result, failure) -> releaser.execute(() -> release(costs)));
+  }
+
+  private long used(StoredState kind) {
+    // The members' files differ, whereas the other kinds are the same on all of them.
+    return Math.max(
+        kind.used(store), kind == StoredState.LONG_KEYS ? memory.get().peerLongKeyBytes() : 0);
   }
 
   private boolean hasNoRole(Command command) {
@@ -186,7 +192,7 @@ public final class BackendQuota implements Proposals {
     if (now - due >= 0 && nextWarningNanos.compareAndSet(due, now + TimeUnit.SECONDS.toNanos(10))) {
       LOG.atWarn()
           .addKeyValue("quota-size-bytes", limit)
-          .addKeyValue("used-bytes", kind.used(store))
+          .addKeyValue("used-bytes", used(kind))
           .addKeyValue("error", kind.error.message())
           .log("request exceeded a memory quota");
     }

@@ -24,6 +24,7 @@ import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.common.concurrent.ThreadCounts;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.memory.MemoryBudget;
+import io.tidemark.member.monitor.ClusterMemory;
 import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.mvcc.ReadView;
@@ -57,7 +58,13 @@ final class MemoryQuotaTest {
     store = server.member.raft().store();
     quota =
         new BackendQuota(
-            store, server.member.raft().proposals(), -1, () -> heap, () -> false, () -> false, 1);
+            store,
+            server.member.raft().proposals(),
+            -1,
+            () -> new ClusterMemory(heap, 0),
+            () -> false,
+            () -> false,
+            1);
   }
 
   @AfterEach

@@ -6,7 +6,6 @@ import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.tidemark.common.flow.ClientRegistry;
-import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.propose.Proposals;
 import io.tidemark.member.store.LocalStore;
@@ -98,8 +97,7 @@ public final class ServiceFixture implements AutoCloseable {
     proposals = intercept(Proposals.class, raft.proposals());
     authorizer = new Authorizer(new AnonymousAuthenticator(), store.authStore(), raft.reads());
     backendQuota =
-        new BackendQuota(
-            store, proposals, -1, MemoryBudget.Heap::current, () -> false, () -> false, 2);
+        new BackendQuota(store, proposals, -1, raft::clusterMemory, () -> false, () -> false, 2);
     leaderLossMonitor = new LeaderLossMonitor("direct", () -> true, Duration.ofHours(1));
   }
 
