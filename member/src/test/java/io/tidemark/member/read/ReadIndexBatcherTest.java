@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.raftcore.readindex.NotLeaderException;
 import java.time.Duration;
@@ -43,6 +44,17 @@ class ReadIndexBatcherTest {
     assertFalse(barrier.isDone(), "one entry short");
     applied.advance(6);
     assertEquals(new ReadBarrierResult.Passed(6), barrier.join());
+  }
+
+  @Test
+  void waitingReadsAreLimitedUntilTheyComplete() {
+    CompletableFuture<ReadBarrierResult> many =
+        batcher.readBarrier(MemoryBudget.Heap.current().leaderRequests());
+    assertEquals(
+        new ReadBarrierResult.Failed(EtcdError.TOO_MANY_REQUESTS), batcher.readBarrier().join());
+    requests.get(0).complete(3L);
+    assertEquals(new ReadBarrierResult.Passed(3), many.join());
+    assertFalse(batcher.readBarrier().isDone());
   }
 
   @Test

@@ -17,6 +17,8 @@ import java.util.List;
  * with other messages and are not copied until they are written to the transport's buffer.
  */
 public final class CompositeMessage {
+  private static final long MAX_UNSENT_MESSAGES = 24;
+
   private final List<ByteString> parts;
   private final int size;
 
@@ -67,6 +69,15 @@ public final class CompositeMessage {
 
   public int size() {
     return size;
+  }
+
+  /**
+   * Returns the on-ready threshold for a stream that sends this message. A queued message takes
+   * about 300 bytes of heap however small it is, so the call stays ready only while it has few
+   * unsent ones.
+   */
+  public int readyThreshold() {
+    return (int) Math.min(Responder.UNTRACKED_RESPONSE_BYTES, MAX_UNSENT_MESSAGES * (size() + 1L));
   }
 
   /** Returns the concatenation of all parts, copying as little as possible. */

@@ -284,6 +284,7 @@ public final class Responder extends CallStageTimer {
   public void sendMessage(CompositeMessage message) {
     synchronized (lock) {
       if (isOpen()) {
+        call.setOnReadyThreshold(message.readyThreshold());
         writeMessage(message);
         // Count the message as unsent only if the call is not ready now. Otherwise gRPC would not
         // call onReady, which is what releases the bytes.

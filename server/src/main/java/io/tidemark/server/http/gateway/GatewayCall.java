@@ -195,10 +195,7 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
     return !cancelled && !hasBacklog();
   }
 
-  /**
-   * Sets the unsent bytes at which {@link #isReady} turns false. Must be called before the first
-   * message is sent.
-   */
+  /** Sets the unsent bytes at which {@link #isReady} turns false. */
   @Override
   public void setOnReadyThreshold(int bytes) {
     readyThresholdBytes = bytes;

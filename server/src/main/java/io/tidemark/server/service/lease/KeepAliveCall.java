@@ -243,6 +243,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
                   .setID(renewal.id)
                   .setTTL(renewed.ttlSeconds())
                   .build());
+      call.setOnReadyThreshold(response.readyThreshold());
       call.sendMessage(response);
       client.add(Usage.SENT_BYTES, response.size());
       return true;

@@ -55,12 +55,6 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private static final long RECHECK_INTERVAL_MILLIS = 10;
 
   /**
-   * The transport is ready while it buffers less than this for a call. The limit on open calls
-   * bounds these bytes.
-   */
-  static final int READY_THRESHOLD_BYTES = 8 * 1024;
-
-  /**
    * Identifies etcd's Go client, which reassembles fragmented watch responses even if it did not
    * request them. Only calls with this header get unrequested fragments: another client might
    * mistake a fragment for a whole revision, and lose events when it resumes after that revision.
@@ -135,7 +129,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
       return;
     }
     limiter.setFlow(flow());
-    call.setOnReadyThreshold(READY_THRESHOLD_BYTES);
+
     call.sendHeaders(new Metadata());
     call.request(1);
   }
@@ -242,6 +236,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
         break;
       }
       CompositeMessage response = scheduler.responseCache().encode(message);
+      call.setOnReadyThreshold(response.readyThreshold());
       call.sendMessage(response);
       lastSize = response.size();
       sent += lastSize;

@@ -29,6 +29,7 @@ import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
+import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.testing.FakeServerCall;
 import io.tidemark.server.transport.limits.Budget;
 import io.tidemark.server.transport.limits.ResponseLimiter;
@@ -411,14 +412,14 @@ final class WatchCallTest {
   void clientWithUnreadSmallResponsesIsDisconnectedOnlyWhenBlockingOthers() {
     SteppedServerCall small = watch("s", 1).get(0);
     small.clientReading = false;
-    put("s", WatchCall.READY_THRESHOLD_BYTES);
+    put("s", Responder.UNTRACKED_RESPONSE_BYTES);
     watch("a", 6).forEach(call -> call.clientReading = false);
     put("a", MIB);
     loop.runAll();
     runStallChecks();
     assertFalse(small.isCancelled());
 
-    fillSmallResponseBudget(1000, WatchCall.READY_THRESHOLD_BYTES);
+    fillSmallResponseBudget(1000, Responder.UNTRACKED_RESPONSE_BYTES);
     runStallChecks();
     assertTrue(small.isCancelled());
   }
