@@ -13,6 +13,7 @@ import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.statemachine.auth.AuthInfo;
+import io.tidemark.statemachine.auth.LeaseKeyLookup;
 import io.tidemark.statemachine.auth.PermissionChecker;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.testing.TestAuthCommands;
@@ -108,6 +109,35 @@ final class AlgorithmicComplexityTest {
           nested(100, i -> op(put("k" + i, "").toBuilder().setLease(7 + i % 2).build()));
       assertNull(permissionChecker.checkTxn(txn));
       assertEquals(List.of(7L, 8L), scanned);
+    }
+  }
+
+  @Test
+  void mergedRolesPermitExactlyWhatEachRolePermits() {
+    try (StateMachineFixture fixture = new StateMachineFixture()) {
+      fixture.apply(
+          TestAuthCommands.userWithoutPassword("root"),
+          TestAuthCommands.grantRole("root", "root"),
+          TestAuthCommands.userWithoutPassword("alice"));
+      for (int i = 100; i < 200; i++) {
+        Permission.Type type = i % 2 == 0 ? Permission.Type.READ : Permission.Type.WRITE;
+        fixture.apply(
+            TestAuthCommands.roleAdd("r" + i),
+            TestAuthCommands.grant("r" + i, type, "k" + i, ""),
+            TestAuthCommands.grantRole("alice", "r" + i));
+      }
+      fixture.apply(TestAuthCommands.enable());
+      var state = fixture.authStore().state();
+      PermissionChecker checker =
+          new PermissionChecker(
+              state, new AuthInfo("alice", state.revision()), LeaseKeyLookup.NONE);
+      for (int i = 100; i < 210; i++) {
+        assertEquals(
+            i < 200 && i % 2 == 0, checker.checkRange(TestRequests.range("k" + i)) == null);
+        assertEquals(
+            i < 200 && i % 2 == 1,
+            checker.checkTxn(TestRequests.txn(op(put("k" + i, "")))) == null);
+      }
     }
   }
 

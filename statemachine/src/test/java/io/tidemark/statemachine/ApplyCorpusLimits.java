@@ -267,10 +267,10 @@ final class ApplyCorpusLimits {
                     range("a", "c").toBuilder()
                         .setRevision(2)
                         .build()), // 32 + 2 keys + a version at 2
-                op(range("a", "c").toBuilder().setCountOnly(true).build()), // 48 + 2 keys at 2
+                op(range("a", "c").toBuilder().setCountOnly(true).build()), // 48 + 2 keys
                 op(delete("x")), // 8
                 op(range("x", "y")))); // 16, and 16 for the deleted part
-    long remaining = log.limits().maxScannedKeys() - (36 + 52 + 8 + 32) - 8;
+    long remaining = log.limits().maxScannedKeys() - (36 + 50 + 8 + 32) - 8;
     operations.addAll(repeat(countOf("m"), (int) (remaining / (8 + 1024))));
     int rest = (int) (remaining % (8 + 1024));
     log.accept(

@@ -124,6 +124,7 @@ final class ApplyWorkLimitTest {
             prefix("k"),
             prefix("k").setLimit(1),
             prefix("k").setCountOnly(true),
+            prefix("wide").setCountOnly(true),
             prefix("k").setMinModRevision(1L << 40),
             prefix("k").setLimit(1).setSortOrder(RangeRequest.SortOrder.DESCEND),
             prefix("k").setLimit(1).setRevision(1),
@@ -158,6 +159,7 @@ final class ApplyWorkLimitTest {
       fill("versions", 100);
     }
     apply(remove(delete("deleted", "e")), write("large", "v".repeat(1 << 20)));
+    fill("wide" + "w".repeat(60_000), 10);
     other.reopen();
     for (RequestOp operation : expensiveOperations()) {
       long revision = other.store().revision();

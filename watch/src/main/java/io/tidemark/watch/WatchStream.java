@@ -157,7 +157,11 @@ public final class WatchStream implements AutoCloseable {
 
   /** Returns whether the transport may submit another request now. */
   public boolean acceptsRequests() {
-    return pendingRequestBytes() < MAX_PENDING_REQUESTS * REQUEST_BYTES;
+    int responses = sendQueue.controlMessageCount();
+    synchronized (this) {
+      return requestQueue.size() + responses < MAX_PENDING_REQUESTS
+          && queuedKeyBytes < MAX_PENDING_REQUESTS * REQUEST_BYTES;
+    }
   }
 
   /** Returns the heap of the queued requests, and of their responses that have not been polled. */

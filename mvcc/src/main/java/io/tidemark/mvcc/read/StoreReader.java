@@ -33,8 +33,8 @@ public record StoreReader(
     StoreState state,
     WorkMeter meter)
     implements RevisionReader {
-  /** The most keys that a count scans, in the partial buckets at both ends of its range. */
-  private static final int MAX_KEYS_PER_COUNT = 1024;
+  /** The work of counting at least this many keys. It covers two buckets of very long keys. */
+  private static final int LARGE_COUNT = 32_768;
 
   public StoreReader(
       RocksDbBackend backend, @Nullable Snapshot snapshot, ReadOptions options, StoreState state) {
@@ -115,11 +115,27 @@ public record StoreReader(
     byte[] from = range.key().toByteArray();
     byte[] end = range.isUnbounded() ? null : range.rangeEnd().toByteArray();
     long now = CurrentKeyCounter.count(this, from, end);
-    // The buckets differ between members, so charge for the worst boundaries.
-    meter.add(3 * WorkUnits.ITERATOR + 2 * Math.min(now, MAX_KEYS_PER_COUNT), 0);
+    if (meter.isStarted()) {
+      meterCount(now, from, end);
+    }
     return resolved >= state.revision()
         ? now
         : now - HistoricalKeyCounter.deltaSince(this, from, end, resolved);
+  }
+
+  /**
+   * A count scans the partial buckets at both ends, whose keys may be of any length. The buckets
+   * differ between members, so a small range is charged for all its keys, and a large one flatly.
+   */
+  private void meterCount(long keys, byte[] from, byte @Nullable [] end) {
+    meter.add(3 * WorkUnits.ITERATOR + Math.min(keys, LARGE_COUNT), 0);
+    if (keys > 0 && keys < LARGE_COUNT) {
+      try (RowIterator rows = newIterator(ColumnFamily.KEYS, from, end, true)) {
+        for (; rows.isValid(); rows.next()) {
+          meter.add(0, 4L * rows.key().length);
+        }
+      }
+    }
   }
 
   private long countByScan(KeyRange range, long resolved) {

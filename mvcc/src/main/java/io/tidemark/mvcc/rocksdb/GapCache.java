@@ -18,6 +18,9 @@ public final class GapCache {
 
   static final long SLOW_SEEK_NANOS = 50_000;
 
+  /** A step past a long key is slow without any gap. */
+  private static final long NANOS_PER_KEY_BYTE = 8;
+
   /** The cache starts again when it is full. */
   private static final long MAX_BYTES = 2 << 20;
 
@@ -51,7 +54,7 @@ public final class GapCache {
   }
 
   void onMoved(byte[] from, long deadlineNanos) {
-    if (System.nanoTime() - deadlineNanos > 0) {
+    if (System.nanoTime() - deadlineNanos > NANOS_PER_KEY_BYTE * from.length) {
       add(from);
     }
   }

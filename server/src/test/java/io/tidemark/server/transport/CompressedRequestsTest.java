@@ -3,6 +3,7 @@ package io.tidemark.server.transport;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.google.common.base.Throwables;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.BytesValue;
 import io.grpc.CallOptions;
@@ -53,8 +54,9 @@ class CompressedRequestsTest {
     }
     assertEquals(
         "RESOURCE_EXHAUSTED: grpc: received message larger than max (2097153 vs. 2097152)",
-        assertThrows(ExecutionException.class, call(TestTransportServer.ECHO, largest + 1)::get)
-            .getCause()
+        Throwables.getRootCause(
+                assertThrows(
+                    ExecutionException.class, call(TestTransportServer.ECHO, largest + 1)::get))
             .getMessage());
   }
 

@@ -3,7 +3,6 @@ package io.tidemark.statemachine.auth;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.authpb.Role;
 import io.tidemark.api.authpb.User;
-import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.KeyRangeSet;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -110,11 +109,11 @@ public final class AuthState {
   }
 
   /**
-   * Returns whether the user's roles together permit access to a range. The root role's implicit
+   * Returns the keys that each of the user's roles may read, or write. The root role's implicit
    * full access is not included. Merging the roles for each user would take memory for users times
    * permissions.
    */
-  boolean permits(User user, KeyRange range, boolean writing) {
+  List<KeyRangeSet> permittedKeys(User user, boolean writing) {
     List<KeyRangeSet> permitted = new ArrayList<>(user.getRolesCount());
     for (String name : user.getRolesList()) {
       RolePermissions permissions =
@@ -125,7 +124,7 @@ public final class AuthState {
                       Objects.requireNonNullElse(roles.get(absent), Role.getDefaultInstance())));
       permitted.add(writing ? permissions.write() : permissions.read());
     }
-    return KeyRangeSet.unionEncloses(permitted, range);
+    return permitted;
   }
 
   /** Returns the estimated heap that the users and roles take, in bytes. */

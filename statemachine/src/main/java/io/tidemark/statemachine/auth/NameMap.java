@@ -1,5 +1,6 @@
 package io.tidemark.statemachine.auth;
 
+import com.google.common.hash.Hashing;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -51,6 +52,7 @@ final class NameMap<V> {
   }
 
   private static int bucketOf(String name) {
-    return Math.floorMod(name.hashCode(), BUCKETS);
+    // Names that are chosen to share a bucket cost only what a single sorted map would.
+    return Math.floorMod(Hashing.murmur3_32_fixed().hashUnencodedChars(name).asInt(), BUCKETS);
   }
 }

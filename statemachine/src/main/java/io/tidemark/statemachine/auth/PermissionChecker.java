@@ -10,8 +10,11 @@ import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.KeyRangeSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -31,6 +34,13 @@ import org.jspecify.annotations.Nullable;
  * checkLeasePuts}.
  */
 public final class PermissionChecker {
+  private static final int MERGE_THRESHOLD = 16;
+
+  private final Map<Boolean, KeyRangeSet> merged = new TreeMap<>();
+
+  /** The ranges checked so far; stays 0 for root. */
+  private int checks;
+
   private final AuthState state;
   private final AuthInfo authInfo;
   private final LeaseKeyLookup leaseKeys;
@@ -214,12 +224,27 @@ public final class PermissionChecker {
     if (user == null) {
       return EtcdError.PERMISSION_DENIED;
     }
-    if (isRoot()) {
+    if (checks == 0 && isRoot()) {
       return null;
     }
-    return state.permits(user, new KeyRange(key, rangeEnd), writing)
+    return KeyRangeSet.unionEncloses(permittedKeys(user, writing), new KeyRange(key, rangeEnd))
         ? null
         : EtcdError.PERMISSION_DENIED;
+  }
+
+  /** Merges many roles for a request with many keys, so that their costs do not multiply. */
+  private List<KeyRangeSet> permittedKeys(User user, boolean writing) {
+    if (++checks <= MERGE_THRESHOLD || user.getRolesCount() <= MERGE_THRESHOLD) {
+      return state.permittedKeys(user, writing);
+    }
+    return List.of(
+        merged.computeIfAbsent(
+            writing,
+            absent -> {
+              KeyRangeSet union = new KeyRangeSet();
+              state.permittedKeys(user, writing).forEach(union::addAll);
+              return union;
+            }));
   }
 
   private boolean isRoot() {

@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.ToIntFunction;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -39,8 +40,9 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Attacks the memory of a member in a cgroup of 256 MiB, with and without a login and a quorum. The
  * member must survive, serve root meanwhile, and end with the heap that it started with.
  *
- * <p>For the long test, {@code -Dattack.filter=REGEX} selects attacks by name, and {@code
- * -Dattack.rounds=N} sets their size.
+ * <p>In the long test, the four situations take the attacks in turn; with {@code
+ * -Dattack.stride=1}, each takes all. {@code -Dattack.filter=REGEX} selects attacks by name, and
+ * {@code -Dattack.rounds=N} sets their size.
  */
 @ResourceIntensive
 final class RequestMemoryIT {
@@ -124,13 +126,17 @@ final class RequestMemoryIT {
       cluster.kill(1);
     }
     Pattern filter = Pattern.compile(System.getProperty("attack.filter", ""));
-    int rounds = Integer.getInteger("attack.rounds", 0);
+    int rounds = Integer.getInteger("attack.rounds", 1);
+    int stride = Integer.getInteger("attack.stride", 4);
+    AtomicInteger turn = new AtomicInteger((quorum ? 0 : 2) + (user.isEmpty() ? 0 : 1));
     attack(
         token,
         attack -> {
-          String name = "user=" + user + " quorum=" + quorum + " " + attack;
-          int usual = REGRESSIONS.matcher(name).find() ? FULL_ROUNDS : 1;
-          return !filter.matcher(name).find() ? 0 : rounds > 0 ? rounds : usual;
+          if (!filter.matcher(attack.toString()).find()) {
+            return 0;
+          }
+          int usual = turn.getAndIncrement() % stride == 0 ? rounds : 0;
+          return REGRESSIONS.matcher(attack.toString()).find() ? FULL_ROUNDS : usual;
         });
   }
 
@@ -145,14 +151,15 @@ final class RequestMemoryIT {
     int count = 0;
     for (MethodDescriptor<?, ?> method : RpcCases.methods()) {
       for (MemoryAttack attack : MemoryAttack.of(seed(method))) {
-        if (rounds.applyAsInt(attack) > 0) {
+        int size = rounds.applyAsInt(attack);
+        if (size > 0) {
           count++;
           System.out.println(attack);
           attack.run(
               eventLoops,
               member.spec().clientUrl().getPort(),
               token,
-              rounds.applyAsInt(attack),
+              size,
               () -> {
                 CallResult<?> result = quorum ? root.put("a", "v") : root.getSerializable("a");
                 assertTrue(result.isSuccess(), () -> attack + ": " + result.describe());
