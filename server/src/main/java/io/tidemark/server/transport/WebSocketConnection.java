@@ -46,6 +46,9 @@ import org.jspecify.annotations.Nullable;
 final class WebSocketConnection extends ChannelInboundHandlerAdapter implements WebSocket {
   private static final long CHUNK_OVERHEAD_BYTES = RequestAdmission.CHUNK_OVERHEAD_BYTES;
 
+  /** The objects that each fragment of a message takes, however small it is. */
+  private static final long FRAGMENT_OVERHEAD_BYTES = 96;
+
   private final ChannelHandlerContext ctx;
   private final int maxMessageBytes;
   private final Duration messageTimeout;
@@ -129,6 +132,8 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         close(WebSocketCloseStatus.MESSAGE_TOO_BIG);
       } else if (frame.isFinalFragment()) {
         enqueue(fragments);
+      } else if (!incompleteBytes.tryAdd(FRAGMENT_OVERHEAD_BYTES)) {
+        close(WebSocketCloseStatus.TRY_AGAIN_LATER);
       }
     }
     if (fragments == null) {

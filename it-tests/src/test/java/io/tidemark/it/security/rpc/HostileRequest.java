@@ -34,6 +34,9 @@ record HostileRequest(
   /** Just below the default of {@code --max-request-bytes}. */
   private static final int BYTES = 1_500_000;
 
+  /** The shape that a WebSocket sends in fragments of one byte. */
+  static final String FRAGMENTS = "fragments";
+
   private HostileRequest(
       FuzzSeed seed, String shape, Supplier<ByteString> message, Supplier<ByteString> json) {
     this(seed, shape, message, json, seed.method().getType().clientSendsOneMessage() ? 1 : 4, 0);
@@ -65,6 +68,7 @@ record HostileRequest(
             "unknown nesting",
             () -> bytes("{".repeat(BYTES)),
             () -> bytes("{\"x\":" + "[".repeat(BYTES))));
+    all.add(new HostileRequest(seed, FRAGMENTS, seed::message, () -> bytes(" ".repeat(500_000))));
     Message prototype = MethodRegistry.prototype(seed.method().getRequestMarshaller());
     addFields(all, seed, prototype.getDescriptorForType(), List.of());
     return all;

@@ -65,6 +65,10 @@ record MemoryAttack(HostileRequest request, Protocol protocol, Ending ending) {
       }
     }
     all.removeIf(attack -> !attack.isGrpc() && seed.path() == null);
+    all.removeIf(
+        attack ->
+            attack.request.shape().equals(HostileRequest.FRAGMENTS)
+                && attack.protocol != Protocol.WEBSOCKET);
     return all;
   }
 
@@ -136,6 +140,10 @@ record MemoryAttack(HostileRequest request, Protocol protocol, Ending ending) {
   }
 
   private ByteString frame(ByteString message) throws IOException {
+    if (request.shape().equals(HostileRequest.FRAGMENTS)) {
+      return ByteString.fromHex(
+          "018000000000" + "00810000000020".repeat(message.size()) + "808000000000");
+    }
     ByteString payload = message;
     if (protocol == Protocol.GRPC_GZIP) {
       ByteString.Output compressed = ByteString.newOutput();

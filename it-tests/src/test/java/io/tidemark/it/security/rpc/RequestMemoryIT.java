@@ -60,7 +60,7 @@ final class RequestMemoryIT {
               "KV/Range large key GRPC_GZIP (ABANDONED|CANCELLED)",
               "KeepAlive (unknown fields GRPC COMPLETED|small GRPC ABANDONED)",
               "Watch/Watch small GRPC ABANDONED",
-              "Txn (1000000 success GRPC COMPLETED|tree success.* HTTP_1 CANCELLED)",
+              "Txn (1000000 success GRPC COMPLETED|tree success.* GRPC CANCELLED)",
               "Put (small GRPC CANCELLED|headers HTTP_1 ABANDONED)"));
 
   @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();

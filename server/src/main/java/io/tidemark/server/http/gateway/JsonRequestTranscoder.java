@@ -76,11 +76,14 @@ final class JsonRequestTranscoder {
       }
       seen.add(slot);
       if (field.isRepeated()) {
+        // Concatenation would keep several objects for each element.
+        ByteString.Output elements = ByteString.newOutput();
         json.beginArray();
         while (json.hasNext()) {
-          message = message.concat(readValue(field, depth));
+          readValue(field, depth).writeTo(elements);
         }
         json.endArray();
+        message = message.concat(elements.toByteString());
       } else {
         message = message.concat(readValue(field, depth));
       }

@@ -2,6 +2,7 @@ package io.tidemark.server.http.gateway;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -69,6 +70,14 @@ class JsonRequestTranscoderTest {
       }
     }
     return all;
+  }
+
+  @Test
+  void longListTakesFewBuffers() throws Exception {
+    ByteString json = ByteString.copyFromUtf8("{\"compare\":[" + "{},".repeat(99_999) + "{}]}");
+    ByteString message = JsonRequestTranscoder.transcode(json, TxnRequest.getDescriptor());
+    assertEquals(ByteString.fromHex("0a00".repeat(100_000)), message);
+    assertTrue(message.asReadOnlyByteBufferList().size() < 32);
   }
 
   @Test
