@@ -142,9 +142,12 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
 
   @Override
   protected void channelRead0(ChannelHandlerContext ctx, FullHttpRequest request) {
-    // The connection closes after a rejection, so later requests would only take memory.
-    if (!outputShutdown && (pending.isEmpty() || !pending.getLast().rejected())) {
-      pending.add(admit(ctx, request));
+    if (!outputShutdown) {
+      PendingRequest admitted = admit(ctx, request);
+      if (!admitted.keepAlive()) {
+        requestLimiter.discardInput(ctx.pipeline());
+      }
+      pending.add(admitted);
       processNext(ctx);
     }
   }
@@ -174,7 +177,9 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
           new HttpRequestContext(client.callAttributes(ctx.channel()).build());
       ServerHttpRequest serverRequest = toServerRequest(request, context);
       boolean keepAlive =
-          HttpUtil.isKeepAlive(request) && !ConnectionLimiter.isOverflow(connection);
+          HttpUtil.isKeepAlive(request)
+              && !ConnectionLimiter.isOverflow(connection)
+              && !requestLimiter.hadLongLine();
       boolean chunked = !request.protocolVersion().equals(HttpVersion.HTTP_1_0);
       String host = serverRequest.headers().get("host");
       if (!accessPolicy.isHostAllowed(host)) {

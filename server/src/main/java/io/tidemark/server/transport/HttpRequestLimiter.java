@@ -17,6 +17,7 @@ import io.netty.handler.codec.http.HttpHeadersFactory;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
@@ -52,6 +53,12 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
 
   private static final int MAX_PROBE_HEADER_BYTES = 4096;
 
+  /** The codec keeps a buffer for its longest line. A connection may stay open with this much. */
+  private static final int MAX_RETAINED_LINE_BYTES = 8 * 1024;
+
+  /** The codec gets lines in slices of this size, which reveals how long they are. */
+  private static final int SLICE_BYTES = 4 * 1024;
+
   private final int maxBodyBytes;
   private final ClientConnection connection;
   private final RequestAdmission admission;
@@ -67,6 +74,11 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   /** The bytes of the current read, which are charged once the request's client is known. */
   private int unchargedBytes;
 
+  /** The bytes of lines that the codec has got since it last decoded something. */
+  private int undecodedBytes;
+
+  private boolean longLine;
+  private boolean discarding;
   private int headerFields;
   private long bodyBytes;
   private long declaredBytes;
@@ -123,6 +135,20 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
             throw new TooLongHttpHeaderException();
           }
         });
+  }
+
+  /** Returns whether the codec may hold a large buffer, so that it must be discarded. */
+  boolean hadLongLine() {
+    return longLine;
+  }
+
+  /** Frees the codec's buffers after the last request of a connection. */
+  void discardInput(ChannelPipeline pipeline) {
+    HttpServerCodec codec = pipeline.get(HttpServerCodec.class);
+    if (codec != null && !discarding) {
+      discarding = true;
+      codec.removeInboundHandler();
+    }
   }
 
   /** Returns the flow of the latest request. */
@@ -227,7 +253,8 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
-    if (rejected) {
+    undecodedBytes = 0;
+    if (rejected || discarding) {
       ReferenceCountUtil.release(message);
       return;
     }
@@ -394,14 +421,19 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   private final class RawBytesCounter extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
-      if (rejected) {
-        ReferenceCountUtil.release(message);
-        return;
+      ByteBuf buffer = (ByteBuf) message;
+      for (boolean first = true; buffer.isReadable() && !rejected && !discarding; first = false) {
+        if (first || !receiving) {
+          recordBytes(buffer.readableBytes());
+        }
+        long remainingBody = Math.max(0, declaredBytes - bodyBytes);
+        long limit = remainingBody > 0 ? remainingBody : longLine ? Long.MAX_VALUE : SLICE_BYTES;
+        int size = (int) Math.min(buffer.readableBytes(), limit);
+        undecodedBytes += remainingBody > 0 ? 0 : size;
+        longLine |= undecodedBytes > MAX_RETAINED_LINE_BYTES;
+        ctx.fireChannelRead(buffer.readRetainedSlice(size));
       }
-      if (message instanceof ByteBuf buffer) {
-        recordBytes(buffer.readableBytes());
-      }
-      ctx.fireChannelRead(message);
+      buffer.release();
       ChannelHandlerContext limiterContext = handlerContext;
       if (!rejected && limiterContext != null && !chargeReceivedBytes()) {
         rejectWith(limiterContext, 429);

@@ -1,6 +1,7 @@
 package io.tidemark.server.transport;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
@@ -46,8 +47,8 @@ import org.jspecify.annotations.Nullable;
 final class WebSocketConnection extends ChannelInboundHandlerAdapter implements WebSocket {
   private static final long CHUNK_OVERHEAD_BYTES = RequestAdmission.CHUNK_OVERHEAD_BYTES;
 
-  /** The objects that each fragment of a message takes, however small it is. */
-  private static final long FRAGMENT_OVERHEAD_BYTES = 96;
+  /** The objects that each fragment or queued message takes, however small it is. */
+  static final long FRAGMENT_OVERHEAD_BYTES = 96;
 
   private final ChannelHandlerContext ctx;
   private final int maxMessageBytes;
@@ -131,7 +132,8 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
       if (fragments.size() > maxMessageBytes) {
         close(WebSocketCloseStatus.MESSAGE_TOO_BIG);
       } else if (frame.isFinalFragment()) {
-        enqueue(fragments);
+        boolean single = fragments.size() == payload.size();
+        enqueue(single ? payload : UnsafeByteOperations.unsafeWrap(fragments.toByteArray()));
       } else if (!incompleteBytes.tryAdd(FRAGMENT_OVERHEAD_BYTES)) {
         close(WebSocketCloseStatus.TRY_AGAIN_LATER);
       }
@@ -188,7 +190,8 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     completeBytes.release(); // the previous message has been processed
     ByteString message = messages.poll();
     if (message != null) {
-      completeBytes.hold(queuedBytes + CHUNK_OVERHEAD_BYTES);
+      completeBytes.hold(
+          queuedBytes + CHUNK_OVERHEAD_BYTES + messages.size() * FRAGMENT_OVERHEAD_BYTES);
       queuedBytes -= message.size();
       if (messages.isEmpty() && timer != null) { // reading resumes in the middle of a message
         timer.cancel(false);

@@ -16,12 +16,17 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.ReferenceCountUtil;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.rpc.MethodRegistry;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests pipelined HTTP/1.1 requests from a client that is slow to read the responses. */
 final class PipelinedRequestsTest {
@@ -84,5 +89,26 @@ final class PipelinedRequestsTest {
     read();
     assertFalse(channel.isOpen());
     assertEquals(0, limiters.callMemory().usedBytes());
+  }
+
+  /** The codec keeps a buffer for its longest line, which an idle connection is not charged for. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "GET /hello?%s HTTP/1.1\r\nHost: a\r\n\r\n",
+        "GET /hello HTTP/1.1\r\nHost: a\r\nX: %s\r\n\r\n",
+        "POST /hello HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n1;%s\r\na\r\n0\r\n\r\n",
+        "POST /hello HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n0\r\nX: %s\r\n\r\n"
+      })
+  void requestWithALongLineIsServedAndEndsItsConnection(String request) throws Exception {
+    try (TestTransportServer plain = TestTransportServer.open(TestTransportServer.Wire.PLAIN);
+        Socket socket = plain.connect("http/1.1")) {
+      String requests =
+          request.formatted("x".repeat(3_000)).repeat(9) + request.formatted("x".repeat(13_000));
+      socket.getOutputStream().write(requests.getBytes(StandardCharsets.US_ASCII));
+      String responses =
+          new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+      assertEquals(10, Pattern.compile("200 OK").matcher(responses).results().count());
+    }
   }
 }

@@ -184,7 +184,7 @@ final class WebSocketLimitsTest {
     channel.writeInbound(Unpooled.copiedBuffer(frame(FINAL | TEXT, "a"), frame(TEXT, "abc")));
     assertEquals(ByteString.copyFromUtf8("a"), socket.poll());
     assertNull(socket.poll());
-    assertEquals(515, budget.usedBytes());
+    assertEquals(515 + WebSocketConnection.FRAGMENT_OVERHEAD_BYTES, budget.usedBytes());
     advance(30);
     assertClosed(1008);
   }

@@ -42,6 +42,9 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
   /** The heap that a queued message takes, besides its bytes. */
   private static final int MESSAGE_OVERHEAD_BYTES = 96;
 
+  /** The requests after which a stream lets the event loop serve its other connections. */
+  private static final int REQUESTS_PER_TURN = 32;
+
   private final GatewayRoute gatewayRoute;
   private final MethodDescriptor<RawRequest, CompositeMessage> method;
   private final HttpRequestContext context;
@@ -57,6 +60,7 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
 
   private Listener<RawRequest> listener = new Listener<>() {};
   private boolean delivering;
+  private int deliveredInTurn;
   private boolean halfClosed;
   private boolean ended;
   private boolean listenerNotified;
@@ -139,7 +143,10 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
     }
     delivering = true;
     try {
-      while (requestedMessages.get() > 0 && !ended && !halfClosed) {
+      while (requestedMessages.get() > 0
+          && !ended
+          && !halfClosed
+          && deliveredInTurn < REQUESTS_PER_TURN) {
         RawRequest next = requestReader.next();
         if (next == null) {
           if (!requestReader.isExhausted()) {
@@ -149,6 +156,9 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
           listener.onHalfClose();
         } else {
           requestedMessages.decrementAndGet();
+          if (++deliveredInTurn == REQUESTS_PER_TURN) {
+            var unused = eventLoop.schedule(this::startTurn, 1, TimeUnit.NANOSECONDS);
+          }
           if (callMetrics != null) {
             callMetrics.inboundMessage(-1);
           }
@@ -160,6 +170,11 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
     } finally {
       delivering = false;
     }
+  }
+
+  private void startTurn() {
+    deliveredInTurn = 0;
+    deliverRequests();
   }
 
   @Override

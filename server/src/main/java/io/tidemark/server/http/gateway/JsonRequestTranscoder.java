@@ -14,6 +14,7 @@ import io.tidemark.common.memory.MessageParser;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.StringReader;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
@@ -38,12 +39,19 @@ final class JsonRequestTranscoder {
 
   private static final int MAX_ERROR_LENGTH = 200;
 
+  /** What each {@link InputStreamReader} allocates. */
+  private static final int DECODER_BUFFER_BYTES = 8192;
+
   private final JsonReader json;
   private final ByteArrayOutputStream buffer = new ByteArrayOutputStream();
   private final CodedOutputStream out = CodedOutputStream.newInstance(buffer, 32);
 
   private JsonRequestTranscoder(ByteString text) {
-    this.json = new JsonReader(new InputStreamReader(text.newInput(), StandardCharsets.UTF_8));
+    this.json =
+        new JsonReader(
+            text.size() < DECODER_BUFFER_BYTES
+                ? new StringReader(text.toStringUtf8())
+                : new InputStreamReader(text.newInput(), StandardCharsets.UTF_8));
   }
 
   /** Converts one value of a {@link JsonValueSplitter}, which has limited its nesting. */
