@@ -166,7 +166,8 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     Budget.Permit permit = client.newCallPermit(flow, ClientConnection.isEssential(request.uri()));
     // An HTTP/2 stream has been charged for everything but its body.
     long bytes = request.content().readableBytes() + (hostRequired ? headBytes(request) : 0);
-    bytes += ClientConnection.fieldOverheadBytes(CharMatcher.anyOf("&;").countIn(request.uri()));
+    // Netty decodes at most 1024 query parameters, and distinct ones take a few characters each.
+bytes += ClientConnection.fieldOverheadBytes(Math.min(request.uri().length() / 4, 1024));").countIn(request.uri()));
     if (!ConnectionLimiter.tryAdmitRequest(connection, request.method().equals(HttpMethod.GET))
         || (bytes > 0 && !permit.tryAdd(bytes))) {
       flow.client().add(Usage.REJECTIONS, 1);
