@@ -1,6 +1,5 @@
 package io.tidemark.server.transport;
 
-import com.google.common.base.CharMatcher;
 import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 import io.netty.buffer.ByteBuf;
@@ -167,7 +166,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     // An HTTP/2 stream has been charged for everything but its body.
     long bytes = request.content().readableBytes() + (hostRequired ? headBytes(request) : 0);
     // Netty decodes at most 1024 query parameters, and distinct ones take a few characters each.
-bytes += ClientConnection.fieldOverheadBytes(Math.min(request.uri().length() / 4, 1024));").countIn(request.uri()));
+    bytes += ClientConnection.fieldOverheadBytes(Math.min(request.uri().length() / 4, 1024));
     if (!ConnectionLimiter.tryAdmitRequest(connection, request.method().equals(HttpMethod.GET))
         || (bytes > 0 && !permit.tryAdd(bytes))) {
       flow.client().add(Usage.REJECTIONS, 1);
