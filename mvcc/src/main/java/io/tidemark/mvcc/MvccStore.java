@@ -94,6 +94,7 @@ public final class MvccStore implements AutoCloseable {
       CompactionListener listener) {
     this.directory = directory;
     this.backend = backend;
+    backend.longKeys().load();
     this.state = StoreState.decode(backend.get(ColumnFamily.META, StoreState.key()));
     this.hasUnindexedRevision = backend.get(ColumnFamily.META, UnindexedRevision.key()) != null;
     this.rollupBuilder =
@@ -347,9 +348,12 @@ public final class MvccStore implements AutoCloseable {
     return flushScheduler.compactionPressure();
   }
 
-  /** Returns the bytes of long keys that RocksDB kept in memory a second ago. Does not block. */
+  /**
+   * Returns the bytes of long keys that RocksDB kept in memory a second ago, or those that it is
+   * expected to keep once its files are rewritten, if more. Does not block.
+   */
   public long longKeyBytes() {
-    return backend.fileBoundaries().longKeyBytes();
+    return Math.max(backend.fileBoundaries().longKeyBytes(), backend.longKeys().expectedBytes());
   }
 
   /** Returns the uncompressed bytes that the next flushes will write to disk. Does not block. */

@@ -3,14 +3,24 @@ package io.tidemark.mvcc;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class LongKeyMemoryTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k".repeat(65_000));
+
+  /** As long as {@link #KEY} once it is escaped. */
+  private static final ByteString ZEROS = ByteString.copyFrom(new byte[32_500]);
+
+  /** Twelve copies of 65 kB, times their share of a file of 6.4 MiB. */
+  private static final long VERSION_BYTES = 7555;
 
   @Test
   void longKeyCountsAfterARestartAndUntilItIsDefragmented(@TempDir Path directory) {
@@ -29,6 +39,73 @@ final class LongKeyMemoryTest {
       store.defragment().join();
       assertEquals(0, store.longKeyBytes());
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void versionsBetweenShortKeysCountUntilTheyAreCompacted(
+      boolean deferred, @TempDir Path directory) {
+    try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
+      putBetweenShortKeys(store);
+      putBetweenShortKeys(store);
+    }
+    try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
+      assertEquals(20, store.longKeyBytes() / VERSION_BYTES);
+      for (int round = 0; round < 3; round++) {
+        putBetweenShortKeys(store);
+        compact(store);
+        assertEquals(10, countedVersions(store));
+      }
+      if (deferred) {
+        store.setDeletionLimits(1, 1, () -> {});
+      }
+      apply(store, txn -> txn.deleteRange(KeyRange.ALL, deleted -> {}));
+      assertEquals(10, countedVersions(store));
+      compact(store);
+    }
+    try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
+      assertEquals(0, store.backend().longKeys().expectedBytes());
+    }
+  }
+
+  @Test
+  void defragmentationCorrectsTheTotalAfterARollback(@TempDir Path directory) {
+    try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
+      putBetweenShortKeys(store);
+      putBetweenShortKeys(store);
+      long expected = store.backend().longKeys().expectedBytes();
+      SerializedWriteBatch batch = new SerializedWriteBatch(0);
+      store
+          .backend()
+          .longKeys()
+          .write(batch, 1L << 50, () -> store.backend().write(batch.toBytes()));
+      store.defragment().join();
+      assertEquals(expected, store.backend().longKeys().expectedBytes());
+    }
+  }
+
+  private static void putBetweenShortKeys(MvccStore store) {
+    apply(
+        store,
+        txn -> {
+          for (int i = 0; i < 10; i++) {
+            txn.put(ByteString.copyFromUtf8(i + "a"), ByteString.EMPTY, 0);
+            txn.put(
+                ByteString.copyFromUtf8(i + "b").concat(i % 2 == 0 ? KEY : ZEROS),
+                ByteString.EMPTY,
+                0);
+            txn.put(ByteString.copyFromUtf8(i + "c"), ByteString.EMPTY, 0);
+          }
+        });
+  }
+
+  private static void compact(MvccStore store) {
+    apply(store, txn -> txn.compact(store.revision()));
+    store.physicalCompaction(store.revision()).join();
+  }
+
+  private static long countedVersions(MvccStore store) {
+    return store.backend().longKeys().expectedBytes() / VERSION_BYTES;
   }
 
   private static void apply(MvccStore store, Consumer<WriteTxn> command) {

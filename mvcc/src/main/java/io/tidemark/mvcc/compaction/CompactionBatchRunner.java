@@ -5,6 +5,7 @@ import io.tidemark.mvcc.count.CountKeyCodec;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.SystemTable;
+import io.tidemark.mvcc.rocksdb.LongKeyCounter;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
@@ -126,7 +127,7 @@ public final class CompactionBatchRunner {
     }
     batch.put(backend.columnFamilyId(ColumnFamily.META), CompactionState.key(), next.encode());
     listener.beforeBatch(!next.isInProgress());
-    backend.write(batch.toBytes());
+    backend.longKeys().write(batch, -weight(superseded), () -> backend.write(batch.toBytes()));
     listener.afterBatch(!next.isInProgress());
     onBatchWritten.accept(batch.size());
     return next;
@@ -145,6 +146,12 @@ public final class CompactionBatchRunner {
   /** Returns the number of key versions and tombstones removed since the last call. Thread-safe. */
   long getAndResetRemovedVersions() {
     return removedVersions.getAndSet(0);
+  }
+
+  private static long weight(Map<ByteString, List<Long>> versions) {
+    return versions.entrySet().stream()
+        .mapToLong(key -> LongKeyCounter.weight(key.getKey()) * key.getValue().size())
+        .sum();
   }
 
   private static CompactionState nextState(

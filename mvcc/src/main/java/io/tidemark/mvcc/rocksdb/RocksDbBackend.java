@@ -65,6 +65,7 @@ public final class RocksDbBackend {
   private final CountIndexConfig indexConfig;
   private final RocksDB db;
   private final FileBoundaries fileBoundaries;
+  private final LongKeyCounter longKeys;
 
   /** Replaced, never modified, when {@code values} is created. */
   private volatile Map<ColumnFamily, ColumnFamilyHandle> handles;
@@ -96,6 +97,7 @@ public final class RocksDbBackend {
 
   private RocksDbBackend(
       RocksDbOptions options,
+      MvccLimits limits,
       CountIndexConfig indexConfig,
       RocksDB db,
       Map<ColumnFamily, ColumnFamilyHandle> handles) {
@@ -104,6 +106,7 @@ public final class RocksDbBackend {
     this.db = db;
     this.handles = handles;
     this.fileBoundaries = new FileBoundaries(db, this::handleList);
+    this.longKeys = new LongKeyCounter(this, limits);
     this.writeOptions = new WriteOptions().setDisableWAL(true);
     this.readOptions = new ReadOptions();
     this.flushOptions = new FlushOptions().setWaitForFlush(true);
@@ -139,7 +142,7 @@ public final class RocksDbBackend {
       for (ColumnFamily family : families) {
         handles.put(family, opened.get(handles.size()));
       }
-      backend = new RocksDbBackend(options, indexConfig, db, handles);
+      backend = new RocksDbBackend(options, limits, indexConfig, db, handles);
     } catch (RocksDBException | IOException e) {
       options.close();
       throw new StorageException(
@@ -340,6 +343,10 @@ public final class RocksDbBackend {
     return fileBoundaries;
   }
 
+  public LongKeyCounter longKeys() {
+    return longKeys;
+  }
+
   public TombstoneIndex tombstones() {
     return tombstones;
   }
@@ -480,11 +487,9 @@ public final class RocksDbBackend {
     }
   }
 
-  /** Writes the batch and returns its size in bytes. */
-  public long write(OffHeapWriteBatch offHeapBatch) {
+  public void write(OffHeapWriteBatch offHeapBatch) {
     try {
       db.write(writeOptions, offHeapBatch.batch());
-      return offHeapBatch.batch().getDataSize();
     } catch (RocksDBException e) {
       throw storageException("write", e);
     }

@@ -196,7 +196,7 @@ final class RocksDbOptions implements AutoCloseable {
         || family == ColumnFamily.SYSTEM;
   }
 
-  private static long fileBytes(ColumnFamily family, MvccLimits limits) {
+  static long fileBytes(ColumnFamily family, MvccLimits limits) {
     long cache = limits.blockCacheBytes();
     long bytes = Math.min(MAX_FILE_BYTES, cache / INDEX_COPIES);
     return hasFilter(family)

@@ -3,6 +3,7 @@ package io.tidemark.mvcc.schema;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.SystemTable;
 import java.util.Arrays;
 
@@ -138,8 +139,18 @@ public final class KeyCodec {
     return KeyRange.prefix(UnsafeByteOperations.unsafeWrap(prefix)).rangeEnd().toByteArray();
   }
 
-  private static int escapedSize(ByteString key) {
+  /** Returns the length of a user key within a {@code history} key. */
+  public static int escapedSize(ByteString key) {
     int size = key.size();
+    if (size > MvccLimits.MAX_SHORT_KEY_BYTES) {
+      // Without the optimizing compiler, a copy is much cheaper than a call for each byte.
+      for (byte b : key.toByteArray()) {
+        if (b == 0) {
+          size++;
+        }
+      }
+      return size;
+    }
     for (int i = 0; i < key.size(); i++) {
       if (key.byteAt(i) == 0) {
         size++;

@@ -7,6 +7,7 @@ import io.tidemark.mvcc.count.CountKeyCodec;
 import io.tidemark.mvcc.count.CountRollupRowWriter;
 import io.tidemark.mvcc.count.KeyCountDeltas;
 import io.tidemark.mvcc.model.StorageException;
+import io.tidemark.mvcc.rocksdb.LongKeyCounter;
 import io.tidemark.mvcc.rocksdb.OffHeapWriteBatch;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
@@ -41,6 +42,7 @@ public final class TxnBatchWriter {
   private @Nullable OffHeapWriteBatch offHeapBatch;
   private long spilledBytes;
   private long addedBytes;
+  private long addedKeyWeight;
   private boolean keySetChanged;
 
   /** The superseded versions up to this mod revision have their {@code history} rows already. */
@@ -196,9 +198,11 @@ public final class TxnBatchWriter {
       VersionedValue newest = entry.getValue().newest();
       if (base != null) {
         addedBytes -= latestVersionBytes(key, base);
+        addedKeyWeight -= LongKeyCounter.weight(key);
       }
       if (newest != null) {
         addedBytes += latestVersionBytes(key, newest);
+        addedKeyWeight += LongKeyCounter.weight(key);
         putLatestRow(key, newest);
         backend.fileBoundaries().onWrite(key.size());
         if (base == null) {
@@ -256,15 +260,20 @@ public final class TxnBatchWriter {
   /** Writes all rows and the new state atomically, and returns the batch size in bytes. */
   public long write(StoreState state) {
     batch.put(backend.columnFamilyId(ColumnFamily.META), StoreState.key(), state.encode());
+    backend.longKeys().write(batch, addedKeyWeight, this::writeRows);
+    return sizeBytes();
+  }
+
+  private void writeRows() {
     OffHeapWriteBatch spilled = offHeapBatch;
     if (spilled == null) {
       backend.write(batch.toBytes());
-      return batch.size();
+      return;
     }
     spill();
     offHeapBatch = null;
     try (spilled) {
-      return backend.write(spilled);
+      backend.write(spilled);
     }
   }
 
@@ -352,6 +361,7 @@ public final class TxnBatchWriter {
     addedBytes += RevisionRow.accountedBytes(event.key().size());
     if (previous != null && event.supersedes()) {
       addedBytes += previous.historyRowBytes(event.key());
+      addedKeyWeight += LongKeyCounter.weight(event.key());
     }
   }
 

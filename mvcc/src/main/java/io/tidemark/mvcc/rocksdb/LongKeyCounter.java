@@ -1,0 +1,101 @@
+package io.tidemark.mvcc.rocksdb;
+
+import com.google.common.primitives.Longs;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.schema.ColumnFamily;
+import io.tidemark.mvcc.schema.KeyCodec;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.rocksdb.Snapshot;
+
+/**
+ * Sums the weights of the stored versions of long keys, in a metadata row. {@link FileBoundaries}
+ * does not see long keys between short ones, but a deletion or a compaction, which no quota
+ * rejects, can make them the boundaries of files. Thread-safe.
+ */
+public final class LongKeyCounter {
+  private static final byte[] ROW_KEY = "long_keys".getBytes(StandardCharsets.US_ASCII);
+
+  /** A file has two boundaries, and a key can be in six column families. */
+  private static final int KEY_COPIES = 12;
+
+  private final RocksDbBackend backend;
+  private final long fileBytes;
+
+  /** Written together with the row, under the lock of this object. */
+  private volatile long totalWeight;
+
+  LongKeyCounter(RocksDbBackend backend, MvccLimits limits) {
+    this.backend = backend;
+    this.fileBytes = RocksDbOptions.fileBytes(ColumnFamily.LATEST, limits);
+  }
+
+  /**
+   * Returns the weight of one version. Both the probability that a key bounds a file and the memory
+   * that it then takes are proportional to its length, which is greatest in {@code history}.
+   */
+  public static long weight(ByteString key) {
+    long length = key.size() > MvccLimits.MAX_SHORT_KEY_BYTES ? KeyCodec.escapedSize(key) : 0;
+    return length * length;
+  }
+
+  /** Reads the stored total. Must be called before the first write. */
+  public synchronized void load() {
+    byte[] row = backend.get(ColumnFamily.META, ROW_KEY);
+    totalWeight = row == null ? 0 : Longs.fromByteArray(row);
+  }
+
+  /** Returns the expected bytes of the long keys among the file boundaries. Does not block. */
+  public long expectedBytes() {
+    return totalWeight / (fileBytes / KEY_COPIES + 1);
+  }
+
+  /** Adds the changed total to {@code batch}, and runs {@code write}, which must write it. */
+  public void write(SerializedWriteBatch batch, long addedWeight, Runnable write) {
+    if (addedWeight == 0) {
+      write.run();
+      return;
+    }
+    synchronized (this) {
+      // Compaction also removes versions that release 0.2 wrote without counting them.
+      long next = Math.max(0, totalWeight + addedWeight);
+      batch.put(backend.columnFamilyId(ColumnFamily.META), ROW_KEY, Longs.toByteArray(next));
+      write.run();
+      totalWeight = next;
+    }
+  }
+
+  /**
+   * Corrects the total, which release 0.2 does not maintain, with a scan of all keys. Blocks the
+   * caller, but not writes. Calls must not overlap.
+   */
+  public void recount(BooleanSupplier cancelled) {
+    Snapshot snapshot;
+    long missing;
+    synchronized (this) {
+      snapshot = backend.takeSnapshot();
+      missing = -totalWeight;
+    }
+    try {
+      for (ColumnFamily family : List.of(ColumnFamily.KEYS, ColumnFamily.HISTORY)) {
+        try (RowIterator rows = backend.newIterator(family, snapshot, new byte[0], null, false)) {
+          for (; rows.isValid(); rows.next()) {
+            if (cancelled.getAsBoolean()) {
+              return;
+            }
+            byte[] key =
+                family == ColumnFamily.KEYS ? rows.key() : KeyCodec.historyUserKey(rows.key());
+            missing += weight(UnsafeByteOperations.unsafeWrap(key));
+          }
+        }
+      }
+    } finally {
+      backend.releaseSnapshot(snapshot);
+    }
+    SerializedWriteBatch batch = new SerializedWriteBatch(0);
+    write(batch, missing, () -> backend.write(batch.toBytes()));
+  }
+}
