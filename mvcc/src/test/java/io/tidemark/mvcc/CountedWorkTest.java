@@ -136,16 +136,16 @@ final class CountedWorkTest {
   /** One transaction lasts long enough to cache gaps; the other store starts one for each read. */
   private static void assertSameReads(MvccStore expected, MvccStore actual, Random random) {
     AtomicLong work = new AtomicLong();
-    try (WriteTxn lasting = begin(actual);
+    try (WriteTxn reused = begin(actual);
         ReadView view = expected.view()) {
-      lasting.countWork(work::addAndGet);
+      reused.countWork(work::addAndGet);
       for (int i = 0; i < 1500; i++) {
         RangeQuery query = randomQuery(random);
         try (WriteTxn fresh = begin(expected)) {
           fresh.countWork(work::addAndGet);
           Read read = read(fresh, work, query);
           assertEquals(view.range(query), read.result(), query::toString);
-          assertEquals(read.result(), lasting.range(query, Long.MAX_VALUE), query::toString);
+          assertEquals(read.result(), reused.range(query, Long.MAX_VALUE), query::toString);
           assertEquals(read.work(), work.getAndSet(0), query::toString);
         }
       }

@@ -36,7 +36,7 @@ import java.util.zip.GZIPOutputStream;
  */
 record MemoryAttack(HostileRequest request, Protocol protocol, Ending ending) {
   /** How long a round waits for a member that applies backpressure or has no leader. */
-  private static final long PATIENCE_MILLIS = 100;
+  private static final long ROUND_TIMEOUT_MILLIS = 100;
 
   enum Protocol {
     GRPC,
@@ -112,7 +112,7 @@ record MemoryAttack(HostileRequest request, Protocol protocol, Ending ending) {
                     .open();
           }
         }
-        var unused = ended.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+        var unused = ended.await(ROUND_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
         check.run();
       }
     } finally {
