@@ -59,12 +59,14 @@ final class Listing {
     private List<Item> page;
     private int pageSize = FIRST_PAGE_SIZE;
     private int offset;
+    private final String after;
     private String lastName;
     private @Nullable ArchiveObject head;
 
-    private Cursor(List<Item> page, String lastName) {
+    private Cursor(List<Item> page, String after) {
       this.page = page;
-      this.lastName = lastName;
+      this.after = after;
+      this.lastName = after;
     }
 
     @Nullable ArchiveObject peek() {
@@ -75,7 +77,8 @@ final class Listing {
           offset = 0;
         } else {
           Item item = page.get(offset++);
-          if (item.name().compareTo(lastName) > 0) {
+          // Not compared with the last name: some stores list the folder "a/" before "a.2/".
+          if (item.name().compareTo(after) > 0) {
             lastName = item.name();
             head = ArchiveObject.parse(item).orElse(null);
           }
