@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -83,6 +84,18 @@ public final class CallAttributes {
     } catch (RejectedExecutionException stopping) {
       // The event loop has closed its connections, so no client is waiting.
     }
+  }
+
+  /**
+   * Like {@link #execute}, but lets the event loop serve its connections first. It uses a timer,
+   * because an event loop runs newly submitted tasks before it reads again.
+   */
+  public static void executeInNextIteration(ScheduledExecutorService eventLoop, Runnable task) {
+    execute(
+        next -> {
+          var unused = eventLoop.schedule(next, 0, TimeUnit.NANOSECONDS);
+        },
+        task);
   }
 
   /** Returns the common name of the connection's verified client certificate, if there is one. */

@@ -157,7 +157,7 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
         } else {
           requestedMessages.decrementAndGet();
           if (++deliveredInTurn == REQUESTS_PER_TURN) {
-            var unused = eventLoop.schedule(this::startTurn, 1, TimeUnit.NANOSECONDS);
+            CallAttributes.executeInNextIteration(eventLoop, this::startTurn);
           }
           if (callMetrics != null) {
             callMetrics.inboundMessage(-1);

@@ -13,6 +13,7 @@ import java.util.ArrayDeque;
 import java.util.Base64;
 import java.util.Deque;
 import java.util.HexFormat;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,8 +40,6 @@ final class JsonResponsePrinter {
 
   /** The bytes of the current string or bytes value that have yet to be printed. */
   private int remainingValueBytes;
-
-  private boolean base64;
 
   private static final class OpenMessage {
     final Descriptor type;
@@ -128,7 +127,7 @@ final class JsonResponsePrinter {
       }
       case BYTES, STRING -> {
         out.append('"');
-        base64 = field.getType() == FieldDescriptor.Type.BYTES;
+
         remainingValueBytes = (int) value;
         printSlice(in, out);
       }
@@ -171,7 +170,7 @@ final class JsonResponsePrinter {
   private void printSlice(CodedInputStream in, StringBuilder out) throws IOException {
     byte[] slice = in.readRawBytes(Math.min(remainingValueBytes, SLICE_BYTES));
     remainingValueBytes -= slice.length;
-    if (base64) {
+    if (Objects.requireNonNull(open.element().lastField).getType() == FieldDescriptor.Type.BYTES) {
       out.append(Base64.getEncoder().encodeToString(slice));
     } else {
       for (byte b : slice) {

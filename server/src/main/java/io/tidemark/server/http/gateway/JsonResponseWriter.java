@@ -5,11 +5,11 @@ import com.google.protobuf.Descriptors.Descriptor;
 import io.grpc.Status;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.http.StreamingBody;
+import io.tidemark.server.rpc.CallAttributes;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -183,7 +183,6 @@ final class JsonResponseWriter implements StreamingBody {
         });
   }
 
-  /** Uses a timer, because an event loop runs newly submitted tasks before it reads again. */
   private void scheduleDrain() {
     if (!drainScheduled && !parts.isEmpty()) {
       drainScheduled = true;
@@ -192,7 +191,7 @@ final class JsonResponseWriter implements StreamingBody {
             drainScheduled = false;
             drain();
           };
-      var unused = eventLoop.schedule(resume, 0, TimeUnit.NANOSECONDS);
+      CallAttributes.executeInNextIteration(eventLoop, resume);
     }
   }
 
