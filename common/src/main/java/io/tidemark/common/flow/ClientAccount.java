@@ -2,6 +2,8 @@ package io.tidemark.common.flow;
 
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLongArray;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * What one client uses on this member. With authentication enabled, a client is a user, or all
@@ -17,7 +19,7 @@ public final class ClientAccount {
     SENT_BYTES,
     /** The time that requests have waited to be proposed or to be read. */
     QUEUE_NANOS,
-    /** Requests that failed with "too many requests". */
+    /** Requests that a {@link Limit} has rejected. */
     REJECTIONS,
     WATCH_STREAMS,
     SYNCED_WATCHERS,
@@ -49,6 +51,10 @@ public final class ClientAccount {
     }
   }
 
+  private static final Logger LOG = LoggerFactory.getLogger(ClientAccount.class);
+  private static final AtomicLongArray REJECTIONS_BY_LIMIT =
+      new AtomicLongArray(Limit.values().length);
+
   private final String name;
   private final AtomicLongArray usage = new AtomicLongArray(Usage.ALL.size());
 
@@ -74,9 +80,25 @@ public final class ClientAccount {
     return usage.get(index(quantity));
   }
 
+  /** Counts and logs that a limit has rejected a request of this client. Does not block. */
+  public void recordRejection(Limit limit) {
+    add(Usage.REJECTIONS, 1);
+    REJECTIONS_BY_LIMIT.incrementAndGet(index(limit));
+    // The log is rate-limited by message, so one limit's lines do not suppress another's.
+    LOG.atWarn()
+        .addKeyValue("client", name)
+        .addKeyValue("remedy", limit.remedy())
+        .log("rejected a request at the limit " + limit.label());
+  }
+
+  /** Returns the number of requests that a limit has rejected in this process. */
+  public static long totalRejections(Limit limit) {
+    return REJECTIONS_BY_LIMIT.get(index(limit));
+  }
+
   @SuppressWarnings("EnumOrdinal") // The index is never stored or sent.
-  private static int index(Usage quantity) {
-    return quantity.ordinal();
+  private static int index(Enum<?> constant) {
+    return constant.ordinal();
   }
 
   @Override

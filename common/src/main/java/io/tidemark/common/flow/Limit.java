@@ -1,0 +1,36 @@
+package io.tidemark.common.flow;
+
+import java.util.Locale;
+
+/** A resource limit at which a member {@linkplain ClientAccount#recordRejection rejects} work. */
+public enum Limit {
+  /** The pool for connections, streams, watchers and requests. */
+  CLIENT_MEMORY("give the member more memory, or close unused connections, streams and watchers"),
+  /** The network buffers for responses that cannot wait. */
+  UNREAD_RESPONSES("make the client read its responses, or give the member more memory"),
+  /** The size of one response that is built on the heap. */
+  RESPONSE_SIZE("read in pages, set fragment on the watch, or give the member more memory"),
+  /** What one write may read, overwrite or return. */
+  WRITE_SIZE("split the transaction, or omit prev_kv"),
+  /** The quotas for leases, users and roles, members and alarms, and long keys. */
+  MEMORY_QUOTA("delete what the client's error names, or give the members more memory"),
+  /** The size of the database, or the free disk space. */
+  STORAGE_QUOTA("compact and defragment, or raise --quota-backend-bytes; then disarm the alarm"),
+  /** Work that continues after its call has ended. */
+  PENDING_WORK("check the leader and the disks, or make the client cancel fewer calls");
+
+  private final String remedy;
+
+  Limit(String remedy) {
+    this.remedy = remedy;
+  }
+
+  /** Returns the name in logs and metrics. */
+  public String label() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+
+  String remedy() {
+    return remedy;
+  }
+}
