@@ -148,9 +148,7 @@ tests:
   - interval: 1m
     input_series:
       - {series: 'tidemark_write_throttle_delayed_total{job="a", instance="1"}', values: '0+5x30'}
-      - {series: 'tidemark_write_throttle_rejected_total{job="a", instance="1"}', values: '0x30'}
       - {series: 'tidemark_write_throttle_delayed_total{job="a", instance="2"}', values: '0 5x30'}
-      - {series: 'tidemark_write_throttle_rejected_total{job="a", instance="2"}', values: '0x30'}
     alert_rule_test:
       - {alertname: TidemarkWritesThrottled, eval_time: 10m, exp_alerts: []}
       - alertname: TidemarkWritesThrottled
@@ -176,6 +174,28 @@ tests:
             exp_annotations:
               summary: Member 1 has had unsynced or blocked watchers for 15 minutes.
               runbook: docs/operations/monitoring.md#tidemarkwatcherslagging
+
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_rejections_total{job="a", instance="1", limit="client_memory"}', values: '0x4 1x40'}
+      - {series: 'tidemark_rejections_total{job="a", instance="2", limit="client_memory"}', values: '_x20 1x25'}
+    alert_rule_test:
+      - {alertname: TidemarkRequestsRejected, eval_time: 4m, exp_alerts: []}
+      - alertname: TidemarkRequestsRejected
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, instance: '1', limit: client_memory}
+            exp_annotations:
+              summary: Member 1 has rejected requests at the limit client_memory.
+              runbook: docs/operations/monitoring.md#tidemarkrequestsrejected
+      - alertname: TidemarkRequestsRejected
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, instance: '2', limit: client_memory}
+            exp_annotations:
+              summary: Member 2 has rejected requests at the limit client_memory.
+              runbook: docs/operations/monitoring.md#tidemarkrequestsrejected
+      - {alertname: TidemarkRequestsRejected, eval_time: 35m, exp_alerts: []}
 
   - interval: 1m
     input_series:

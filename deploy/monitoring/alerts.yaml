@@ -92,7 +92,7 @@ groups:
           runbook: docs/operations/monitoring.md#tidemarkslowwrites
 
       - alert: TidemarkWritesThrottled
-        expr: rate(tidemark_write_throttle_delayed_total[5m]) + rate(tidemark_write_throttle_rejected_total[5m]) > 0
+        expr: rate(tidemark_write_throttle_delayed_total[5m]) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -106,6 +106,14 @@ groups:
         annotations:
           summary: Member {{ $labels.instance }} has had unsynced or blocked watchers for 15 minutes.
           runbook: docs/operations/monitoring.md#tidemarkwatcherslagging
+
+      - alert: TidemarkRequestsRejected
+        # The second term finds rejections before a member's first scrape, which increase() misses.
+        expr: increase(tidemark_rejections_total[10m]) > 0 or (tidemark_rejections_total > 0 unless last_over_time(tidemark_rejections_total[1h] offset 10m))
+        labels: {severity: warning}
+        annotations:
+          summary: Member {{ $labels.instance }} has rejected requests at the limit {{ $labels.limit }}.
+          runbook: docs/operations/monitoring.md#tidemarkrequestsrejected
 
       - alert: TidemarkConnectionsRejected
         expr: rate(tidemark_connections_rejected_total[5m]) > 0

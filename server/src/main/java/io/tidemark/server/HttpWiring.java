@@ -51,6 +51,7 @@ final class HttpWiring {
 
     Consumer<Scrape> gauges =
         transportMetrics
+            .andThen(ClientMetrics::addRejections)
             .andThen(new MemberGauges(raft, member.version(), config, readiness::isOpen)::addTo)
             .andThen(new RaftGauges(raft, member.raftConfig())::addTo);
     MetricsHandler metrics =

@@ -5,9 +5,9 @@ import io.tidemark.clusterconfig.model.MemberUrls;
 import io.tidemark.clusterconfig.model.TlsInfo;
 import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.clusterconfig.types.Urls;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.config.RaftConfigMapper;
 import io.tidemark.member.config.RaftMemberConfig;
-import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.server.service.auth.AuthenticationManager;
 import io.tidemark.server.transport.HttpAccessPolicy;
 import io.tidemark.server.transport.TransportConfig;
@@ -51,7 +51,7 @@ final class MemberConfigMapper {
         TransportLimits.forProcess(
             RaftConfigMapper.memoryBudget(config.limits()),
             config.limits().maxMessageBytes(),
-            RaftLimits.defaults(config.limits().maxRequestBytes()).queueBytes()),
+            MemoryBudget.Heap.current().proposalQueueBytes(config.limits().maxRequestBytes())),
         new HttpAccessPolicy(
             Set.copyOf(config.http().cors()), Set.copyOf(config.http().hostWhitelist())));
   }

@@ -3,6 +3,9 @@ package io.tidemark.server;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmType;
+import io.tidemark.common.flow.Flow;
+import io.tidemark.common.flow.Limit;
+import io.tidemark.common.flow.Priority;
 import io.tidemark.member.status.StatusReporter;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.http.probes.HealthChecks;
@@ -49,6 +52,7 @@ record ReplicaHealthChecks(
     try {
       return CompletableFuture.supplyAsync(this::read, context.readExecutors().healthProbes());
     } catch (RejectedExecutionException full) {
+      Flow.shared(Priority.NORMAL).client().recordRejection(Limit.PENDING_WORK);
       return CompletableFuture.completedFuture(EtcdError.TOO_MANY_REQUESTS.message());
     }
   }

@@ -1,5 +1,6 @@
 package io.tidemark.watch;
 
+import io.tidemark.common.flow.Limit;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.RevisionRing;
@@ -245,6 +246,7 @@ final class UnsyncedWatcherSyncer {
    */
   private void startStreaming(Watcher watcher, long revision) {
     if (!watcher.spec.fragment() && !watcher.stream.unrequestedFragmentsAllowed) {
+      watcher.stream.client().recordRejection(Limit.RESPONSE_SIZE);
       registry.cancelWithReason(watcher, WatcherRegistry.RESPONSE_TOO_LARGE);
       return;
     }

@@ -6,8 +6,7 @@ package io.tidemark.api.errors;
  *
  * <p>Clients match the message exactly, and some compare the whole status, so an error is sent with
  * this code, this message and no details. Where etcd sends a different code than its client library
- * declares ({@link #MEMBER_NOT_ENOUGH_STARTED}, {@link #TOO_MANY_REQUESTS}), this enum has the code
- * that is sent.
+ * declares ({@link #MEMBER_NOT_ENOUGH_STARTED}), this enum has the code that is sent.
  *
  * <p>{@link #id()} is part of the Raft log format: an ID never changes and is never reused.
  */
@@ -42,7 +41,12 @@ public enum EtcdError {
       23, Code.FAILED_PRECONDITION, "etcdserver: too many learner members in cluster"),
   CLUSTER_ID_MISMATCH(24, Code.FAILED_PRECONDITION, "etcdserver: cluster ID mismatch"),
   REQUEST_TOO_LARGE(25, Code.INVALID_ARGUMENT, "etcdserver: request is too large"),
-  TOO_MANY_REQUESTS(26, Code.UNKNOWN, "etcdserver: too many requests"),
+  /**
+   * A rejection that will pass. The Go client and jetcd retry a read only on UNAVAILABLE, and the
+   * Go client replaces the code of etcd's exact message by RESOURCE_EXHAUSTED, so both differ from
+   * etcd's.
+   */
+  TOO_MANY_REQUESTS(26, Code.UNAVAILABLE, "etcdserver: too many requests; retry later"),
   ROOT_USER_NOT_EXIST(27, Code.FAILED_PRECONDITION, "etcdserver: root user does not exist"),
   ROOT_ROLE_NOT_EXIST(
       28, Code.FAILED_PRECONDITION, "etcdserver: root user does not have root role"),

@@ -65,7 +65,8 @@ final class EtcdErrorTest {
     assertCodeAndMessage(EtcdError.NO_SPACE, 8, "etcdserver: mvcc: database space exceeded");
     assertCodeAndMessage(EtcdError.LEASE_NOT_FOUND, 5, "etcdserver: requested lease not found");
     assertCodeAndMessage(EtcdError.PEER_URL_EXIST, 9, "etcdserver: Peer URLs already exists");
-    assertCodeAndMessage(EtcdError.TOO_MANY_REQUESTS, 2, "etcdserver: too many requests");
+    assertCodeAndMessage(
+        EtcdError.TOO_MANY_REQUESTS, 14, "etcdserver: too many requests; retry later");
     assertCodeAndMessage(
         EtcdError.MEMBER_NOT_ENOUGH_STARTED,
         2,

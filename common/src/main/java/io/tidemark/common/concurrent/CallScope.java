@@ -76,8 +76,9 @@ public final class CallScope {
 
   /** Drops all pending work. */
   public synchronized void close() {
-    closed = true;
+
     references.forEach(reference -> reference.set(null));
     references.clear();
+    closed = true; // last, so that a closed scope yields nothing
   }
 }

@@ -1,99 +1,102 @@
 package io.tidemark.common.flow;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.concurrent.DaemonThreads;
-import java.util.Objects;
+import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A fixed thread pool that takes its tasks from a {@link FairQueue}. How much a read scans is not
  * known in advance, so a flow is also charged for the time that its tasks run, at a byte per
  * nanosecond.
  *
- * <p>The queue is bounded by the memory that its tasks hold. A task that exceeds the bound, or its
- * client's share of it, is rejected with {@link RejectedExecutionException}, unless the queue is
- * empty. Thread-safe.
+ * <p>A {@link Task} always waits for its turn. The memory for open calls bounds the queue, because
+ * the tasks of ended calls are removed as it grows. Any other {@link Runnable} is rejected with
+ * {@link RejectedExecutionException} while {@value #MAX_SHARED_TASKS} are queued. Thread-safe.
  */
 public final class FairExecutor implements Executor {
-  /** The estimated heap that a queued call holds, besides its request message. */
+  /** What a flow is charged for a call, besides the time that it runs. */
   public static final int TASK_OVERHEAD_BYTES = 8 * 1024;
 
-  /** The number of tasks that {@link #executeInternal} may have queued. */
-  private static final int MAX_INTERNAL_TASKS = 64;
+  static final int MAX_SHARED_TASKS = 20_000;
+  static final int MIN_PURGE_SIZE = 1024;
 
-  private final ThreadPoolExecutor pool;
-  private final long maxQueuedBytes;
+  private final ExecutorService pool;
 
   @GuardedBy("this")
   private final FairQueue<Task> queue = new FairQueue<>();
+
+  /** The calls of {@link #runNext} in the pool's own queue: at least one for each task. */
+  @GuardedBy("this")
+  private int scheduled;
+
+  /** The size of the queue at which the tasks of ended calls are removed. */
+  @GuardedBy("this")
+  private int purgeSize = MIN_PURGE_SIZE;
 
   /**
    * A task of a flow. Any other {@link Runnable} belongs to the {@linkplain Flow#shared shared
    * flow}.
    *
-   * @param bytes the memory that the task holds while it is queued; at least {@link
-   *     #TASK_OVERHEAD_BYTES}
+   * @param bytes the cost of the task in the fair order
+   * @param scope the scope of the task's call, or null if the caller bounds such tasks. Once it is
+   *     closed, the action may run early on any thread, and must return at once.
    */
-  public record Task(Flow flow, long bytes, Runnable action) implements Runnable {
+  public record Task(Flow flow, long bytes, @Nullable CallScope scope, Runnable action)
+      implements Runnable {
     @Override
     public void run() {
       action.run();
     }
   }
 
-  /**
-   * Creates the pool, whose threads start on demand.
-   *
-   * @param maxQueuedTasks sets the bound of the queue, as a number of tasks of the smallest size
-   */
-  public FairExecutor(String threadNamePrefix, int threads, int maxQueuedTasks) {
-    this.maxQueuedBytes = (long) maxQueuedTasks * TASK_OVERHEAD_BYTES;
-    // The pool's own queue holds one call of runNext for each task in the fair queue.
+  /** Creates the pool, whose threads start on demand. */
+  public FairExecutor(String threadNamePrefix, int threads) {
     this.pool =
-        new ThreadPoolExecutor(
-            threads,
-            threads,
-            0,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(maxQueuedTasks + MAX_INTERNAL_TASKS),
-            DaemonThreads.numberedFactory(threadNamePrefix));
+        Executors.newFixedThreadPool(threads, DaemonThreads.numberedFactory(threadNamePrefix));
   }
 
   @Override
   public void execute(Runnable action) {
-    enqueue(
-        action instanceof Task task
-            ? task
-            : new Task(Flow.shared(Priority.NORMAL), TASK_OVERHEAD_BYTES, action),
-        true);
-  }
-
-  /**
-   * Runs a task of the member itself, even if the queue is full. The caller must keep at most a few
-   * such tasks queued.
-   */
-  public void executeInternal(Runnable action) {
-    enqueue(new Task(Flow.INTERNAL, TASK_OVERHEAD_BYTES, action), false);
-  }
-
-  private void enqueue(Task task, boolean bounded) {
+    Task task = action instanceof Task own ? own : sharedTask(action);
+    List<Task> ended = List.of();
     synchronized (this) {
-      if (bounded && queue.size() > 0 && !queue.admits(task.flow, task.bytes, maxQueuedBytes)) {
-        throw new RejectedExecutionException("the queue is full");
+      if (queue.size() >= purgeSize) {
+        ended = queue.removeIf(queued -> queued.scope != null && queued.scope.isClosed());
+        purgeSize = MIN_PURGE_SIZE + queue.size() + queue.size() / 4;
       }
-      pool.execute(this::runNext);
+      if (scheduled == queue.size()) {
+        pool.execute(this::runNext);
+        scheduled++;
+      }
       queue.add(task.flow, task, task.bytes);
     }
+    ended.forEach(Task::run);
+  }
+
+  private synchronized Task sharedTask(Runnable action) {
+    Flow flow = Flow.shared(Priority.NORMAL);
+    if (pool.isShutdown()
+        || queue.costOf(flow.client()) / TASK_OVERHEAD_BYTES >= MAX_SHARED_TASKS) {
+      throw new RejectedExecutionException("the queue is full, or the pool has stopped");
+    }
+    return new Task(flow, TASK_OVERHEAD_BYTES, null, action);
   }
 
   private void runNext() {
     Task task;
     synchronized (this) {
-      task = Objects.requireNonNull(queue.poll());
+      scheduled--;
+      task = queue.poll();
+    }
+    if (task == null) {
+      return;
     }
     long startNanos = System.nanoTime();
     task.run();

@@ -1,9 +1,12 @@
 package io.tidemark.common.flow;
 
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -114,8 +117,8 @@ public final class FairQueue<T> {
   /**
    * Like {@link #add(Flow, Object, long)}, for an item that causes work besides its cost.
    *
-   * @param expectedWork counts for the order of service, but not for {@link #admits}, {@link
-   *     #costOf} and {@link #totalCost}
+   * @param expectedWork counts for the order of service, but not for {@link #costOf} and {@link
+   *     #totalCost}
    * @param first whether the item goes before the other items of its flow
    */
   public Entry<T> add(Flow flow, T item, long cost, long expectedWork, boolean first) {
@@ -232,12 +235,20 @@ public final class FairQueue<T> {
     }
   }
 
-  /**
-   * Returns whether an item keeps the queue within a limit on the total cost, and its client within
-   * {@linkplain ClientAccount#isWithinShare its share} of that limit.
-   */
-  public boolean admits(Flow flow, long cost, long maxTotalCost) {
-    return ClientAccount.isWithinShare(costOf(flow.client()), maxTotalCost - totalCost - cost);
+  /** Removes and returns the items that match, without charging their flows. Takes linear time. */
+  public List<T> removeIf(Predicate<T> filter) {
+    List<Entry<T>> matches = new ArrayList<>();
+    for (Level<T> level : levels.values()) {
+      for (FlowQueue<T> queue : level.byFinishTag) {
+        for (Entry<T> entry = queue.first; entry != null; entry = entry.next) {
+          if (filter.test(entry.item)) {
+            matches.add(entry);
+          }
+        }
+      }
+    }
+    matches.forEach(this::remove);
+    return matches.stream().map(entry -> entry.item).toList();
   }
 
   /** Returns the cost of a client's queued items, at all priorities. */
@@ -255,7 +266,7 @@ public final class FairQueue<T> {
   }
 
   /** Returns the number of flows that have items. */
-  public int flowCount() {
+  int flowCount() {
     return levels.values().stream().mapToInt(level -> level.flows.size()).sum();
   }
 

@@ -10,8 +10,8 @@ public enum Limit {
   UNREAD_RESPONSES("make the client read its responses, or give the member more memory"),
   /** The size of one response that is built on the heap. */
   RESPONSE_SIZE("read in pages, set fragment on the watch, or give the member more memory"),
-  /** What one write may read, overwrite or return. */
-  WRITE_SIZE("split the transaction, or omit prev_kv"),
+  /** What one write may contain, read, overwrite or return. */
+  WRITE_SIZE("split the request, or omit prev_kv"),
   /** The quotas for leases, users and roles, members and alarms, and long keys. */
   MEMORY_QUOTA("delete what the client's error names, or give the members more memory"),
   /** The size of the database, or the free disk space. */

@@ -3,6 +3,7 @@ package io.tidemark.common.flow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.tidemark.common.concurrent.CallScope;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 /** Tests the order and the bound of the fair executor. */
 @Timeout(30)
 final class FairExecutorTest {
-  private final FairExecutor executor = new FairExecutor("test-", 1, 90);
+  private final FairExecutor executor = new FairExecutor("test-", 1);
   private final Semaphore unblock = new Semaphore(0);
   private final BlockingQueue<String> finished = new LinkedBlockingQueue<>();
 
@@ -41,17 +42,18 @@ final class FairExecutorTest {
   private void submit(ClientAccount client, long bytes) {
     executor.execute(
         new FairExecutor.Task(
-            new Flow(client, Priority.NORMAL), bytes, () -> finished.add(client.name())));
+            new Flow(client, Priority.NORMAL),
+            bytes,
+            new CallScope(),
+            () -> finished.add(client.name())));
   }
 
   @Test
-  void rejectsOnlyTheBusyClientAndServesTheQuietOneBeforeItsBacklog() throws InterruptedException {
+  void servesTheQuietClientBeforeAnyBacklog() throws InterruptedException {
     ClientAccount busy = new ClientAccount("busy");
-    for (int i = 0; i < 80; i++) {
+    for (int i = 0; i < 50_000; i++) {
       submit(busy, FairExecutor.TASK_OVERHEAD_BYTES);
     }
-    assertThrows(
-        RejectedExecutionException.class, () -> submit(busy, FairExecutor.TASK_OVERHEAD_BYTES));
     submit(new ClientAccount("quiet"), FairExecutor.TASK_OVERHEAD_BYTES);
     unblock.release();
     assertEquals(
@@ -60,12 +62,25 @@ final class FairExecutorTest {
   }
 
   @Test
-  void taskLargerThanTheBoundIsAdmittedAloneAndInternalTaskAlways() throws InterruptedException {
-    submit(new ClientAccount("large"), 1 << 20);
-    assertThrows(
-        RejectedExecutionException.class, () -> submit(new ClientAccount("other"), 1 << 20));
-    executor.executeInternal(() -> finished.add("internal"));
+  void removesTasksOfEndedCallsWhileTheThreadIsBlocked() throws InterruptedException {
+    submit(new ClientAccount("first"), 1);
+    CallScope ended = new CallScope();
+    ended.close();
+    Semaphore removed = new Semaphore(0);
+    for (int i = 1; i < 10 * FairExecutor.MIN_PURGE_SIZE; i++) {
+      executor.execute(new FairExecutor.Task(Flow.INTERNAL, 1, ended, removed::release));
+    }
+    submit(new ClientAccount("last"), 1);
+    assertEquals(10 * FairExecutor.MIN_PURGE_SIZE - 1, removed.availablePermits());
     unblock.release();
-    assertEquals(List.of("internal", "large"), List.of(finished.take(), finished.take()));
+    assertEquals(List.of("first", "last"), List.of(finished.take(), finished.take()));
+  }
+
+  @Test
+  void boundsTasksWithoutACall() {
+    for (int i = 0; i < FairExecutor.MAX_SHARED_TASKS; i++) {
+      executor.execute(() -> {});
+    }
+    assertThrows(RejectedExecutionException.class, () -> executor.execute(() -> {}));
   }
 }

@@ -55,8 +55,7 @@ class MemoryBudgetIT {
   private static final Set<String> OVERLOAD_OUTCOMES =
       Set.of(
           "OK",
-          "RESOURCE_EXHAUSTED etcdserver: too many requests", // from the transport
-          "UNKNOWN etcdserver: too many requests", // from a full queue, with etcd's code
+          "UNAVAILABLE etcdserver: too many requests; retry later",
           "UNAVAILABLE etcdserver: request timed out");
 
   @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();

@@ -1,6 +1,5 @@
 package io.tidemark.it.reference;
 
-import io.tidemark.clusterconfig.model.MemberLimits;
 import io.tidemark.common.concurrent.ThreadCounts;
 import io.tidemark.common.memory.MemoryBudget.Heap;
 import java.math.BigDecimal;
@@ -44,7 +43,6 @@ final class LimitReference {
 
   static String memoryLimits() throws ReflectiveOperationException {
     long perConnection = constant("server.transport.TransportLimits#HEAP_BYTES_PER_CONNECTION");
-    int requestBytes = MemberLimits.DEFAULT_MAX_REQUEST_BYTES;
     String budgets = BUDGETS.stream().map(LimitReference::bytes).collect(Collectors.joining(" | "));
     return Markdown.row("Memory budget", budgets)
         + "|---".repeat(BUDGETS.size() + 1)
@@ -55,8 +53,6 @@ final class LimitReference {
         + row(
             "One revision, for a watch without fragments",
             heap -> bytes(heap.largestRevisionBytes()))
-        + row(
-            "Writes that wait to be proposed", heap -> bytes(heap.proposalQueueBytes(requestBytes)))
         + row("Open calls and streams", heap -> bytes(heap.callBytes()))
         + row("Watchers", heap -> bytes(heap.watcherBytes()))
         + row("Client connections", heap -> count(heap.bytes() / perConnection));

@@ -216,6 +216,11 @@ public abstract class LeaderRequestBatcher<R, W extends LeaderRequestBatcher.Wai
     fail(all, EtcdError.STOPPED);
   }
 
+  /** Returns whether half of the limit is in use. Callers that can wait should then do so. */
+  public final synchronized boolean isBacklogged() {
+    return operations >= limits.maxWaiters() / 2;
+  }
+
   /** Returns the number of operations that have timed out or were pending at {@link #close}. */
   protected final long failedOperations() {
     return failed.sum();

@@ -25,7 +25,6 @@ public final class WriteMetrics {
   private final BucketHistogram commands = BucketHistogram.exponential(1, 2, 14);
   private final Counter failed;
   private final Counter throttleDelayed;
-  private final Counter throttleRejected;
   private final Counter slowApplies;
 
   /** Registers the metrics in the member's registry. */
@@ -38,7 +37,6 @@ public final class WriteMetrics {
     registry.register("tidemark_write_entry_commands", commands);
     failed = registry.counter("etcd_server_proposals_failed_total");
     throttleDelayed = registry.counter("tidemark_write_throttle_delayed_total");
-    throttleRejected = registry.counter("tidemark_write_throttle_rejected_total");
     slowApplies = registry.counter("etcd_server_slow_apply_total");
   }
 
@@ -85,8 +83,8 @@ public final class WriteMetrics {
   }
 
   /** Counts a write that arrived while RocksDB's compactions were behind. */
-  public void recordThrottled(boolean admitted) {
-    (admitted ? throttleDelayed : throttleRejected).inc();
+  public void recordThrottled() {
+    throttleDelayed.inc();
   }
 
   /** Counts an entry whose apply time exceeded the slow apply threshold. */

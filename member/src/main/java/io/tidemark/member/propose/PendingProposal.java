@@ -1,12 +1,14 @@
 package io.tidemark.member.propose;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.flow.FairQueue;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.statemachine.command.ApplyWork;
+import io.tidemark.statemachine.command.Command;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,13 +17,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingProposal {
   final CompletableFuture<ProposalResult> future = new CompletableFuture<>();
-  final long deadlineNanos;
+  final long startNanos = System.nanoTime();
+  long deadlineNanos;
   final int size;
   final ApplyWork work;
   final Flow flow;
 
-  /** Tells whether the caller has stopped waiting. */
-  final BooleanSupplier cancelled;
+  /** Closed when the caller has stopped waiting. */
+  final CallScope scope;
+
+  private Supplier<@Nullable Command> command;
 
   /** The apply time for which the flow was charged when the command was queued. */
   long chargedNanos;
@@ -29,8 +34,8 @@ final class PendingProposal {
   /** The executor on which the future completes if the command is applied. */
   final Executor callbackExecutor;
 
-  /** The encoded command; cleared once it has been handed over for encoding into a Raft entry. */
-  ByteString encoded;
+  /** The encoded command; empty in a backlog, and once it is part of a Raft entry. */
+  ByteString encoded = ByteString.EMPTY;
 
   /** The position in the fair queue, or null if the command is queued ahead of it. */
   FairQueue.@Nullable Entry<PendingProposal> position;
@@ -48,18 +53,37 @@ final class PendingProposal {
   int maxBatchCommands = Integer.MAX_VALUE;
 
   PendingProposal(
-      ByteString encoded,
+      Command command,
+      int size,
       ApplyWork work,
       Flow flow,
-      long deadlineNanos,
       Executor callbackExecutor,
-      BooleanSupplier cancelled) {
+      CallScope scope) {
+    this.command = scope.hold(command);
+    this.size = size;
     this.work = work;
     this.flow = flow;
-    this.cancelled = cancelled;
     this.callbackExecutor = callbackExecutor;
-    this.encoded = encoded;
-    this.size = encoded.size();
-    this.deadlineNanos = deadlineNanos;
+    this.scope = scope;
+  }
+
+  /** Sets {@link #encoded}. Returns false instead if the caller has stopped waiting. */
+  boolean encode() {
+    if (!encoded.isEmpty()) {
+      return !scope.isClosed();
+    }
+    Command held = command.get();
+    if (held == null) {
+      return false;
+    }
+    command = scope.hold(held); // It may have to be proposed again.
+    encoded = held.encode();
+    return true;
+  }
+
+  /** Marks the proposal as done, and takes its command out of the scope. */
+  void finish() {
+    done = true;
+    var unused = command.get();
   }
 }

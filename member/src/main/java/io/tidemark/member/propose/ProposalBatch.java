@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.statemachine.command.CommandResult;
-import io.tidemark.statemachine.command.EntryCodec;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -93,23 +92,19 @@ final class ProposalBatch {
    * size, so that few commands are evaluated repeatedly.
    *
    * @param results one per command, or empty if the results are unknown
-   * @return the removed proposals in order, with their encoded bytes restored
+   * @return the removed proposals in order
    */
   List<PendingProposal> takeOverBudget(List<CommandResult> results) {
-    ByteString encodedEntry = entry;
-    if (encodedEntry == null || !results.contains(OVER_BUDGET)) {
+    if (entry == null || !results.contains(OVER_BUDGET)) {
       return List.of();
     }
     List<PendingProposal> overBudget = new ArrayList<>();
-    int offset = EntryCodec.headerBytes(encodedEntry);
     for (int i = 0; i < proposals.size(); i++) {
       PendingProposal proposal = proposals.get(i);
       if (!proposal.done && results.get(i).equals(OVER_BUDGET)) {
-        proposal.encoded = encodedEntry.substring(offset, offset + proposal.size);
         proposal.batch = null;
         overBudget.add(proposal);
       }
-      offset += proposal.size;
     }
     overBudget.forEach(proposal -> proposal.maxBatchCommands = (overBudget.size() + 1) / 2);
     return overBudget;

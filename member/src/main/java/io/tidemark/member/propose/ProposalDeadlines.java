@@ -1,49 +1,50 @@
 package io.tidemark.member.propose;
 
-import com.google.protobuf.ByteString;
-import io.tidemark.common.flow.Flow;
-import io.tidemark.statemachine.command.ApplyWork;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
 
 /**
- * Tracks the deadlines of proposals. All have the same timeout, so arrival order is deadline order.
- * Guarded by the proposer's lock. The timeout is etcd's {@code ReqTimeout}.
+ * Tracks the deadlines of proposals. The timeout of a queued proposal restarts whenever its queue
+ * advances, so that only a stall fails it. Guarded by the proposer's lock. The timeout is etcd's
+ * {@code ReqTimeout}.
  */
 final class ProposalDeadlines {
   private final long timeoutNanos;
   private final Set<PendingProposal> proposals = new LinkedHashSet<>();
+  private long lastAppliedNanos = System.nanoTime();
+
+  /** The same without the commands that overtake throttled writes, which do not advance those. */
+  private long lastAppliedInTurnNanos = lastAppliedNanos;
 
   ProposalDeadlines(Duration timeout) {
     this.timeoutNanos = timeout.toNanos();
   }
 
-  /** Returns the {@link System#nanoTime} at which a proposal was registered. */
-  long startNanos(PendingProposal proposal) {
-    return proposal.deadlineNanos - timeoutNanos;
+  void register(PendingProposal proposal) {
+    proposal.deadlineNanos = proposal.startNanos + timeoutNanos;
+    proposals.add(proposal);
   }
 
-  /** Creates and tracks a proposal whose timeout starts now. */
-  PendingProposal register(
-      ByteString encoded,
-      ApplyWork work,
-      Flow flow,
-      Executor callbackExecutor,
-      BooleanSupplier cancelled) {
-    PendingProposal proposal =
-        new PendingProposal(
-            encoded, work, flow, System.nanoTime() + timeoutNanos, callbackExecutor, cancelled);
-    proposals.add(proposal);
-    return proposal;
+  void onApplied(ProposalBatch batch, long nowNanos) {
+    lastAppliedNanos = nowNanos;
+    if (batch.proposals.stream().anyMatch(proposal -> !proposal.bypassesThrottle)) {
+      lastAppliedInTurnNanos = nowNanos;
+    }
+  }
+
+  /** Restarts the timeout of a proposal from the last advance of its queue, if it is queued. */
+  void extend(PendingProposal proposal) {
+    long advancedNanos = proposal.bypassesThrottle ? lastAppliedNanos : lastAppliedInTurnNanos;
+    if (proposal.batch == null && advancedNanos - proposal.startNanos > 0) {
+      proposal.deadlineNanos = advancedNanos + timeoutNanos;
+    }
   }
 
   /** Marks a proposal as done and stops tracking it, so that its response is not retained. */
   void finish(PendingProposal proposal) {
-    proposal.done = true;
+    proposal.finish();
     proposals.remove(proposal);
   }
 
@@ -53,11 +54,11 @@ final class ProposalDeadlines {
    * @param nowNanos the current {@link System#nanoTime}
    */
   List<PendingProposal> expired(long nowNanos) {
+    proposals.forEach(this::extend);
     return proposals.stream()
         .filter(
             next ->
-                next.deadlineNanos - nowNanos <= 0
-                    || (next.batch == null && next.cancelled.getAsBoolean()))
+                next.deadlineNanos - nowNanos <= 0 || (next.batch == null && next.scope.isClosed()))
         .toList();
   }
 

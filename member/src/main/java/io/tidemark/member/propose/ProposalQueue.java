@@ -1,7 +1,6 @@
 package io.tidemark.member.propose;
 
 import io.tidemark.common.flow.FairQueue;
-import io.tidemark.common.flow.Flow;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -21,23 +20,6 @@ final class ProposalQueue {
   private final Deque<PendingProposal> bypassing = new ArrayDeque<>();
 
   private long bypassingBytes;
-
-  /**
-   * Returns whether a command keeps the queue within {@code maxBytes}, and its client within its
-   * share of them.
-   */
-  boolean admits(Flow flow, long size, long maxBytes) {
-    return fair.admits(flow, size, maxBytes - bypassingBytes);
-  }
-
-  /**
-   * Estimates the bytes that would be proposed before a new command: as many from each flow as its
-   * own flow has.
-   */
-  long bytesAhead(Flow flow, long size) {
-    return bypassingBytes
-        + Math.min(fair.totalCost(), (fair.costOf(flow.client()) + size) * fair.flowCount());
-  }
 
   void add(PendingProposal proposal) {
     add(proposal, /* first= */ false);
@@ -109,18 +91,22 @@ final class ProposalQueue {
     long applyNanos = 0;
     int maxCommands = Integer.MAX_VALUE;
     for (PendingProposal head = peek(); head != null; head = peek()) {
-      if (head.cancelled.getAsBoolean()) {
+      long headNanos = estimator.estimateNanos(head);
+      boolean fits =
+          bytes + head.size <= maxBytes
+              && applyNanos + headNanos <= maxApplyNanos
+              && taken.size() < Math.min(maxCommands, head.maxBatchCommands);
+      if ((!fits && !taken.isEmpty()) || (throttled && !head.bypassesThrottle)) {
+        break;
+      }
+      if (!head.encode()) {
         remove(head);
         cancelled.add(head);
         continue;
       }
       bytes += head.size;
-      applyNanos += estimator.estimateNanos(head);
+      applyNanos += headNanos;
       maxCommands = Math.min(maxCommands, head.maxBatchCommands);
-      boolean fits = bytes <= maxBytes && applyNanos <= maxApplyNanos && taken.size() < maxCommands;
-      if (!taken.isEmpty() && (!fits || (throttled && !head.bypassesThrottle))) {
-        break;
-      }
       if (bypassing.isEmpty()) {
         fair.poll();
       } else {

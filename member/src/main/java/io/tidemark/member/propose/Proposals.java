@@ -1,16 +1,17 @@
 package io.tidemark.member.propose;
 
+import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.statemachine.command.Command;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
 
 /**
  * Proposes commands to Raft. A follower forwards them to the leader.
  *
- * <p>Thread-safe; no method blocks. A future completes within the request timeout, never
- * exceptionally, and by default on a member thread that must not be blocked.
+ * <p>Thread-safe; no method blocks. A future completes within the request timeout, which restarts
+ * whenever its queue advances; never exceptionally, and by default on a member thread that must not
+ * be blocked.
  */
 public interface Proposals {
   /** Proposes a command of the member itself. */
@@ -20,9 +21,9 @@ public interface Proposals {
    * Proposes a command in a client's flow.
    *
    * @param callbackExecutor completes the future if the command is applied
-   * @param cancelled tells, on any thread and without blocking, whether the caller has stopped
-   *     waiting. The command is then dropped, unless it is in an entry already.
+   * @param scope holds the command while it waits, so the caller must bound that memory. Closing it
+   *     drops the command, unless it is in an entry already.
    */
   CompletableFuture<ProposalResult> propose(
-      Command command, Flow flow, Executor callbackExecutor, BooleanSupplier cancelled);
+      Command command, Flow flow, Executor callbackExecutor, CallScope scope);
 }

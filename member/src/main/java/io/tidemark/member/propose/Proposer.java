@@ -3,6 +3,7 @@ package io.tidemark.member.propose;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.concurrent.StepoutClock;
@@ -28,7 +29,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
 import java.util.function.Function;
@@ -49,11 +49,11 @@ import org.slf4j.LoggerFactory;
  * otherwise. A command that was rejected only because its entry exceeded the limit on apply work
  * ({@code ApplyBudget}) is proposed again.
  *
- * <p>The queue is fair among clients by size and apply time, and bounded in bytes; when a client
- * has filled its share, its proposals are rejected with "too many requests" (backpressure). While
- * RocksDB is behind, the {@link WriteThrottle} delays or rejects key writes, and other commands
- * overtake them. Thread-safe; {@link #propose} does not block. Futures complete in apply order on
- * each executor, which is either the caller's or the completion executor.
+ * <p>The queue is fair among clients by size and apply time. It rejects nothing: a waiting command
+ * belongs to its call, and the memory for open calls is bounded. While RocksDB is behind, the
+ * {@link WriteThrottle} delays key writes, and other commands overtake them. Thread-safe; {@link
+ * #propose} does not block. Futures complete in apply order on each executor, which is either the
+ * caller's or the completion executor.
  */
 public final class Proposer implements Proposals {
   private static final Logger LOG = LoggerFactory.getLogger(Proposer.class);
@@ -145,7 +145,7 @@ public final class Proposer implements Proposals {
     this.maxEntryBytes = maxEntryBytes;
     this.featureLevel = featureLevel;
     this.deadlines = new ProposalDeadlines(timeout);
-    this.throttle = new WriteThrottle(timeout);
+    this.throttle = new WriteThrottle();
     this.batchingPolicy = new BatchingPolicy(limits, queue, inFlight, throttle);
     this.compactionPressure = compactionPressure;
     this.transport = transport;
@@ -164,12 +164,12 @@ public final class Proposer implements Proposals {
 
   @Override
   public CompletableFuture<ProposalResult> propose(Command command) {
-    return propose(command, Flow.INTERNAL, completionExecutor, () -> false);
+    return propose(command, Flow.INTERNAL, completionExecutor, new CallScope());
   }
 
   @Override
   public CompletableFuture<ProposalResult> propose(
-      Command command, Flow flow, Executor callbackExecutor, BooleanSupplier cancelled) {
+      Command command, Flow flow, Executor callbackExecutor, CallScope scope) {
     ByteString encoded = command.encode();
     ApplyWork work = ApplyWork.of(command);
     lock.lock();
@@ -180,23 +180,20 @@ public final class Proposer implements Proposals {
       if (EntryCodec.overheadBytes() + encoded.size() > maxEntryBytes) {
         return reject(EtcdError.REQUEST_TOO_LARGE);
       }
-      if (!queue.admits(flow, encoded.size(), limits.queueBytes())) {
-        return reject(EtcdError.TOO_MANY_REQUESTS);
-      }
       if (!featureLevel.get().allows(encoded)) {
         return reject(EtcdError.NOT_CAPABLE);
       }
       throttle.setPressure(compactionPressure.getAsDouble());
       boolean throttled = throttle.isActive() && EntryCodec.isKvWrite(encoded);
       if (throttled) {
-        boolean admitted = throttle.admits(queue.bytesAhead(flow, encoded.size()));
-        metrics.recordThrottled(admitted);
-        if (!admitted) {
-          return reject(EtcdError.TOO_MANY_REQUESTS);
-        }
+        metrics.recordThrottled();
       }
       PendingProposal proposal =
-          deadlines.register(encoded, work, flow, callbackExecutor, cancelled);
+          new PendingProposal(command, encoded.size(), work, flow, callbackExecutor, scope);
+      if (queue.bytes() < limits.batchBytes()) {
+        proposal.encoded = encoded; // A backlog is encoded again, so that it takes no second copy.
+      }
+      deadlines.register(proposal);
       proposal.bypassesThrottle = throttle.isActive() && !throttled;
       queue.add(proposal);
       requestTick.run();
@@ -260,6 +257,7 @@ public final class Proposer implements Proposals {
           batch.proposals.stream().filter(proposal -> proposal.batch != null).toList(),
           endNanos - startNanos);
       queue.requeue(overBudget);
+      deadlines.onApplied(batch, endNanos);
       finishBatch(batch);
     } finally {
       lock.unlock();
@@ -491,6 +489,7 @@ public final class Proposer implements Proposals {
     }
     long bytes = overhead + proposals.stream().mapToLong(c -> c.size).sum();
     ProposalBatch batch = new ProposalBatch(nextSequence++, proposals, bytes);
+    proposals.forEach(deadlines::extend);
     proposals.forEach(c -> c.batch = batch);
     batch.applyNanos = queue.estimateNanos(proposals);
     inFlight.add(batch);
@@ -517,8 +516,7 @@ public final class Proposer implements Proposals {
       }
       if (batch.sentNanos == 0) {
         batch.sentNanos = now;
-        metrics.recordSent(
-            batch.proposals.size(), now - deadlines.startNanos(batch.proposals.get(0)));
+        metrics.recordSent(batch.proposals.size(), now - batch.proposals.get(0).startNanos);
       }
       batch.state = ProposalBatch.State.SENDING;
       batch.target = leader;

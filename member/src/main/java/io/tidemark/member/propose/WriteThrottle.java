@@ -1,7 +1,5 @@
 package io.tidemark.member.propose;
 
-import java.time.Duration;
-
 /**
  * Limits the rate of key writes while RocksDB's compactions are behind. It replaces RocksDB's write
  * stalls, which would block the apply thread, and with it reads, watches and lease renewals.
@@ -17,14 +15,11 @@ final class WriteThrottle {
   private static final double MAX_BYTES_PER_SECOND = 64 << 20;
   private static final double MIN_BYTES_PER_SECOND = 1 << 20;
 
-  private final long maxDelayNanos;
+  /** At full pressure, writes wait for it to fall, which is checked at this interval. */
+  private static final long STOPPED_NANOS = 100_000_000;
+
   private double pressure;
   private long nextBatchNanos = System.nanoTime();
-
-  /** Creates a throttle that leaves half of the request timeout for committing a write. */
-  WriteThrottle(Duration requestTimeout) {
-    this.maxDelayNanos = requestTimeout.toNanos() / 2;
-  }
 
   void setPressure(double pressure) {
     this.pressure = pressure;
@@ -34,11 +29,6 @@ final class WriteThrottle {
     return pressure > 0;
   }
 
-  /** Returns whether a write may queue behind {@code queuedBytes}. */
-  boolean admits(long queuedBytes) {
-    return pressure < 1 && nanosUntilNextBatch() + nanosFor(queuedBytes) <= maxDelayNanos;
-  }
-
   void onBatchFormed(long bytes) {
     if (isActive()) {
       nextBatchNanos = System.nanoTime() + nanosFor(bytes);
@@ -46,6 +36,9 @@ final class WriteThrottle {
   }
 
   long nanosUntilNextBatch() {
+    if (pressure >= 1) {
+      return STOPPED_NANOS;
+    }
     return isActive() ? Math.max(0, nextBatchNanos - System.nanoTime()) : 0;
   }
 

@@ -52,8 +52,7 @@ class CorruptDataDirTest {
             0,
             small.batchBytes(),
             small.maxBatchesInFlight(),
-            small.inFlightBytes(),
-            small.queueBytes());
+            small.inFlightBytes());
     cluster = new TestCluster(directory, 1, limits).startAll();
     member = cluster.directoryOf(0).resolve("member");
     while (writes < WRITES_MIN || !isLogPrefixPurged()) {

@@ -280,8 +280,7 @@ final class DamagedFileTest {
             0,
             defaults.batchBytes(),
             defaults.maxBatchesInFlight(),
-            defaults.inFlightBytes(),
-            defaults.queueBytes()),
+            defaults.inFlightBytes()),
         MvccLimits.defaults(),
         WatchLimits.defaults(),
         BackgroundTasksConfig.NONE);

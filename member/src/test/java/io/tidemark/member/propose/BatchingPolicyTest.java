@@ -3,11 +3,12 @@ package io.tidemark.member.propose;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.statemachine.command.ApplyWork;
-import java.time.Duration;
+import io.tidemark.statemachine.command.Command;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -17,17 +18,20 @@ import org.junit.jupiter.params.provider.CsvSource;
 class BatchingPolicyTest {
   private static final long MINUTE = 60_000_000_000L;
 
-  private final ProposalDeadlines deadlines = new ProposalDeadlines(Duration.ofMinutes(1));
   private final ProposalQueue queue = new ProposalQueue();
   private final InFlightBatches inFlight = new InFlightBatches();
   private final BatchingPolicy policy =
-      new BatchingPolicy(
-          RaftLimits.defaults(1 << 20), queue, inFlight, new WriteThrottle(Duration.ZERO));
+      new BatchingPolicy(RaftLimits.defaults(1 << 20), queue, inFlight, new WriteThrottle());
   private long sequence = 1;
 
   private PendingProposal proposal() {
-    return deadlines.register(
-        ByteString.EMPTY, new ApplyWork(1, 0), Flow.INTERNAL, Runnable::run, () -> false);
+    return new PendingProposal(
+        new Command.Put(PutRequest.getDefaultInstance()),
+        0,
+        new ApplyWork(1, 0),
+        Flow.INTERNAL,
+        Runnable::run,
+        new CallScope());
   }
 
   /** Returns a batch that has just been sent. */

@@ -3,11 +3,13 @@ package io.tidemark.member.propose;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.statemachine.command.ApplyWork;
+import io.tidemark.statemachine.command.Command;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -32,9 +34,15 @@ class ProposalQueueTest {
 
   private PendingProposal add(Flow flow, ApplyWork work, long nanos) {
     // A request for a scan is smaller than a put.
-    ByteString encoded = ByteString.copyFrom(new byte[work.equals(PUT) ? 300 : 30]);
+    int size = work.equals(PUT) ? 300 : 30;
     PendingProposal proposal =
-        new PendingProposal(encoded, work, flow, 0, Runnable::run, () -> false);
+        new PendingProposal(
+            new Command.Put(PutRequest.getDefaultInstance()),
+            size,
+            work,
+            flow,
+            Runnable::run,
+            new CallScope());
     applyNanos.put(proposal, nanos);
     queue.add(proposal);
     return proposal;

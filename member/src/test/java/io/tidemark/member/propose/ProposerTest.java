@@ -12,6 +12,7 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
@@ -114,19 +115,18 @@ class ProposerTest {
     Command large = put("k".repeat(191));
     List<SentEntry> inFlight = new ArrayList<>();
     for (int n = 0; n < 2; n++) {
-      var unused = proposer.propose(large, busy, Runnable::run, () -> false);
+      var unused = proposer.propose(large, busy, Runnable::run, new CallScope());
       inFlight.add(fakeLeader.next());
     }
-    while (!proposer.propose(large, busy, Runnable::run, () -> false).isDone()) {
-      assertTrue(proposer.stats().queuedBytes() < 9_000, "a client gets 8/9 of the queue");
+    for (int n = 0; n < 50; n++) {
+      assertFalse(proposer.propose(large, busy, Runnable::run, new CallScope()).isDone());
     }
-
     CompletableFuture<ProposalResult> quiet =
         proposer.propose(
             put("quiet"),
             new Flow(new ClientAccount("quiet"), Priority.NORMAL),
             Runnable::run,
-            () -> false);
+            new CallScope());
     inFlight.get(0).applyAndRespond(proposer);
     SentEntry next = fakeLeader.next();
     assertEquals(new Command.Put(request("quiet")), next.commandBatch.commands().get(0));
@@ -141,10 +141,10 @@ class ProposerTest {
     SentEntry first = fakeLeader.next();
     unused = proposer.propose(put("second"));
     SentEntry second = fakeLeader.next();
-    AtomicBoolean cancelled = new AtomicBoolean();
+    CallScope cancelled = new CallScope();
     CompletableFuture<ProposalResult> dropped =
-        proposer.propose(put("dropped"), Flow.INTERNAL, Runnable::run, cancelled::get);
-    cancelled.set(true);
+        proposer.propose(put("dropped"), Flow.INTERNAL, Runnable::run, cancelled);
+    cancelled.close();
     first.applyAndRespond(proposer);
     second.applyAndRespond(proposer);
     assertEquals(
@@ -158,11 +158,13 @@ class ProposerTest {
   void droppedCommandDoesNotExpireASecondTime() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
     compactionPressure = 0.5;
+    CallScope cancelled = new CallScope();
+    cancelled.close();
     Command grant =
         new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(1).setTTL(60).build());
     assertEquals(
         new ProposalResult.NotStarted(EtcdError.TIMEOUT),
-        proposer.propose(grant, Flow.INTERNAL, Runnable::run, () -> true).get(5, TimeUnit.SECONDS));
+        proposer.propose(grant, Flow.INTERNAL, Runnable::run, cancelled).get(5, TimeUnit.SECONDS));
     proposer.stop();
     assertEquals(new ProposerStats(0, 0), proposer.stats());
   }
@@ -181,16 +183,14 @@ class ProposerTest {
   }
 
   @Test
-  void compactionPressureDelaysAndThenRejectsOnlyKeyWrites() throws Exception {
-    Proposer proposer = start(Duration.ofMinutes(2), 100 << 20, 100 << 20);
-    ProposalResult rejected = new ProposalResult.NotStarted(EtcdError.TOO_MANY_REQUESTS);
+  void compactionPressureDelaysAndThenStopsOnlyKeyWrites() throws Exception {
+    Proposer proposer = start(Duration.ofMinutes(2), 100 << 20);
     // At about 1 MiB/s, this put delays the next for half a minute.
     Command large = putOfSize(35 << 20);
     compactionPressure = 0.999;
     var unused = proposer.propose(large);
     fakeLeader.next().applyAndRespond(proposer);
     CompletableFuture<ProposalResult> delayed = proposer.propose(large);
-    assertEquals(rejected, proposer.propose(put("would wait too long")).get());
 
     compactionPressure = 1;
     Command compact = new Command.Compact(CompactionRequest.getDefaultInstance());
@@ -206,7 +206,12 @@ class ProposerTest {
     fakeLeader.next().applyAndRespond(proposer);
     assertDone(delayed);
     compactionPressure = 1;
-    assertEquals(rejected, proposer.propose(put("queue is empty")).get());
+    CompletableFuture<ProposalResult> stopped = proposer.propose(put("queue is empty"));
+    assertNull(fakeLeader.sent.poll(150, TimeUnit.MILLISECONDS));
+    compactionPressure = 0;
+    proposer.tick();
+    fakeLeader.next().applyAndRespond(proposer);
+    assertDone(stopped);
   }
 
   @Test
@@ -217,17 +222,17 @@ class ProposerTest {
           throw new RejectedExecutionException();
         };
     CompletableFuture<ProposalResult> orphan =
-        proposer.propose(put("first"), Flow.INTERNAL, stopped, () -> false);
+        proposer.propose(put("first"), Flow.INTERNAL, stopped, new CallScope());
     SentEntry first = fakeLeader.next();
     var unused = proposer.propose(put("second"));
     SentEntry second = fakeLeader.next();
     List<Runnable> tasks = new ArrayList<>();
     Executor loop = tasks::add;
     CompletableFuture<ProposalResult> one =
-        proposer.propose(put("one"), Flow.INTERNAL, loop, () -> false);
+        proposer.propose(put("one"), Flow.INTERNAL, loop, new CallScope());
     CompletableFuture<ProposalResult> between = proposer.propose(put("between"));
     CompletableFuture<ProposalResult> other =
-        proposer.propose(put("other"), Flow.INTERNAL, loop, () -> false);
+        proposer.propose(put("other"), Flow.INTERNAL, loop, new CallScope());
     first.applyAndRespond(proposer);
     second.applyAndRespond(proposer);
     fakeLeader.next().applyAndRespond(proposer);
@@ -245,7 +250,7 @@ class ProposerTest {
   void sendsNothingWhileLargeResponsesWaitForTheirExecutor() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
     List<Runnable> tasks = new ArrayList<>();
-    var unused = proposer.propose(put("large"), Flow.INTERNAL, tasks::add, () -> false);
+    var unused = proposer.propose(put("large"), Flow.INTERNAL, tasks::add, new CallScope());
     CommandResult large = new CommandResult.Success(ByteString.copyFrom(new byte[4 << 20]), 1);
     long now = System.nanoTime();
     proposer.onApplied(
@@ -384,7 +389,7 @@ class ProposerTest {
   /** The leader commits immediately, but this member falls behind in applying. */
   @Test
   void appliesBackpressureWhileApplyLags() throws Exception {
-    Proposer proposer = start(Duration.ofSeconds(30), 2_500);
+    Proposer proposer = start(Duration.ofSeconds(30));
     Command command = put("k".repeat(990));
     List<CompletableFuture<ProposalResult>> accepted = new ArrayList<>();
     List<SentEntry> unapplied = new ArrayList<>();
@@ -394,19 +399,10 @@ class ProposerTest {
       sentEntry.result.complete(SubmitResult.APPLIED);
       unapplied.add(sentEntry);
     }
-    CompletableFuture<ProposalResult> last = proposer.propose(command);
-    while (!last.isDone()) {
-      accepted.add(last);
-      assertTrue(accepted.size() < 100, "the queue is unbounded");
-      SentEntry sentEntry = fakeLeader.sent.poll(20, TimeUnit.MILLISECONDS);
-      if (sentEntry != null) {
-        sentEntry.result.complete(SubmitResult.APPLIED);
-        unapplied.add(sentEntry);
-      }
-      last = proposer.propose(command);
+    for (int n = 0; n < 1000; n++) {
+      accepted.add(proposer.propose(command));
     }
-    assertEquals(new ProposalResult.NotStarted(EtcdError.TOO_MANY_REQUESTS), last.get());
-
+    assertNull(fakeLeader.sent.poll(50, TimeUnit.MILLISECONDS), "the backlog stays in the queue");
     int applied = 0;
     while (applied < accepted.size()) {
       SentEntry sentEntry = unapplied.isEmpty() ? fakeLeader.next() : unapplied.remove(0);
@@ -421,20 +417,11 @@ class ProposerTest {
   }
 
   @Test
-  void rejectsWhenQueueIsFullOrClosed() throws Exception {
+  void rejectsWhenClosed() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
-    fakeLeader.present = false;
-    Command large = putOfSize(600);
-    for (int n = 0; n < 40; n++) {
-      var unused = proposer.propose(large);
-    }
-    assertEquals(
-        new ProposalResult.NotStarted(EtcdError.TOO_MANY_REQUESTS),
-        proposer.propose(putOfSize(10_001)).get(1, TimeUnit.SECONDS));
     proposer.close();
     assertEquals(
-        new ProposalResult.NotStarted(EtcdError.STOPPED),
-        proposer.propose(large).get(1, TimeUnit.SECONDS));
+        new ProposalResult.NotStarted(EtcdError.STOPPED), proposer.propose(put("k")).get());
   }
 
   /** Such an entry would make the Ratis leader step down. */
@@ -477,15 +464,11 @@ class ProposerTest {
   }
 
   private Proposer start(Duration timeout) {
-    return start(timeout, 10_000);
+    return start(timeout, ENTRY_BYTES);
   }
 
-  private Proposer start(Duration timeout, long queueBytes) {
-    return start(timeout, queueBytes, ENTRY_BYTES);
-  }
-
-  private Proposer start(Duration timeout, long queueBytes, long entryBytes) {
-    RaftLimits limits = new RaftLimits(1, 1, 1, 1, 0, 0, 1000, 8, 100_000, queueBytes);
+  private Proposer start(Duration timeout, long entryBytes) {
+    RaftLimits limits = new RaftLimits(1, 1, 1, 1, 0, 0, 1000, 8, 100_000);
     Proposer created =
         new Proposer(
             "p",

@@ -49,7 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests checkpoints, log purging, snapshot transfers and restarts on real members. */
 public class ClusterSnapshotTest {
   public static final RaftLimits SMALL_LIMITS =
-      new RaftLimits(16 << 10, 4 << 10, 1, 64 << 10, 0, 0, 1 << 20, 8, 8 << 20, 64 << 20);
+      new RaftLimits(16 << 10, 4 << 10, 1, 64 << 10, 0, 0, 1 << 20, 8, 8 << 20);
 
   /** Allows for the entries appended during a checkpoint, plus one segment. */
   private static final long SLACK = 1 << 20;
@@ -392,8 +392,7 @@ public class ClusterSnapshotTest {
   /** Neither a member that is permanently down nor continuous writes may prevent log purging. */
   @Test
   void theLogStaysBounded() throws Exception {
-    RaftLimits limits =
-        new RaftLimits(64 << 10, 4 << 10, 1, 256 << 10, 0, 0, 64 << 10, 8, 8 << 20, 64 << 20);
+    RaftLimits limits = new RaftLimits(64 << 10, 4 << 10, 1, 256 << 10, 0, 0, 64 << 10, 8, 8 << 20);
     try (TestCluster cluster = new TestCluster(directory, 3, limits).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int stopped = (leader + 1) % 3;

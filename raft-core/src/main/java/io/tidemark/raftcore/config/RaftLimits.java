@@ -19,7 +19,6 @@ import io.tidemark.common.memory.MemoryBudget;
  * @param batchBytes the maximum size of an entry with more than one command
  * @param maxBatchesInFlight the maximum number of entries submitted but not yet applied locally
  * @param inFlightBytes the maximum total size of those entries
- * @param queueBytes the maximum total size of the commands waiting to be submitted
  */
 public record RaftLimits(
     long segmentBytes,
@@ -30,8 +29,7 @@ public record RaftLimits(
     long catchUpEntries,
     int batchBytes,
     int maxBatchesInFlight,
-    long inFlightBytes,
-    long queueBytes) {
+    long inFlightBytes) {
   private static final long MIB = 1 << 20;
 
   /**
@@ -62,8 +60,7 @@ public record RaftLimits(
         0,
         (int) MIB,
         8,
-        Math.max(8 * MIB, 2 * (maxRequestBytes + MIB)),
-        heap.proposalQueueBytes(maxRequestBytes));
+        Math.max(8 * MIB, 2 * (maxRequestBytes + MIB)));
   }
 
   /**
@@ -91,7 +88,6 @@ public record RaftLimits(
         catchUp,
         batchBytes,
         maxBatchesInFlight,
-        inFlightBytes,
-        queueBytes);
+        inFlightBytes);
   }
 }

@@ -3,6 +3,7 @@ package io.tidemark.server.metrics;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.ClientRegistry;
+import io.tidemark.common.flow.Limit;
 import java.util.Map;
 
 /** Exports what each group of a {@link ClientRegistry} uses. */
@@ -25,6 +26,17 @@ public final class ClientMetrics {
           Usage.VICTIM_WATCHERS);
 
   private ClientMetrics() {}
+
+  /** Adds the rejections at every limit. They name no client, and start at 0 for the alert. */
+  public static void addRejections(Scrape scrape) {
+    for (Limit limit : Limit.values()) {
+      scrape.add(
+          "tidemark_rejections_total",
+          (double) ClientAccount.totalRejections(limit),
+          "limit",
+          limit.label());
+    }
+  }
 
   public static void addTo(Scrape scrape, ClientRegistry clients) {
     for (ClientAccount group : clients.groupTotals()) {

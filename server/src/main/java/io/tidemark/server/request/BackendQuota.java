@@ -8,6 +8,7 @@ import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.member.monitor.ClusterMemory;
@@ -138,7 +139,7 @@ public final class BackendQuota implements Proposals {
 
   @Override
   public CompletableFuture<ProposalResult> propose(
-      Command command, Flow flow, Executor callbackExecutor, BooleanSupplier cancelled) {
+      Command command, Flow flow, Executor callbackExecutor, CallScope scope) {
     Command request =
         command instanceof Command.Authenticated wrapper ? wrapper.command() : command;
     Map<StoredState, Long> costs = new EnumMap<>(StoredState.class);
@@ -158,7 +159,7 @@ public final class BackendQuota implements Proposals {
       }
     }
     CompletableFuture<ProposalResult> proposed =
-        proposals.propose(command, flow, callbackExecutor, cancelled);
+        proposals.propose(command, flow, callbackExecutor, scope);
     if (costs.isEmpty()) {
       return proposed;
     }

@@ -4,7 +4,6 @@ import io.tidemark.common.flow.FairExecutor;
 import io.tidemark.common.memory.MemoryBudget;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -12,12 +11,9 @@ import java.util.concurrent.TimeUnit;
  * loop. Short reads, scans and the reads for lease keep-alives use separate pools, to avoid
  * head-of-line blocking.
  *
- * <p>Each pool is a {@link FairExecutor}. When a client has filled its share of a queue, its read
- * is rejected with {@link RejectedExecutionException}, which callers report as "too many requests".
+ * <p>Each pool is a {@link FairExecutor}.
  */
 public final class ReadExecutors implements AutoCloseable {
-  private static final int MAX_QUEUED_SHORT_READS = 20_000;
-  private static final int MAX_QUEUED_SCANS = 2_000;
 
   private static final long SHUTDOWN_TIMEOUT_SECONDS = 2;
 
@@ -28,17 +24,12 @@ public final class ReadExecutors implements AutoCloseable {
   private final FairExecutor healthProbes;
 
   public ReadExecutors(String member) {
-    MemoryBudget.Heap heap = MemoryBudget.Heap.current();
-    int threads = heap.readThreads();
-    // Slightly more than the open calls may hold, so that only cancelled calls and large requests
-    // fill the queue.
-    int maxShortReads =
-        (int) Math.min(MAX_QUEUED_SHORT_READS, heap.bytes() / 8 / FairExecutor.TASK_OVERHEAD_BYTES);
-    shortReads = new FairExecutor("tidemark-" + member + "-read-", threads, maxShortReads);
-    scans = new FairExecutor("tidemark-" + member + "-scan-", threads, MAX_QUEUED_SCANS);
-    oversizeReads = new FairExecutor("tidemark-" + member + "-oversize-", 1, MAX_QUEUED_SCANS);
-    leaseRenewals = new FairExecutor("tidemark-" + member + "-renew-", 1, MAX_QUEUED_SHORT_READS);
-    healthProbes = new FairExecutor("tidemark-" + member + "-probe-", 1, MAX_QUEUED_SHORT_READS);
+    int threads = MemoryBudget.Heap.current().readThreads();
+    shortReads = new FairExecutor("tidemark-" + member + "-read-", threads);
+    scans = new FairExecutor("tidemark-" + member + "-scan-", threads);
+    oversizeReads = new FairExecutor("tidemark-" + member + "-oversize-", 1);
+    leaseRenewals = new FairExecutor("tidemark-" + member + "-renew-", 1);
+    healthProbes = new FairExecutor("tidemark-" + member + "-probe-", 1);
   }
 
   /** Returns the executor for reads of a small, bounded number of keys. */
@@ -66,14 +57,6 @@ public final class ReadExecutors implements AutoCloseable {
   /** Returns the executor for health probes, which client reads must neither delay nor displace. */
   public Executor healthProbes() {
     return healthProbes;
-  }
-
-  /**
-   * Returns the pool of {@link #scans} without its queue limit. The caller must keep at most a few
-   * tasks queued.
-   */
-  public Executor reservedScans() {
-    return scans::executeInternal;
   }
 
   /** Drops queued reads and waits up to two seconds per pool for running reads. */

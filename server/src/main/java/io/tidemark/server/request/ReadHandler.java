@@ -8,6 +8,7 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.flow.FairExecutor;
 import io.tidemark.common.flow.Flow;
+import io.tidemark.common.flow.Limit;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.store.LocalStore;
@@ -80,6 +81,13 @@ public final class ReadHandler {
    */
   static final int MAX_QUEUED_SHARED_TASKS = 64;
 
+  /**
+   * A batch stays queued when its calls are cancelled. While batches hold this many reads, further
+   * ones get a task each, which does not.
+   */
+  private static final int MAX_BATCHED_READS = 8192;
+
+  private final AtomicInteger batchedReads = new AtomicInteger();
   private final AtomicInteger queuedSharedTasks = new AtomicInteger();
   private final EventLoopBatcher<Supplier<@Nullable PendingRead>> readsWithBarrier =
       new EventLoopBatcher<>(this::dispatchAfterBarrier);
@@ -253,22 +261,28 @@ public final class ReadHandler {
         });
   }
 
-  /** Queues one task for the reads, and calls {@code onDequeued} when it starts or is rejected. */
+  /** Queues one task for the reads, and calls {@code onDequeued} when it starts or is split. */
   private void submitBatch(
       Executor eventLoop, Flow flow, List<PointRead> batch, Runnable onDequeued) {
+    if (batchedReads.get() >= MAX_BATCHED_READS) {
+      onDequeued.run();
+      batch.forEach(this::submitSeparately);
+      return;
+    }
+    batchedReads.addAndGet(batch.size());
     long bytes = (long) batch.size() * FairExecutor.TASK_OVERHEAD_BYTES;
     List<Supplier<@Nullable PointRead>> held = new ArrayList<>(batch.size());
     batch.forEach(read -> held.add(read.responder.scope().hold(read)));
     Runnable action =
         () -> {
           onDequeued.run();
+          batchedReads.addAndGet(-held.size());
           readBatch(eventLoop, takeOpen(held));
         };
     try {
-      batch.get(0).executor.execute(new FairExecutor.Task(flow, bytes, action));
-    } catch (RejectedExecutionException full) {
-      onDequeued.run();
-      takeOpen(held).forEach(this::submitSeparately); // some of them may still fit
+      batch.get(0).executor.execute(new FairExecutor.Task(flow, bytes, null, action));
+    } catch (RejectedExecutionException stopped) {
+      takeOpen(held).forEach(read -> read.responder.fail(EtcdError.STOPPED));
     }
   }
 
@@ -462,21 +476,21 @@ public final class ReadHandler {
       if (!String.valueOf(e.getMessage()).contains("direct")) {
         throw e;
       }
-      responder.fail(RpcStatus.RESPONSE_TOO_LARGE);
+      responder.reject(Limit.RESPONSE_SIZE, RpcStatus.RESPONSE_TOO_LARGE);
     } catch (ResponseTooLargeException e) {
-      responder.fail(RpcStatus.RESPONSE_TOO_LARGE);
+      responder.reject(Limit.RESPONSE_SIZE, RpcStatus.RESPONSE_TOO_LARGE);
     } catch (RuntimeException e) {
       responder.failInternal(e);
     }
   }
 
-  /** Queues an action as a task of the call, or fails the call if the queue is full. */
+  /** Queues an action as a task of the call, or fails the call if the executor has stopped. */
   public static void submit(Executor executor, Responder responder, Runnable action) {
     responder.enterStage(CallStage.THREAD);
     try {
       executor.execute(responder.task(() -> runOrFail(responder, action)));
-    } catch (RejectedExecutionException full) {
-      responder.fail(EtcdError.TOO_MANY_REQUESTS);
+    } catch (RejectedExecutionException stopped) {
+      responder.fail(EtcdError.STOPPED);
     }
   }
 }

@@ -139,7 +139,7 @@ public record WriteHandler(
             command,
             responder.flow(),
             CallAttributes.eventLoop(responder.attributes()),
-            responder.scope()::isClosed),
+            responder.scope()),
         result -> result.accept(new ResultHandler(responder, onSuccess, onRejected)));
   }
 

@@ -16,6 +16,7 @@ import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.ClientOptions;
 import io.tidemark.common.flow.ClientRegistry;
 import io.tidemark.common.flow.Flow;
+import io.tidemark.common.flow.Limit;
 import io.tidemark.server.transport.limits.RequestLimiter;
 import java.util.HashMap;
 import java.util.Map;
@@ -218,6 +219,7 @@ public final class MethodRegistry {
     boolean acquired = limiter.acquire(flow, parser.decompressionBytes(rawRequest), () -> {});
     limiter.releaseAcquired();
     if (!acquired) {
+      flow.client().recordRejection(Limit.CLIENT_MEMORY);
       throw new InvalidMessageException(RpcStatus.of(EtcdError.TOO_MANY_REQUESTS));
     }
     var unused = parser.heapBytes(rawRequest, prototype);
@@ -318,10 +320,12 @@ public final class MethodRegistry {
         } else if (limiter.tryHold(caller.flow(ByteString.EMPTY), growth)) {
           handle(received, heapBytes, caller);
         } else {
-          responder.fail(EtcdError.TOO_MANY_REQUESTS);
+          caller.client().recordRejection(Limit.CLIENT_MEMORY);
+          responder.fail(RpcStatus.of(EtcdError.TOO_MANY_REQUESTS));
         }
       } catch (InvalidMessageException e) {
-        responder.fail(e.status());
+        boolean tooLarge = e.status().getCode() == Status.Code.INVALID_ARGUMENT;
+        responder.reject(tooLarge ? Limit.WRITE_SIZE : null, e.status());
       }
     }
 

@@ -14,6 +14,7 @@ import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.FairExecutor;
 import io.tidemark.common.flow.Flow;
+import io.tidemark.common.flow.Limit;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.server.transport.limits.ResponseLimiter;
 import java.util.Objects;
@@ -161,7 +162,7 @@ public final class Responder extends CallStageTimer {
 
   /** Returns a task for a {@link FairExecutor}, which runs an action unless the call is done. */
   public FairExecutor.Task task(Runnable action) {
-    return new FairExecutor.Task(flow, FairExecutor.TASK_OVERHEAD_BYTES, scope.bind(action));
+    return new FairExecutor.Task(flow, FairExecutor.TASK_OVERHEAD_BYTES, scope, scope.bind(action));
   }
 
   /**
@@ -270,7 +271,7 @@ public final class Responder extends CallStageTimer {
       if (message.size() > UNTRACKED_RESPONSE_BYTES) {
         if (!limiter().acquireNow(message.size())) {
           audit(Status.OK, message);
-          close(RpcStatus.RESPONSE_DISCARDED);
+          reject(Limit.UNREAD_RESPONSES, RpcStatus.RESPONSE_DISCARDED);
           return;
         }
         limiter().onUnsent(message.size(), () -> false);
@@ -348,17 +349,25 @@ public final class Responder extends CallStageTimer {
   }
 
   public void fail(EtcdError error) {
-    synchronized (lock) {
-      if (error == EtcdError.TOO_MANY_REQUESTS && isOpen()) {
-        flow.client().add(Usage.REJECTIONS, 1);
-      }
-      fail(RpcStatus.of(error));
-    }
+    fail(error, RpcStatus.of(error));
+  }
+
+  /** Fails the call for an error, but with another status than the error's own. */
+  public void fail(EtcdError error, Status status) {
+    reject(RpcStatus.limitOf(error), status);
   }
 
   public void fail(Status status) {
+    reject(null, status);
+  }
+
+  /** Fails the call, and records a rejection at the limit if there is one. */
+  public void reject(@Nullable Limit limit, Status status) {
     synchronized (lock) {
       if (isOpen()) {
+        if (limit != null) {
+          flow.client().recordRejection(limit);
+        }
         close(status);
       }
     }

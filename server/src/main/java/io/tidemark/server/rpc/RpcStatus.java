@@ -3,6 +3,8 @@ package io.tidemark.server.rpc;
 import com.google.common.base.CaseFormat;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.common.flow.Limit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Converts errors to the gRPC statuses that etcd clients match: code and message, without details.
@@ -33,6 +35,28 @@ public final class RpcStatus {
         + CaseFormat.UPPER_UNDERSCORE.to(CaseFormat.UPPER_CAMEL, code)
         + " desc = "
         + error.message();
+  }
+
+  /** Returns the resource limit that an error of a handler reports, or null if there is none. */
+  static @Nullable Limit limitOf(EtcdError error) {
+    return switch (error) {
+      case TOO_MANY_REQUESTS -> Limit.PENDING_WORK;
+      case NO_SPACE -> Limit.STORAGE_QUOTA;
+      case LEASE_QUOTA_EXCEEDED,
+          AUTH_QUOTA_EXCEEDED,
+          MEMBER_QUOTA_EXCEEDED,
+          LONG_KEY_QUOTA_EXCEEDED ->
+          Limit.MEMORY_QUOTA;
+      case WRITE_RESPONSE_TOO_LARGE,
+          TXN_KEEPS_TOO_MUCH,
+          TXN_REPLACES_TOO_MUCH,
+          TXN_SCANS_TOO_MUCH,
+          LEASE_CHECK_TOO_LARGE,
+          REQUEST_TOO_LARGE,
+          TOO_MANY_OPS ->
+          Limit.WRITE_SIZE;
+      default -> null;
+    };
   }
 
   static Status tooLarge(int size, int max) {

@@ -21,6 +21,7 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.concurrent.ThreadCounts;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.memory.MemoryBudget;
@@ -153,7 +154,7 @@ final class MemoryQuotaTest {
   }
 
   private CompletableFuture<ProposalResult> propose(Command command) {
-    return quota.propose(command, Flow.INTERNAL, Runnable::run, () -> false);
+    return quota.propose(command, Flow.INTERNAL, Runnable::run, new CallScope());
   }
 
   private void assertAccepted(Command command) {

@@ -12,14 +12,18 @@ import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
+import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.v3lockpb.LockGrpc;
 import io.tidemark.api.v3lockpb.LockRequest;
 import io.tidemark.api.v3lockpb.LockResponse;
+import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.service.maintenance.HashRpcHandler;
 import io.tidemark.server.testing.FakeServerCall;
 import io.tidemark.server.testing.ServiceFixture;
 import io.tidemark.server.testing.SingleMemberCluster;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -80,6 +84,34 @@ public final class ReadExecutorSaturationTest {
           services.call(MaintenanceGrpc.getHashKVMethod(), HashKVRequest.getDefaultInstance());
       assertEquals(Status.OK, hash.closed.get());
       unblock.countDown();
+    }
+  }
+
+  @Test
+  void burstOfReadsWaitsForASaturatedExecutor() throws Exception {
+    CountDownLatch unblock = new CountDownLatch(1);
+    try (SingleMemberCluster server = SingleMemberCluster.start(data);
+        ServiceFixture services = new ServiceFixture(server.member)) {
+      Executor executor = services.readExecutors.shortReads();
+      ReadHandler reads = services.newReadHandler(executor);
+      services.methodRegistry.add(
+          KVGrpc.getRangeMethod(),
+          (request, responder) ->
+              reads.readKey(
+                  true,
+                  executor,
+                  RequiredPermission.NONE,
+                  responder,
+                  view -> CompositeMessage.of(request)));
+      saturate(executor, unblock);
+      List<FakeServerCall> calls = new ArrayList<>();
+      for (int i = 0; i < 10_000; i++) {
+        calls.add(services.call(KVGrpc.getRangeMethod(), RangeRequest.getDefaultInstance()));
+      }
+      unblock.countDown();
+      for (FakeServerCall call : calls) {
+        assertEquals(Status.OK, call.closed.get());
+      }
     }
   }
 

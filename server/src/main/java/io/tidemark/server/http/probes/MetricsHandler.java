@@ -3,6 +3,9 @@ package io.tidemark.server.http.probes;
 import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
 import io.tidemark.common.concurrent.DaemonThreads;
+import io.tidemark.common.flow.Flow;
+import io.tidemark.common.flow.Limit;
+import io.tidemark.common.flow.Priority;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.metrics.ProcessMetrics;
@@ -57,6 +60,7 @@ public final class MetricsHandler implements AutoCloseable {
     try {
       return CompletableFuture.supplyAsync(() -> scrape(source), executor);
     } catch (RejectedExecutionException e) {
+      Flow.shared(Priority.NORMAL).client().recordRejection(Limit.PENDING_WORK);
       return CompletableFuture.completedFuture(
           ServerHttpResponse.text(503, "too many concurrent scrapes, or the member is stopping\n"));
     }

@@ -22,9 +22,7 @@ import org.jspecify.annotations.Nullable;
  * hashes are valid in etcd, so they are not rejected. They are verified on one separate thread,
  * where they cannot delay the logins of other users; see {@link #executorFor}.
  *
- * <p>Each pool is a {@link FairExecutor}. When a client has filled its share of a queue, the
- * executor throws {@link java.util.concurrent.RejectedExecutionException}, which callers report as
- * "too many requests".
+ * <p>Each pool is a {@link FairExecutor}.
  */
 final class PasswordHasher implements AutoCloseable {
   /** bcrypt ignores input beyond this length. */
@@ -41,14 +39,6 @@ final class PasswordHasher implements AutoCloseable {
    * for slow hashes. A verification at this cost takes about a second.
    */
   private static final int MAX_POOL_COST = 14;
-
-  private static final int MAX_QUEUED = 1_000;
-
-  /**
-   * The queue limit of the thread for high-cost hashes. Small, because a queued login retains its
-   * request, possibly for hours.
-   */
-  private static final int MAX_QUEUED_SLOW = 8;
 
   private static final BCrypt.Verifyer VERIFIER =
       BCrypt.verifyer(
@@ -67,9 +57,8 @@ final class PasswordHasher implements AutoCloseable {
   PasswordHasher(String member, int cost) {
     this.cost = cost;
     int threads = ThreadCounts.current().passwordThreads();
-    this.executor = new FairExecutor("tidemark-" + member + "-password-", threads, MAX_QUEUED);
-    this.slowExecutor =
-        new FairExecutor("tidemark-" + member + "-password-slow-", 1, MAX_QUEUED_SLOW);
+    this.executor = new FairExecutor("tidemark-" + member + "-password-", threads);
+    this.slowExecutor = new FairExecutor("tidemark-" + member + "-password-slow-", 1);
     // An all-zero salt and hash matches no password, but costs as much to verify as a real hash.
     this.dummyHash =
         String.format(Locale.ROOT, "$2a$%02d$%s", cost, ".".repeat(SALT_AND_HASH_LENGTH))

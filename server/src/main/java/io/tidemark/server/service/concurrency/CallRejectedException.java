@@ -1,19 +1,30 @@
 package io.tidemark.server.service.concurrency;
 
 import io.grpc.Status;
+import io.tidemark.api.errors.EtcdError;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.server.rpc.Responder;
+import io.tidemark.server.rpc.RpcStatus;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Fails a Lock or Election call. The status code is always UNKNOWN, and the message gives the
- * cause.
+ * Fails a Lock or Election call. The status code is UNKNOWN, except for "too many requests", and
+ * the message gives the cause.
  */
 final class CallRejectedException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
+  private final @Nullable EtcdError error;
+
   CallRejectedException(String message) {
     super(message, null, false, false);
+    this.error = null;
+  }
+
+  CallRejectedException(EtcdError error) {
+    super(error.message(), null, false, false);
+    this.error = error;
   }
 
   /**
@@ -22,8 +33,18 @@ final class CallRejectedException extends RuntimeException {
    */
   static void report(Responder responder, Throwable failure) {
     Throwable cause = Futures.unwrap(failure);
-    if (cause instanceof CallRejectedException) {
-      responder.fail(Status.UNKNOWN.withDescription(cause.getMessage()));
+    if (cause instanceof CallRejectedException rejected) {
+      Status overload = RpcStatus.of(EtcdError.TOO_MANY_REQUESTS);
+      String message = String.valueOf(cause.getMessage());
+      Status status =
+          message.startsWith("etcdserver: too many requests")
+              ? overload
+              : Status.UNKNOWN.withDescription(message);
+      if (rejected.error != null) {
+        responder.fail(rejected.error, status);
+      } else {
+        responder.fail(status);
+      }
     } else {
       responder.failInternal(cause);
     }

@@ -20,7 +20,7 @@ public final class ConcurrencyServices implements AutoCloseable {
       LeaderLossMonitor leaderLossMonitor,
       WatchableStore watchableStore,
       LeaseGrantFactory grants) {
-    Executor executor = new WaiterExecutor(context.readExecutors().reservedScans());
+    Executor executor = context.readExecutors().scans();
     Function<Responder, LocalKvClient> clients =
         call -> new LocalKvClient(context, watchableStore, grants, executor, call);
     this.lock = new LockService(clients, waiters);

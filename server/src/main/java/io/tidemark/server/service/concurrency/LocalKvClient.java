@@ -10,6 +10,9 @@ import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
+import io.tidemark.common.concurrent.CallScope;
+import io.tidemark.common.flow.FairExecutor;
+import io.tidemark.common.flow.Flow;
 import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.request.AuthorizationResult;
@@ -30,6 +33,7 @@ import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.model.WatchAuthorizer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +66,7 @@ final class LocalKvClient {
   /**
    * Creates a client.
    *
-   * @param executor runs the reads; must not reject tasks
+   * @param executor runs the reads
    * @param call the call whose credentials are used
    */
   LocalKvClient(
@@ -137,16 +141,25 @@ final class LocalKvClient {
    * blocked until the lease expires. The future completes after the first attempt.
    */
   CompletableFuture<Void> cleanUp(TxnRequest request) {
-    return cleanUp(context, executor, lastAuthInfo, request);
+    return cleanUp(context, eventLoop(), call.flow(), lastAuthInfo, request);
   }
 
-  /** Static, because the retries must not retain the call. */
+  private Executor eventLoop() {
+    return CallAttributes.eventLoop(call.attributes());
+  }
+
+  /**
+   * Static, because the retries must not retain the call. The deletion waits in the client's flow,
+   * so that a client cannot abandon keys faster than they are deleted.
+   */
   private static CompletableFuture<Void> cleanUp(
-      ServiceContext context, Executor executor, AuthInfo authInfo, TxnRequest request) {
+      ServiceContext context, Executor executor, Flow flow, AuthInfo authInfo, TxnRequest request) {
     Command command = new Command.Txn(request);
     Executor retryExecutor = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, executor);
     return new WaiterKeyCleanup(
-            context.proposals()::propose, retryExecutor, () -> asUser(context, authInfo, command))
+            attempt -> context.proposals().propose(attempt, flow, executor, new CallScope()),
+            retryExecutor,
+            () -> asUser(context, authInfo, command))
         .start();
   }
 
@@ -162,24 +175,25 @@ final class LocalKvClient {
   }
 
   private static Consumer<ProposalResult> deleteIfCreated(
-      ServiceContext context, Executor executor, AuthInfo authInfo, @Nullable ByteString key) {
+      ServiceContext context,
+      Executor executor,
+      Flow flow,
+      AuthInfo authInfo,
+      @Nullable ByteString key) {
     return result -> {
       if (key != null
           && result instanceof ProposalResult.Applied applied
           && applied.commandResult() instanceof CommandResult.Success success
           && txnResponse(success).getSucceeded()) {
         TxnRequest delete = WaitQueueKeys.deleteIfUnmodifiedTxn(key, success.revision());
-        var unused = cleanUp(context, executor, authInfo, delete);
+        var unused = cleanUp(context, executor, flow, authInfo, delete);
       }
     };
   }
 
   /** Performs a linearizable range read. */
   CompletableFuture<RangeResponse> range(RangeRequest request) {
-    return readBarrier()
-        .thenApplyAsync(
-            passed -> serializableRange(request),
-            read -> executor.execute(call.scope().bind(read)));
+    return readBarrier().thenApplyAsync(passed -> serializableRange(request), executor());
   }
 
   private CompletableFuture<Void> readBarrier() {
@@ -217,9 +231,22 @@ final class LocalKvClient {
     return new StreamAuthorizer(context.authorizer(), call.headers(), call.attributes());
   }
 
-  /** Returns the executor for reading the keys of a lock or an election. */
+  /**
+   * Returns the executor for reading the keys of a lock or an election, which drops its tasks once
+   * the call is done. They are not in the client's flow, where a lock would pass to its next holder
+   * only after that client's scans.
+   */
   Executor executor() {
-    return executor;
+    CallScope scope = call.scope();
+    return read -> {
+      try {
+        executor.execute(
+            new FairExecutor.Task(
+                Flow.INTERNAL, FairExecutor.TASK_OVERHEAD_BYTES, scope, scope.bind(read)));
+      } catch (RejectedExecutionException stopped) {
+        // The member is stopping, which ends the call.
+      }
+    };
   }
 
   /** Opens a watch stream that is charged to the call's client. */
@@ -271,13 +298,10 @@ final class LocalKvClient {
     CompletableFuture<ProposalResult> proposal =
         context
             .proposals()
-            .propose(
-                authorization.withAuthInfo(command),
-                call.flow(),
-                CallAttributes.eventLoop(call.attributes()),
-                call.scope()::isClosed);
+            .propose(authorization.withAuthInfo(command), call.flow(), eventLoop(), call.scope());
     return call.scope()
-        .bind(proposal, deleteIfCreated(context, executor, lastAuthInfo, enqueuedKey))
+        .bind(
+            proposal, deleteIfCreated(context, eventLoop(), call.flow(), lastAuthInfo, enqueuedKey))
         .thenCompose(
             result ->
                 usedStaleAuthState(authorization, result)
@@ -292,7 +316,7 @@ final class LocalKvClient {
   }
 
   static CallRejectedException toException(EtcdError error) {
-    return new CallRejectedException(error.message());
+    return new CallRejectedException(error);
   }
 
   private static final ResultExtractor RESULT_EXTRACTOR = new ResultExtractor();

@@ -7,6 +7,7 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeStreamResponse;
 import io.tidemark.common.concurrent.DaemonThreads;
+import io.tidemark.common.flow.Limit;
 import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.RangeResult;
@@ -224,7 +225,7 @@ final class ChunkedRangeCall {
     measuredBytes += bytes;
     ByteString header = context.responseHeaders().encodeField(pinned.revision());
     if (measuredBytes + header.size() > Integer.MAX_VALUE) { // the limit of protobuf
-      responder.fail(RpcStatus.RESPONSE_TOO_LARGE);
+      responder.reject(Limit.RESPONSE_SIZE, RpcStatus.RESPONSE_TOO_LARGE);
     } else if (last) {
       step = Step.SEND_PART;
       chunks = newIterator.apply(pinned);

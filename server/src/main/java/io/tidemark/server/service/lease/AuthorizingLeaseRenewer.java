@@ -68,7 +68,8 @@ record AuthorizingLeaseRenewer(
             context
                 .readExecutors()
                 .leaseRenewals()
-                .execute(new FairExecutor.Task(flow, FairExecutor.TASK_OVERHEAD_BYTES, task));
+                .execute(
+                    new FairExecutor.Task(flow, FairExecutor.TASK_OVERHEAD_BYTES, scope, task));
     Supplier<@Nullable AuthorizingLeaseRenewer> open = scope.hold(this);
     Supplier<Optional<EtcdError>> check =
         () -> {
@@ -91,8 +92,8 @@ record AuthorizingLeaseRenewer(
                     .log("failed to renew lease");
                 return new KeepAliveResult.Failed(EtcdError.STOPPED);
               });
-    } catch (RejectedExecutionException full) {
-      return failed(EtcdError.TOO_MANY_REQUESTS);
+    } catch (RejectedExecutionException stopped) {
+      return failed(EtcdError.STOPPED);
     }
   }
 

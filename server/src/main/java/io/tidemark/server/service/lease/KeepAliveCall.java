@@ -11,6 +11,7 @@ import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.Flow;
+import io.tidemark.common.flow.Limit;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.member.lease.KeepAliveResult;
 import io.tidemark.server.request.LeaderLossMonitor;
@@ -33,9 +34,10 @@ import java.util.function.Consumer;
  * half-closes, the call ends with the last response.
  *
  * <p>At most {@value #MAX_PENDING_RENEWALS} renewals are pending, and only one while the client's
- * streams together have {@value #MAX_PENDING_PER_CLIENT}, so that one client cannot fill the queues
- * that all renewals share. At either limit, or if the client has no memory left for them, the call
- * stops reading requests (backpressure). Confined to the connection's event loop.
+ * streams together have {@value #MAX_PENDING_PER_CLIENT} or the member has a backlog, so that open
+ * streams do not fill the queues that all renewals share. At either limit, or if the client has no
+ * memory left for them, the call stops reading requests (backpressure). Confined to the
+ * connection's event loop.
  */
 final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     implements LeaderLossMonitor.TerminableStream {
@@ -194,7 +196,10 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
 
   private void requestNextMessage() {
     int limit =
-        client.get(Usage.PENDING_RENEWALS) < MAX_PENDING_PER_CLIENT ? MAX_PENDING_RENEWALS : 1;
+        client.get(Usage.PENDING_RENEWALS) < MAX_PENDING_PER_CLIENT
+                && !renewer.keepAlives().isBacklogged()
+            ? MAX_PENDING_RENEWALS
+            : 1;
     requestsPaused = !chargePending() || stopping || pending.size() >= limit || !call.isReady();
     if (!requestsPaused) {
       call.request(1);
@@ -253,7 +258,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     public Boolean failed(KeepAliveResult.Failed failed) {
       EtcdError error = failed.error();
       if (error == EtcdError.TOO_MANY_REQUESTS) {
-        client.add(Usage.REJECTIONS, 1);
+        client.recordRejection(Limit.PENDING_WORK);
       }
       methodRegistry.audit(
           call,

@@ -9,7 +9,7 @@ import io.tidemark.api.etcdserverpb.HashRequest;
 import io.tidemark.api.etcdserverpb.HashResponse;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
-import io.tidemark.common.concurrent.DaemonThreads;
+import io.tidemark.common.flow.FairExecutor;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.hash.KvHash;
 import io.tidemark.mvcc.hash.KvHashCursor;
@@ -18,8 +18,6 @@ import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -33,16 +31,14 @@ import java.util.function.Function;
  * requested revision, because clients expect the same value before and after that revision is
  * compacted.
  *
- * <p>At most {@value #MAX_QUEUED} calls are queued; further calls are rejected with "too many
- * requests". At most one read view is pinned. Thread-safe.
+ * <p>At most one read view is pinned. Thread-safe.
  */
 public final class HashRpcHandler implements AutoCloseable {
-  private static final int MAX_QUEUED = 16;
   private static final int ROWS_PER_BATCH = 256;
   private static final long SHUTDOWN_TIMEOUT_SECONDS = 2;
 
   private final ServiceContext context;
-  private final ThreadPoolExecutor executor;
+  private final FairExecutor executor;
   private final BucketHistogram hashSeconds = BucketHistogram.exponential(0.01, 2, 15);
   private final BucketHistogram hashKvSeconds = BucketHistogram.exponential(0.01, 2, 15);
 
@@ -50,15 +46,7 @@ public final class HashRpcHandler implements AutoCloseable {
     registry.register("etcd_mvcc_hash_duration_seconds", hashSeconds);
     registry.register("etcd_mvcc_hash_rev_duration_seconds", hashKvSeconds);
     this.context = context;
-    this.executor =
-        new ThreadPoolExecutor(
-            1,
-            1,
-            1,
-            TimeUnit.SECONDS,
-            new ArrayBlockingQueue<>(MAX_QUEUED),
-            DaemonThreads.factory("tidemark-" + member + "-hash"));
-    executor.allowCoreThreadTimeOut(true);
+    this.executor = new FairExecutor("tidemark-" + member + "-hash-", 1);
   }
 
   public void register(MethodRegistry methodRegistry) {
@@ -99,7 +87,7 @@ public final class HashRpcHandler implements AutoCloseable {
     try (view;
         KvHashCursor cursor = openCursor.apply(view)) {
       while (!cursor.advance(ROWS_PER_BATCH)) {
-        if (executor.isShutdown() || responder.isDone()) {
+        if (Thread.currentThread().isInterrupted() || responder.isDone()) {
           // This is a no-op if the call has already ended.
           responder.fail(EtcdError.STOPPED);
           return;

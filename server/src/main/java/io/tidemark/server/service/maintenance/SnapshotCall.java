@@ -1,6 +1,5 @@
 package io.tidemark.server.service.maintenance;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
@@ -24,8 +23,8 @@ import org.slf4j.LoggerFactory;
  * the call ends. The call is aborted if the client reads nothing for five minutes, because the data
  * that it pins cannot be reclaimed.
  *
- * <p>Runs on its own backup thread. Only {@link #stop} and the transport's callbacks are called
- * from other threads.
+ * <p>Runs on its own backup thread. An interrupt fails the call with "server stopped". Only the
+ * transport's callbacks are called from other threads.
  */
 final class SnapshotCall {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotCall.class);
@@ -41,9 +40,6 @@ final class SnapshotCall {
   private Runnable throttleStep = () -> {};
   private int filled;
   private long remainingBytes;
-
-  @GuardedBy("this")
-  private boolean stopped;
 
   SnapshotCall(Responder responder, String storageVersion) {
     this.responder = responder;
@@ -73,22 +69,12 @@ final class SnapshotCall {
           .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
           .log("successfully sent database snapshot to client");
     } catch (CallEndedException callEndedException) {
-      // No status needs to be sent: the client has disconnected, or the code that ended the call
-      // has already sent the status.
+      responder.fail(EtcdError.STOPPED); // no effect if the call has ended for another reason
       LOG.atWarn()
           .addKeyValue("remaining-bytes", remainingBytes)
           .log("stopped sending database snapshot to client");
     } catch (IOException | RuntimeException e) {
       responder.failInternal(e);
-    }
-  }
-
-  /** Fails the call with "server stopped". May be called from any thread. */
-  void stop() {
-    responder.fail(EtcdError.STOPPED);
-    synchronized (this) {
-      stopped = true;
-      notifyAll();
     }
   }
 
@@ -143,7 +129,7 @@ final class SnapshotCall {
   }
 
   private synchronized void throwIfEnded() throws CallEndedException {
-    if (stopped || responder.isDone()) {
+    if (Thread.currentThread().isInterrupted() || responder.isDone()) {
       throw new CallEndedException();
     }
   }

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
@@ -25,6 +25,7 @@ import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -95,25 +96,25 @@ final class SnapshotRpcTest {
   }
 
   @Test
-  void canceledCallReleasesBackupThread() throws Exception {
+  void thirdCallWaitsUntilAnotherIsCanceled() throws Exception {
     try (Context.CancellableContext first = Context.current().withCancellation();
-        Context.CancellableContext second = Context.current().withCancellation()) {
+        Context.CancellableContext second = Context.current().withCancellation();
+        Context.CancellableContext third = Context.current().withCancellation()) {
       Iterator<SnapshotResponse> one = first.call(SnapshotRpcTest::snapshot);
       Iterator<SnapshotResponse> two = second.call(SnapshotRpcTest::snapshot);
       assertTrue(one.hasNext());
       assertTrue(two.hasNext());
       // Neither snapshot can complete while its client is not reading, so both are still running.
-      StatusRuntimeException rejection =
-          assertThrows(StatusRuntimeException.class, () -> snapshot().hasNext());
-      assertEquals(EtcdError.TOO_MANY_REQUESTS.message(), rejection.getStatus().getDescription());
-      List<Thread> backups = backups();
-      assertEquals(2, backups.size());
+      Iterator<SnapshotResponse> three = third.call(SnapshotRpcTest::snapshot);
+      Iterator<SnapshotResponse> impatient =
+          MaintenanceGrpc.newBlockingStub(server.channel)
+              .withDeadlineAfter(300, TimeUnit.MILLISECONDS)
+              .snapshot(SnapshotRequest.getDefaultInstance());
+      assertEquals(
+          Status.Code.DEADLINE_EXCEEDED,
+          assertThrows(StatusRuntimeException.class, impatient::hasNext).getStatus().getCode());
       first.cancel(null);
-      second.cancel(null);
-      for (Thread backup : backups) {
-        backup.join(30_000);
-        assertFalse(backup.isAlive());
-      }
+      assertTrue(three.hasNext());
     }
     assertTrue(snapshot().hasNext());
   }
@@ -121,11 +122,5 @@ final class SnapshotRpcTest {
   private static Iterator<SnapshotResponse> snapshot() {
     return MaintenanceGrpc.newBlockingStub(server.channel)
         .snapshot(SnapshotRequest.getDefaultInstance());
-  }
-
-  private static List<Thread> backups() {
-    return Thread.getAllStackTraces().keySet().stream()
-        .filter(thread -> thread.getName().equals("tidemark-lone-backup"))
-        .toList();
   }
 }

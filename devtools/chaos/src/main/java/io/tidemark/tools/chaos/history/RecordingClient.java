@@ -2,6 +2,7 @@ package io.tidemark.tools.chaos.history;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
+import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Compare;
 import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
@@ -140,7 +141,9 @@ public final class RecordingClient {
     return switch (status.getCode()) {
       case INVALID_ARGUMENT, OUT_OF_RANGE, NOT_FOUND, FAILED_PRECONDITION, RESOURCE_EXHAUSTED ->
           true;
-      case UNAVAILABLE -> "etcdserver: no leader".equals(status.getDescription());
+      case UNAVAILABLE ->
+          "etcdserver: no leader".equals(status.getDescription())
+              || EtcdError.TOO_MANY_REQUESTS.message().equals(status.getDescription());
       case UNKNOWN -> "etcdserver: too many requests".equals(status.getDescription());
       default -> false;
     };
