@@ -28,14 +28,18 @@ import java.util.Arrays;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The signing and verification keys for JWTs. Each algorithm accepts only its own key type, which
  * prevents algorithm confusion attacks.
  *
  * @param signer null if this member only verifies tokens
+ * @param verifier null if the key is unusable, so that no token is valid
  */
-record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
+record JwtKeys(@Nullable JWSSigner signer, @Nullable JWSVerifier verifier) {
+  private static final Logger LOG = LoggerFactory.getLogger(JwtKeys.class);
   private static final int MIN_SECRET_BYTES = 32;
 
   /** The smallest RSA key that Go, and therefore etcd, uses. */
@@ -64,9 +68,13 @@ record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
         Objects.requireNonNull(
             options.privateKey() == null ? options.publicKey() : options.privateKey());
     byte[] secret = Files.readAllBytes(file);
+    if (secret.length == 0) {
+      throw new JOSEException("the HMAC secret is empty");
+    }
     if (secret.length < MIN_SECRET_BYTES) {
-      throw new JOSEException(
-          "the HMAC secret is shorter than 32 bytes; create one with `openssl rand -base64 32`");
+      LOG.warn(
+          "--auth-token: the HMAC secret is shorter than 32 bytes, and a client that guesses it"
+              + " can act as root; create one with `openssl rand -base64 32`");
     }
     // Nimbus wants up to 64 bytes. HMAC pads its key with zeros (RFC 2104), so no token changes.
     byte[] padded = Arrays.copyOf(secret, Math.max(secret.length, 64));
@@ -91,7 +99,7 @@ record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
       // PS512 needs room for a hash and a salt of 64 bytes each (RFC 8017, section 9.1.1).
       int minBits = algorithm.equals(JWSAlgorithm.PS512) ? 1034 : MIN_RSA_BITS;
       if (rsa.getModulus().bitLength() < minBits) {
-        throw new InvalidKeySpecException(
+        return unusable(
             "the RSA key is too short for "
                 + algorithm
                 + "; create one with `openssl genrsa 2048`");
@@ -105,7 +113,7 @@ record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
     if (publicKey instanceof ECPublicKey ec && isEc(algorithm)) {
       ECDSAVerifier verifier = new ECDSAVerifier(ec);
       if (!verifier.supportedECDSAAlgorithm().equals(algorithm)) {
-        throw new InvalidKeySpecException(
+        return unusable(
             "the key is on another curve; set sign-method=" + verifier.supportedECDSAAlgorithm());
       }
       return new JwtKeys(
@@ -116,6 +124,12 @@ record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
           privateKey == null ? null : new EdDsa.Signer(privateKey), new EdDsa.Verifier(publicKey));
     }
     throw new InvalidKeySpecException("key type does not match sign-method " + algorithm);
+  }
+
+  /** etcd starts with such a key, and serves the clients that need no token. */
+  private static JwtKeys unusable(String cause) {
+    LOG.warn("--auth-token: every login will fail, because {}", cause);
+    return new JwtKeys(null, null);
   }
 
   private static boolean isEc(JWSAlgorithm algorithm) {

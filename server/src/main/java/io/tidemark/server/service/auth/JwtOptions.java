@@ -7,6 +7,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The options of {@code --auth-token jwt,...}.
@@ -19,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 record JwtOptions(
     JWSAlgorithm algorithm, @Nullable Path publicKey, @Nullable Path privateKey, Duration ttl) {
+  private static final Logger LOG = LoggerFactory.getLogger(JwtOptions.class);
   private static final Duration DEFAULT_TTL = Duration.ofMinutes(5);
 
   static JwtOptions parse(String text) {
@@ -40,8 +43,7 @@ record JwtOptions(
     Path privateKey = parsePath(options.remove("priv-key"));
     String ttl = options.remove("ttl");
     if (!options.isEmpty()) {
-      throw new IllegalArgumentException(
-          "--auth-token: unknown jwt options: " + String.join(", ", options.keySet()));
+      LOG.atWarn().addKeyValue("keys", options.keySet()).log("unknown JWT options");
     }
     if (publicKey == null && privateKey == null) {
       throw new IllegalArgumentException("--auth-token: jwt requires pub-key or priv-key");
@@ -51,7 +53,10 @@ record JwtOptions(
       throw new IllegalArgumentException("--auth-token: unknown sign-method " + method);
     }
     return new JwtOptions(
-        algorithm, publicKey, privateKey, ttl == null ? DEFAULT_TTL : parseDuration(ttl));
+        algorithm,
+        publicKey,
+        privateKey,
+        ttl == null || ttl.isEmpty() ? DEFAULT_TTL : parseDuration(ttl));
   }
 
   private static @Nullable Path parsePath(@Nullable String text) {
@@ -59,11 +64,13 @@ record JwtOptions(
   }
 
   private static Duration parseDuration(String text) {
-    return GoDuration.parse(text)
-        .filter(ttl -> !ttl.isNegative() && !ttl.isZero())
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "--auth-token: ttl is not a positive duration: " + text));
+    Duration ttl =
+        GoDuration.parse(text)
+            .orElseThrow(
+                () -> new IllegalArgumentException("--auth-token: ttl is not a duration: " + text));
+    if (ttl.isNegative() || ttl.isZero()) {
+      LOG.warn("--auth-token: ttl is not positive, so every token expires at once");
+    }
+    return ttl;
   }
 }

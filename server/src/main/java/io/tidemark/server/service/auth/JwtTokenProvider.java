@@ -5,6 +5,7 @@ import com.google.common.hash.Hashing;
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JWSHeader;
 import com.nimbusds.jose.JWSSigner;
+import com.nimbusds.jose.JWSVerifier;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.grpc.Status;
@@ -153,8 +154,11 @@ final class JwtTokenProvider implements TokenProvider {
   private @Nullable VerifiedToken verify(String token) {
     try {
       SignedJWT jwt = SignedJWT.parse(token);
+      JWSVerifier verifier = keys.verifier();
       boolean valid =
-          jwt.getHeader().getAlgorithm().equals(options.algorithm()) && jwt.verify(keys.verifier());
+          verifier != null
+              && jwt.getHeader().getAlgorithm().equals(options.algorithm())
+              && jwt.verify(verifier);
       if (!valid) {
         return null;
       }

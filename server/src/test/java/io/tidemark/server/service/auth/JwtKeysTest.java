@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.JWSHeader;
 import com.nimbusds.jose.JWSObject;
@@ -17,9 +20,11 @@ import java.util.ArrayList;
 import java.util.List;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 
 /** Tests the algorithms and key encodings that etcd accepts, with files that OpenSSL writes. */
 final class JwtKeysTest {
@@ -54,17 +59,27 @@ final class JwtKeysTest {
       for (String privateKey : privateKeys) {
         JwtKeys alone = read(method, "priv-key=@" + privateKey);
         String token = sign(method, alone).serialize();
-        assertTrue(JWSObject.parse(token).verify(alone.verifier()), privateKey);
+        assertTrue(JWSObject.parse(token).verify(requireNonNull(alone.verifier())), privateKey);
         for (String publicKey : publicKeys) {
           JwtKeys verifying = read(method, "pub-key=@" + publicKey);
-          assertTrue(JWSObject.parse(token).verify(verifying.verifier()), publicKey);
+          assertTrue(
+              JWSObject.parse(token).verify(requireNonNull(verifying.verifier())), publicKey);
         }
       }
     }
   }
 
   @ParameterizedTest
-  @CsvSource({"256, 32", "384, 32", "512, 32", "512, 45", "256, 65", "512, 200"})
+  @CsvSource({
+    "256, 1",
+    "512, 31",
+    "256, 32",
+    "384, 32",
+    "512, 32",
+    "512, 45",
+    "256, 65",
+    "512, 200"
+  })
   void anHmacSecretMayBeShorterThanTheHash(int hashBits, int secretBytes) throws Exception {
     Path secret = Files.writeString(directory.resolve("secret"), "s".repeat(secretBytes));
     JwtKeys keys = read("HS" + hashBits, "priv-key=@secret");
@@ -72,23 +87,39 @@ final class JwtKeysTest {
     Mac mac = Mac.getInstance("HmacSHA" + hashBits);
     mac.init(new SecretKeySpec(Files.readAllBytes(secret), mac.getAlgorithm()));
     assertArrayEquals(mac.doFinal(token.getSigningInput()), token.getSignature().decode());
-    assertTrue(token.verify(keys.verifier()));
+    assertTrue(token.verify(requireNonNull(keys.verifier())));
   }
 
-  /** Such a key would otherwise fail each login. The error ends with a command or an option. */
+  @Test
+  void anEmptyHmacSecretIsRejected() throws IOException {
+    Files.createFile(directory.resolve("secret"));
+    assertEquals(
+        "--auth-token: invalid key: the HMAC secret is empty",
+        assertThrows(IOException.class, () -> read("HS256", "priv-key=@secret")).getMessage());
+  }
+
+  /** The warning ends with a command or an option. */
   @ParameterizedTest
   @CsvSource({
-    "HS256, echo short, 'the HMAC secret is shorter than 32 bytes; create one with `openssl rand -base64 32`'",
     "RS256, openssl genrsa 512, the RSA key is too short for RS256; create one with `openssl genrsa 2048`",
     "PS512, openssl genrsa 1024, the RSA key is too short for PS512; create one with `openssl genrsa 2048`",
     "ES256, openssl ecparam -name secp384r1 -genkey, the key is on another curve; set sign-method=ES384"
   })
-  void anUnusableKeyIsRejectedWithARemedy(String method, String command, String error)
+  void anUnusableKeyIsLoggedWithARemedy(String method, String command, String error)
       throws Exception {
     shell(command + " >key");
+    Logger logger = (Logger) LoggerFactory.getLogger(JwtKeys.class);
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    log.start();
+    logger.addAppender(log);
+    try {
+      assertEquals(new JwtKeys(null, null), read(method, "priv-key=@key"));
+    } finally {
+      logger.detachAppender(log);
+    }
     assertEquals(
-        "--auth-token: invalid key: " + error,
-        assertThrows(IOException.class, () -> read(method, "priv-key=@key")).getMessage());
+        List.of("--auth-token: every login will fail, because " + error),
+        log.list.stream().map(ILoggingEvent::getFormattedMessage).toList());
     String corrected = method;
     if (error.endsWith("`")) {
       shell(error.split("`", -1)[1] + " >key");
@@ -96,7 +127,7 @@ final class JwtKeysTest {
       corrected = error.substring(error.indexOf('=') + 1);
     }
     JwtKeys keys = read(corrected, "priv-key=@key");
-    assertTrue(sign(corrected, keys).verify(keys.verifier()));
+    assertTrue(sign(corrected, keys).verify(requireNonNull(keys.verifier())));
   }
 
   private JwtKeys read(String method, String key) throws IOException {

@@ -203,15 +203,30 @@ final class JwtTokenProviderTest {
   }
 
   @Test
+  void acceptsTheOptionsThatEtcdStartsWith() {
+    String flag = "jwt,sign-method=RS256,pub-key=x";
+    assertEquals(JwtOptions.parse(flag), JwtOptions.parse(flag + ",color=red,ttl="));
+    assertEquals(Duration.ZERO, JwtOptions.parse(flag + ",ttl=0").ttl());
+    assertEquals(Duration.ofSeconds(-1), JwtOptions.parse(flag + ",ttl=-1s").ttl());
+  }
+
+  @Test
+  void anUnusableKeyAcceptsNoToken() throws Exception {
+    JwtOptions options = options("RS256", "RSA", "-");
+    JwtTokenProvider tokens =
+        new JwtTokenProvider(options, new JwtKeys(null, null), Clock.systemUTC());
+    String token = tokens.sign("root", 1, Objects.requireNonNull(JwtKeys.read(options).signer()));
+    assertEquals(INVALID, authenticate(tokens, token));
+  }
+
+  @Test
   void rejectsInvalidOptions() throws Exception {
     for (String invalid :
         new String[] {
           "jwt",
           "jwt,sign-method=RS256",
           "jwt,sign-method=none,pub-key=x",
-          "jwt,sign-method=RS256,pub-key=x,color=red",
           "jwt,sign-method=RS256,pub-key=x,ttl=soon",
-          "jwt,sign-method=RS256,pub-key=x,ttl=0s",
           "jwt,pub-key=x",
           "jwt,x"
         }) {
