@@ -18,8 +18,8 @@ import java.io.IOException;
  * #heapBytes} first. Stateless.
  */
 public final class MessageParser {
-  /** Protobuf's default recursion limit. */
-  public static final int MAX_DEPTH = 100;
+  /** The nesting that every release decodes from the Raft log. More needs a feature level. */
+  public static final int MAX_DEPTH = 200;
 
   /** A string with its array, or a message without its fields, and a place in a list. */
   private static final int OBJECT_BYTES = 48;
@@ -31,6 +31,7 @@ public final class MessageParser {
       throws InvalidProtocolBufferException {
     @SuppressWarnings("unchecked") // the prototype is a T
     Parser<T> parser = (Parser<T>) prototype.getParserForType();
+    input.setRecursionLimit(MAX_DEPTH);
     T message = DiscardUnknownFieldsParser.wrap(parser).parseFrom(input);
     input.checkLastTagWas(0);
     return message;

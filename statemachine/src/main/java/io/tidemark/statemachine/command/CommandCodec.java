@@ -57,7 +57,7 @@ final class CommandCodec {
   static final int HEADER_BYTES = 5;
 
   /**
-   * Twice the nesting depth that the API layer accepts. An accepted request that could not be
+   * At least the nesting depth that the API layer accepts. An accepted request that could not be
    * decoded from the log would stop every member.
    */
   private static final int MAX_MESSAGE_DEPTH = 200;

@@ -54,7 +54,7 @@ final class JsonRequestTranscoder {
                 : new InputStreamReader(text.newInput(), StandardCharsets.UTF_8));
   }
 
-  /** Converts one value of a {@link JsonValueSplitter}, which has limited its nesting. */
+  /** Converts one value of a {@link JsonValueSplitter}, which has bounded its nesting. */
   static ByteString transcode(ByteString text, Descriptor type) throws BadRequestException {
     try {
       return new JsonRequestTranscoder(text).readMessage(type, 0);

@@ -12,7 +12,7 @@ final class JsonValueSplitter {
    * JSON nesting beyond which a body is rejected; deeper than any message that protobuf's parser
    * accepts.
    */
-  private static final int MAX_DEPTH = 256;
+  private static final int MAX_DEPTH = 512;
 
   /**
    * A longer string must be ASCII, as base64 is. One other character would double the size of each

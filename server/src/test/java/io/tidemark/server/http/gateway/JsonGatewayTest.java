@@ -158,7 +158,7 @@ class JsonGatewayTest {
     put("deep", ByteString.EMPTY);
     String get = "{\"request_range\":{\"key\":\"" + base64("deep") + "\"}}";
     StringBuilder accepted = new StringBuilder();
-    for (int depth = 1; depth <= 60; depth++) {
+    for (int depth = 1; depth <= 110; depth++) {
       String json =
           "{\"success\":[{\"request_txn\":".repeat(depth)
               + "{\"success\":["
@@ -173,7 +173,7 @@ class JsonGatewayTest {
         assertEquals(400, response.statusCode(), response.body());
       }
     }
-    assertEquals("+".repeat(49) + "-".repeat(11), accepted.toString());
+    assertEquals("+".repeat(99) + "-".repeat(11), accepted.toString());
   }
 
   @Test
