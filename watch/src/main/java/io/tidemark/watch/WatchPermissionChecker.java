@@ -2,6 +2,8 @@ package io.tidemark.watch;
 
 import java.util.LinkedHashSet;
 import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Cancels the watchers whose clients have lost read permission.
@@ -13,9 +15,13 @@ import java.util.Set;
  * <p>Confined to the dispatcher thread, except for {@link #requestCheck}, which is thread-safe.
  */
 final class WatchPermissionChecker {
+  private static final Logger LOG = LoggerFactory.getLogger(WatchPermissionChecker.class);
   private final WatcherRegistry registry;
   private final Set<WatchStream> streams = new LinkedHashSet<>();
   private volatile boolean requested;
+
+  /** The watchers of the current stream that have been canceled. */
+  private int canceled;
 
   WatchPermissionChecker(WatcherRegistry registry) {
     this.registry = registry;
@@ -40,7 +46,16 @@ final class WatchPermissionChecker {
     }
     requested = false;
     for (WatchStream stream : streams) {
+      canceled = 0;
       stream.watchers.forEach(this::check);
+      if (canceled > 0) {
+        LOG.atWarn()
+            .addKeyValue("client", stream.owner())
+            .addKeyValue("watchers", canceled)
+            .log(
+                "canceled watches without read permission, because authentication was enabled or"
+                    + " access was revoked; the client must watch again as a permitted user");
+      }
     }
   }
 
@@ -49,6 +64,7 @@ final class WatchPermissionChecker {
         watcher.isActive() ? watcher.stream.authorizer.denialReason(watcher.spec.range()) : null;
     if (denialReason != null) {
       registry.cancelWithReason(watcher, denialReason);
+      canceled++;
     }
   }
 }
