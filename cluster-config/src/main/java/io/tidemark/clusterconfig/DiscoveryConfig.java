@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * The {@code --discovery-*} flags of etcd's v3 discovery. Immutable.
  *
  * @param token identifies the cluster in the discovery service; also used as the cluster token
- * @param endpoints client URLs of the discovery service, {@code http} or {@code https}; not empty
+ * @param endpoints client URLs of the discovery service; not empty
  * @param dialTimeout timeout for establishing a connection; zero for none
  * @param requestTimeout timeout of one request; positive
  * @param keepaliveTime idle time before an HTTP/2 ping; zero disables pings
@@ -52,7 +52,11 @@ public record DiscoveryConfig(
       return null;
     }
     requireTogether(flags, "discovery-cert", "discovery-key");
-    requireTogether(flags, "discovery-user", "discovery-password");
+    String user = flags.string("discovery-user");
+    if (user.isEmpty() != flags.string("discovery-password").isEmpty()) {
+      flags.addWarning("--discovery-user and --discovery-password are ignored unless both are set");
+      user = "";
+    }
     Duration requestTimeout = flags.duration("discovery-request-timeout");
     if (requestTimeout.isZero()) {
       flags.addInvalidValue("discovery-request-timeout", "must be positive");
@@ -74,7 +78,7 @@ public record DiscoveryConfig(
         flags.path("discovery-cert"),
         flags.path("discovery-key"),
         flags.path("discovery-cacert"),
-        flags.string("discovery-user"),
+        user,
         flags.string("discovery-password"));
   }
 
@@ -94,7 +98,7 @@ public record DiscoveryConfig(
       String text = item.trim().replaceFirst("/$", "");
       List<URI> url =
           Urls.parse(text.contains("://") ? text : defaultScheme + text, new ArrayList<>());
-      if (url.isEmpty() || Urls.isUnix(url.get(0))) {
+      if (url.isEmpty()) {
         flags.addInvalidValue(
             "discovery-endpoints",
             "\"" + item + "\" is not HOST:PORT, http://HOST:PORT or https://HOST:PORT");

@@ -78,8 +78,6 @@ final class DiscoveryConfigTest {
     Map.of(
             "--discovery-key=k",
             "both --discovery-cert and --discovery-key must be set",
-            "--discovery-user=u:p",
-            "both --discovery-user and --discovery-password must be set",
             "--discovery-request-timeout=0s",
             "invalid value \"0s\" for flag -discovery-request-timeout: must be positive",
             "--initial-cluster=default=http://localhost:2380",
@@ -92,8 +90,19 @@ final class DiscoveryConfigTest {
   }
 
   @Test
+  void incompleteCredentialsAreIgnoredWithAWarning() {
+    for (String flag : List.of("--discovery-user=u", "--discovery-password=p")) {
+      ConfigResult.Valid read = ConfigTestUtils.valid(Map.of(), TOKEN, ENDPOINTS, flag);
+      assertEquals("", Objects.requireNonNull(read.config().discovery()).user());
+      assertEquals(
+          List.of("--discovery-user and --discovery-password are ignored unless both are set"),
+          read.warnings());
+    }
+  }
+
+  @Test
   void malformedEndpointsAreRejected() {
-    for (String endpoint : List.of("", "a", "http://a:1/v3", "unix:///run/a")) {
+    for (String endpoint : List.of("", "a", "http://a:1/v3")) {
       assertError(
           "invalid value \"b:2,%s\" for flag -discovery-endpoints: \"%s\" is not HOST:PORT,"
                   .formatted(endpoint, endpoint)

@@ -16,7 +16,6 @@ import io.tidemark.server.preflight.DataDirValidator;
 import io.tidemark.server.transport.tls.SelfSignedCertificates;
 import java.io.IOException;
 import java.net.URI;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
@@ -31,9 +30,6 @@ import org.slf4j.LoggerFactory;
  */
 final class MemberBootstrap {
   private static final Logger LOG = LoggerFactory.getLogger(MemberBootstrap.class);
-
-  /** Long enough to outlast a restart of the discovery service. */
-  private static final Duration DISCOVERY_RETRY_TIMEOUT = Duration.ofMinutes(1);
 
   private MemberBootstrap() {}
 
@@ -67,8 +63,7 @@ final class MemberBootstrap {
       return config;
     }
     return config.withInitialCluster(
-        Discovery.join(
-            discovery, config.name(), config.urls().advertisePeer(), DISCOVERY_RETRY_TIMEOUT));
+        Discovery.join(discovery, config.name(), config.urls().advertisePeer()));
   }
 
   private static void ensureSelfSignedCertificates(MemberConfig config) throws IOException {

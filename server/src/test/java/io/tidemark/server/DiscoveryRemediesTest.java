@@ -16,7 +16,6 @@ import io.tidemark.server.testing.SingleMemberCluster;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -98,10 +97,7 @@ final class DiscoveryRemediesTest {
     };
     ConfigResult.Valid valid = (ConfigResult.Valid) MemberConfigReader.read(flags, Map.of());
     return Discovery.join(
-            requireNonNull(valid.config().discovery()),
-            name,
-            List.of(URI.create(url)),
-            Duration.ofMinutes(1))
+            requireNonNull(valid.config().discovery()), name, List.of(URI.create(url)))
         .keySet();
   }
 

@@ -27,7 +27,6 @@ import java.io.InterruptedIOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -238,16 +237,35 @@ final class DiscoveryTest {
   }
 
   @Test
-  void unreachableEndpointsAreNamedWithTheirErrors() {
-    String closed = freeUrl();
-    MemberConfig config = config("a", A, "--discovery-endpoints=" + closed);
-    String message = message(assertThrows(IOException.class, () -> join(config, Duration.ZERO)));
-    assertTrue(
-        message.matches(
-            "discovery: no endpoint of the discovery service is usable: \\{"
-                + closed
-                + "=.*Connection refused.*\\}; check that the service is running, .*"),
-        message);
+  void anUnreachableServiceIsRetriedUntilItStarts() throws Exception {
+    String url = freeUrl();
+    MemberConfig late =
+        SingleMemberCluster.config(data.resolve("late"), List.of(), "--listen-client-urls=" + url);
+    try (SingleMemberCluster started = SingleMemberCluster.start(late)) {
+      put(started.channel, "_config/size", "1");
+    }
+    log.clear();
+    MemberConfig config = config("a", A, "--discovery-endpoints=" + url);
+    Future<Map<String, List<URI>>> waiting = threads.submit(() -> join(config));
+    assertTrue(log.take().startsWith("request to the discovery service failed; retrying"));
+    try (SingleMemberCluster started = SingleMemberCluster.start(late)) {
+      assertEquals(List.of("a"), List.copyOf(waiting.get().keySet()));
+      assertEquals(1, range(started, key("members")).getCount());
+    }
+  }
+
+  @Test
+  void theServiceMayListenOnAUnixSocket() throws Exception {
+    String url = "unix://" + data.resolve("socket");
+    String listen = "--listen-client-urls=http://127.0.0.1:0," + url;
+    try (SingleMemberCluster local =
+        SingleMemberCluster.start(
+            SingleMemberCluster.config(data.resolve("local"), List.of(), listen))) {
+      put(local.channel, "_config/size", "1");
+      assertEquals(
+          Map.of("a", List.of(URI.create(A))),
+          join(config("a", A, "--discovery-endpoints=" + url)));
+    }
   }
 
   @Test
@@ -333,16 +351,8 @@ final class DiscoveryTest {
   }
 
   private static Map<String, List<URI>> join(MemberConfig config) throws IOException {
-    return join(config, Duration.ofMinutes(2));
-  }
-
-  private static Map<String, List<URI>> join(MemberConfig config, Duration retryTimeout)
-      throws IOException {
     return Discovery.join(
-        Objects.requireNonNull(config.discovery()),
-        config.name(),
-        config.urls().advertisePeer(),
-        retryTimeout);
+        Objects.requireNonNull(config.discovery()), config.name(), config.urls().advertisePeer());
   }
 
   private String key(String suffix) {

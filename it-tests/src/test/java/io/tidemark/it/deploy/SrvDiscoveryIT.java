@@ -45,6 +45,7 @@ final class SrvDiscoveryIT {
                 "--srv-host=_etcd-server-a._tcp.example.test,n1.example.test,2380",
                 "--srv-host=_etcd-server-a._tcp.example.test,n2.example.test,2380",
                 "--srv-host=_etcd-server-a._tcp.example.test,n3.example.test,2380",
+                "--srv-host=_etcd-server-ssl-foreign._tcp.example.test,n1.notexample.test,2380",
                 "--srv-host=_etcd-server-ssl-tls._tcp.example.test,n1.example.test,2380"));
     for (String name : List.of("n1", "n2", "n3")) {
       VirtualNetwork.Host host = network.addHost(name + ".example.test");
@@ -91,15 +92,18 @@ final class SrvDiscoveryIT {
   void unusableRecordsFailTheStartAndLeaveNoState() {
     Map.of(
             List.of("--discovery-srv=example.test"),
-                "cannot find local etcd member \"n1\" in SRV records",
-            List.of("--discovery-srv=example.test", "--discovery-srv-name=tls"),
-                "need --peer-trusted-ca-file",
+            "cannot find local etcd member \"n1\" in SRV records",
+            List.of("--discovery-srv=example.test", "--discovery-srv-name=foreign"),
+            "need --peer-trusted-ca-file",
+            List.of("--discovery-srv=Example.test.", "--discovery-srv-name=tls"),
+            "list [https://n1.example.test:2380], but --initial-advertise-peer-urls",
             List.of(
-                    "--discovery-srv=example.test",
-                    "--discovery-srv-name=a",
-                    "--initial-advertise-peer-urls=https://n1.example.test:2380"),
-                "delete those records",
-            List.of("--discovery-srv=refused.invalid"), "error querying DNS SRV records")
+                "--discovery-srv=example.test",
+                "--discovery-srv-name=a",
+                "--initial-advertise-peer-urls=https://n1.example.test:2380"),
+            "delete those records",
+            List.of("--discovery-srv=refused.invalid"),
+            "error querying DNS SRV records")
         .forEach(
             (flags, error) -> {
               Result result =

@@ -14,6 +14,9 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfigReader;
 import io.tidemark.it.support.ClustersExtension;
@@ -28,12 +31,12 @@ import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.PortAllocator;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.WebSocket;
 import java.net.http.WebSocketHandshakeException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -44,6 +47,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.slf4j.LoggerFactory;
 
 /** Follows the remedies for TLS files, origins, host names and passwords that are not accepted. */
 @Tag("long")
@@ -132,29 +136,46 @@ class AccessRemediesIT {
     String endpoint = "--discovery-endpoints=" + httpsUrl;
     String ca = "--discovery-cacert=" + caFile();
     cluster.kill(0);
-    assertDiscoveryFails("check that the service is running", endpoint, ca);
+    assertDiscoveryRetries("Check that the service is running", endpoint, ca);
     restart();
-    assertDiscoveryFails(
+    assertDiscoveryRetries(
         "is running, --discovery-endpoints", "--discovery-endpoints=https://127.0.0.1:1", ca);
-    assertDiscoveryFails("the --discovery-* flags for TLS", endpoint);
-    assertDiscoveryFails("check --discovery-cacert", endpoint, ca + ".missing");
-    assertEquals(Set.of("a"), discover(TIMEOUT, endpoint, ca));
+    assertDiscoveryRetries("the --discovery-* flags for TLS", endpoint);
+    IOException error = assertThrows(IOException.class, () -> discover(endpoint, ca + ".missing"));
+    assertTrue(error.toString().contains("check --discovery-cacert"), error::toString);
+    assertEquals(Set.of("a"), discover(endpoint, ca));
   }
 
-  private static void assertDiscoveryFails(String remedy, String... flags) {
-    IOException error = assertThrows(IOException.class, () -> discover(Duration.ZERO, flags));
-    assertTrue(String.valueOf(error.getMessage()).contains(remedy), error::toString);
+  /** Interrupts the discovery once it has logged the remedy. */
+  private static void assertDiscoveryRetries(String remedy, String... flags) {
+    Logger logger = (Logger) LoggerFactory.getLogger(Discovery.class);
+    ListAppender<ILoggingEvent> log =
+        new ListAppender<>() {
+          @Override
+          protected void append(ILoggingEvent event) {
+            super.append(event);
+            Thread.currentThread().interrupt();
+          }
+        };
+    log.start();
+    logger.addAppender(log);
+    try {
+      assertThrows(InterruptedIOException.class, () -> discover(flags));
+    } finally {
+      logger.detachAppender(log);
+      var unused = Thread.interrupted();
+    }
+    assertTrue(log.list.get(0).getMessage().contains(remedy), log.list::toString);
   }
 
-  private static Set<String> discover(Duration timeout, String... flags) throws IOException {
+  private static Set<String> discover(String... flags) throws IOException {
     String[] all =
         Stream.concat(Stream.of("--discovery-token=t"), Stream.of(flags)).toArray(String[]::new);
     ConfigResult.Valid valid = (ConfigResult.Valid) MemberConfigReader.read(all, Map.of());
     return Discovery.join(
             Objects.requireNonNull(valid.config().discovery()),
             "a",
-            List.of(URI.create("http://a:1")),
-            timeout)
+            List.of(URI.create("http://a:1")))
         .keySet();
   }
 

@@ -62,14 +62,12 @@ public final class Discovery {
    * members have registered.
    *
    * @param peerUrls the member's advertised peer URLs
-   * @param retryTimeout how long to retry while every endpoint fails
    * @return the peer URLs by member name, in the order of registration
    * @throws InterruptedIOException if the thread is interrupted
-   * @throws IOException if the member cannot join the cluster or the discovery service is unusable;
-   *     the message gives the cause and the remedy
+   * @throws IOException if the member cannot join the cluster or the discovery service denies
+   *     access; the message gives the cause and the remedy
    */
-  public static Map<String, List<URI>> join(
-      DiscoveryConfig config, String name, List<URI> peerUrls, Duration retryTimeout)
+  public static Map<String, List<URI>> join(DiscoveryConfig config, String name, List<URI> peerUrls)
       throws IOException {
     Discovery discovery = new Discovery(config, name, peerUrls);
     Registration self = discovery.self;
@@ -77,12 +75,11 @@ public final class Discovery {
       throw new IOException(
           "discovery: cannot register the name \"" + name + "\"; use a --name without '=' or ','");
     }
-    return discovery.joinWithRetries(retryTimeout);
+    return discovery.joinWithRetries();
   }
 
-  private Map<String, List<URI>> joinWithRetries(Duration retryTimeout) throws IOException {
+  private Map<String, List<URI>> joinWithRetries() throws IOException {
     SslContext tls = DiscoveryClient.tls(config);
-    long deadline = 0;
     for (int round = 0; ; round++) {
       for (URI endpoint : config.endpoints()) {
         try (DiscoveryClient client = new DiscoveryClient(config, endpoint, round, tls)) {
@@ -91,18 +88,8 @@ public final class Discovery {
           if (Thread.currentThread().isInterrupted()) {
             throw new InterruptedIOException("discovery: interrupted");
           }
-          if (failures.isEmpty()) {
-            deadline = System.nanoTime() + retryTimeout.toNanos();
-          }
           recordFailure(endpoint, e.getStatus());
         }
-      }
-      if (System.nanoTime() - deadline >= 0) {
-        throw new IOException(
-            "discovery: no endpoint of the discovery service is usable: "
-                + failures
-                + "; check that the service is running, --discovery-endpoints, and the"
-                + " --discovery-* flags for TLS");
       }
       LockSupport.parkNanos(BACKOFF.toNanos());
     }
@@ -127,7 +114,9 @@ public final class Discovery {
       LOG.atWarn()
           .addKeyValue("endpoint", endpoint)
           .addKeyValue("error", error)
-          .log("request to the discovery service failed; retrying");
+          .log(
+              "request to the discovery service failed; retrying. Check that the service is"
+                  + " running, --discovery-endpoints, and the --discovery-* flags for TLS");
     }
   }
 

@@ -15,9 +15,15 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.epoll.EpollDomainSocketChannel;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AuthGrpc;
 import io.tidemark.api.etcdserverpb.AuthenticateRequest;
@@ -35,6 +41,7 @@ import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.clusterconfig.DiscoveryConfig;
 import io.tidemark.clusterconfig.tls.ClientTls;
 import io.tidemark.clusterconfig.types.HostPort;
+import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.mvcc.model.KeyRange;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -46,6 +53,7 @@ import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A gRPC client for one endpoint of the discovery service. Not thread-safe. Methods block, do not
@@ -56,6 +64,7 @@ final class DiscoveryClient implements AutoCloseable {
   private final DiscoveryConfig config;
   private final ManagedChannel connection;
   private Channel channel;
+  private @Nullable EventLoopGroup unixEventLoop;
 
   /** Added to the deadline of the first request, which also establishes the connection. */
   private Duration dialAllowance;
@@ -67,8 +76,7 @@ final class DiscoveryClient implements AutoCloseable {
    */
   DiscoveryClient(DiscoveryConfig config, URI endpoint, int round, SslContext tls) {
     NettyChannelBuilder builder =
-        NettyChannelBuilder.forAddress(resolve(HostPort.of(endpoint), round))
-            .overrideAuthority(endpoint.getRawAuthority())
+        newBuilder(endpoint, round)
             .withOption(
                 ChannelOption.CONNECT_TIMEOUT_MILLIS,
                 (int) Math.min(Integer.MAX_VALUE, config.dialTimeout().toMillis()));
@@ -80,12 +88,26 @@ final class DiscoveryClient implements AutoCloseable {
     }
     this.config = config;
     this.connection =
-        ("https".equals(endpoint.getScheme()) ? builder.sslContext(tls) : builder.usePlaintext())
-            .build();
+        (Urls.isTls(endpoint) ? builder.sslContext(tls) : builder.usePlaintext()).build();
     // Require a leader; otherwise a watch on a partitioned member would stay open without ever
     // receiving events.
     this.channel = withHeader(connection, "hasleader", "true");
     this.dialAllowance = config.dialTimeout();
+  }
+
+  private NettyChannelBuilder newBuilder(URI endpoint, int round) {
+    if (!Urls.isUnix(endpoint)) {
+      return NettyChannelBuilder.forAddress(resolve(HostPort.of(endpoint), round))
+          .overrideAuthority(endpoint.getRawAuthority());
+    }
+    unixEventLoop =
+        new MultiThreadIoEventLoopGroup(
+            1, new DefaultThreadFactory("tidemark-discovery", true), EpollIoHandler.newFactory());
+    return NettyChannelBuilder.forAddress(new DomainSocketAddress(Urls.address(endpoint)))
+        .overrideAuthority(Urls.serverName(endpoint))
+        .channelType(EpollDomainSocketChannel.class)
+        .eventLoopGroup(unixEventLoop)
+        .withOption(ChannelOption.SO_KEEPALIVE, null); // avoids a Netty warning
   }
 
   /**
@@ -211,6 +233,9 @@ final class DiscoveryClient implements AutoCloseable {
   @Override
   public void close() {
     connection.shutdownNow();
+    if (unixEventLoop != null) {
+      var unused = unixEventLoop.shutdownGracefully();
+    }
   }
 
   private KVGrpc.KVBlockingStub kv() {

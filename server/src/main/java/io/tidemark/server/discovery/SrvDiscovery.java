@@ -1,27 +1,20 @@
 package io.tidemark.server.discovery;
 
+import com.google.common.base.Ascii;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.model.BootstrapConfig;
 import io.tidemark.clusterconfig.model.TlsInfo;
 import io.tidemark.clusterconfig.types.PeerUrlMatcher;
+import io.tidemark.clusterconfig.types.SrvRecords;
 import io.tidemark.clusterconfig.types.Urls;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Hashtable;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
-import javax.naming.CompositeName;
-import javax.naming.Context;
-import javax.naming.NameNotFoundException;
-import javax.naming.NamingException;
-import javax.naming.directory.Attribute;
-import javax.naming.directory.DirContext;
-import javax.naming.directory.InitialDirContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,14 +41,17 @@ public final class SrvDiscovery {
         (bootstrap.srvName().isEmpty() ? "" : "-" + bootstrap.srvName())
             + "._tcp."
             + bootstrap.srvDomain();
-    List<URI> urls = new ArrayList<>(lookUp("https", "_etcd-server-ssl" + suffix));
+    List<URI> urls = new ArrayList<>(SrvRecords.lookUp("https", "_etcd-server-ssl" + suffix));
     TlsInfo tls = config.security().peer();
-    if (!urls.isEmpty() && tls.trustedCaFile() == null && !tls.autoTls()) {
+    if (tls.trustedCaFile() == null
+        && !tls.autoTls()
+        && !urls.stream().allMatch(url -> isInDomain(url, bootstrap.srvDomain()))) {
       // A forged record could name any host that has a certificate from a public CA.
       throw new IOException(
-          "--discovery-srv found https peer URLs, which need --peer-trusted-ca-file");
+          "--discovery-srv found https peer URLs outside its domain, which need"
+              + " --peer-trusted-ca-file");
     }
-    Set<URI> plaintext = lookUp("http", "_etcd-server" + suffix);
+    Set<URI> plaintext = SrvRecords.lookUp("http", "_etcd-server" + suffix);
     if (!plaintext.isEmpty() && config.urls().advertisePeer().stream().allMatch(Urls::isTls)) {
       // A forged record could add a member that needs no certificate.
       throw new IOException(
@@ -91,35 +87,9 @@ public final class SrvDiscovery {
     return cluster;
   }
 
-  /**
-   * Returns the URLs of a name's SRV records. Only a missing name is not an error: members that
-   * missed some records would bootstrap different clusters.
-   */
-  @SuppressWarnings("BanJNDI") // the DNS provider returns text, and deserializes nothing
-  private static Set<URI> lookUp(String scheme, String name) throws IOException {
-    Set<URI> urls = new TreeSet<>();
-    try {
-      DirContext dns =
-          new InitialDirContext(
-              new Hashtable<>(
-                  Map.of(Context.INITIAL_CONTEXT_FACTORY, "com.sun.jndi.dns.DnsContextFactory")));
-      try {
-        Attribute records =
-            dns.getAttributes(new CompositeName().add(name), new String[] {"SRV"}).get("SRV");
-        for (int i = 0; records != null && i < records.size(); i++) {
-          String[] fields =
-              records.get(i).toString().split(" ", -1); // priority, weight, port, target
-          urls.add(
-              URI.create(scheme + "://" + fields[3].replaceFirst("\\.$", "") + ":" + fields[2]));
-        }
-      } finally {
-        dns.close();
-      }
-    } catch (NameNotFoundException absent) {
-      return Set.of();
-    } catch (NamingException | IllegalArgumentException e) {
-      throw new IOException("error querying DNS SRV records for " + name + ": " + e, e);
-    }
-    return urls;
+  private static boolean isInDomain(URI url, String domain) {
+    return url.getHost() != null
+        && Ascii.toLowerCase("." + url.getHost())
+            .endsWith(Ascii.toLowerCase("." + domain.replaceFirst("\\.$", "")));
   }
 }
