@@ -84,15 +84,24 @@ public record MemberConfig(
             bootstrap.forceNewCluster(),
             bootstrap.srvDomain(),
             bootstrap.srvName());
+    return with(changed, limits);
+  }
+
+  /** Returns a copy with other limits. */
+  public MemberConfig withLimits(MemberLimits changed) {
+    return with(bootstrap, changed);
+  }
+
+  private MemberConfig with(BootstrapConfig newBootstrap, MemberLimits newLimits) {
     return new MemberConfig(
         name,
         dataDir,
         walDir,
         urls,
-        changed,
+        newBootstrap,
         discovery,
         raft,
-        limits,
+        newLimits,
         compaction,
         corruption,
         keepalive,

@@ -226,12 +226,21 @@ final class MemberConfigFactory {
         (int) flags.cappedOrDefault("compaction-batch-limit", MAX_COMPACTION_BATCH_LIMIT),
         flags.duration("compaction-sleep-interval"),
         (int) flags.cappedAt("max-txn-ops", Integer.MAX_VALUE),
-        flags.intInRange("max-request-bytes", 1, MemberLimits.MAX_REQUEST_BYTES_LIMIT),
+        maxRequestBytes(),
         streams == 0 ? MAX_UINT32 : streams,
         (int) flags.cappedAt("max-learners", Integer.MAX_VALUE),
         progressInterval(),
         flags.duration("warning-apply-duration"),
         flags.durationOrDefault("warning-unary-request-duration"));
+  }
+
+  private int maxRequestBytes() {
+    int limit = MemberLimits.MAX_REQUEST_BYTES_LIMIT;
+    if (flags.cappedAt("max-request-bytes", Long.MAX_VALUE) <= limit) {
+      return flags.intInRange("max-request-bytes", 1, limit);
+    }
+    flags.addWarning("--max-request-bytes is too large, " + limit + " is used");
+    return limit;
   }
 
   private long zeroOrAtLeast(String flag, long min) {

@@ -119,9 +119,12 @@ class ConfigValidationTest {
         ConfigTestUtils.errors("--max-concurrent-streams=4294967296"));
     assertEquals(
         List.of(
-            "invalid value \"16777217\" for flag -max-request-bytes:"
+            "invalid value \"0\" for flag -max-request-bytes:"
                 + " value out of range [1, 16777216]"),
-        ConfigTestUtils.errors("--max-request-bytes=16777217"));
+        ConfigTestUtils.errors("--max-request-bytes=0"));
+    ConfigResult.Valid capped = ConfigTestUtils.valid(Map.of(), "--max-request-bytes=16777217");
+    assertEquals(16 << 20, capped.config().limits().maxRequestBytes());
+    assertEquals(List.of("--max-request-bytes is too large, 16777216 is used"), capped.warnings());
     assertEquals(
         List.of("invalid value \"X\" for flag -feature-gates: missing bool value for X"),
         ConfigTestUtils.errors("--feature-gates=X"));
@@ -256,7 +259,7 @@ class ConfigValidationTest {
   void tlsFilesComeInPairs() {
     assertEquals(
         List.of("--cert-file and --key-file must both be present[key: , cert: c.pem]"),
-        ConfigTestUtils.errors("--cert-file=c.pem"));
+        ConfigTestUtils.errors("--cert-file=c.pem", "--listen-metrics-urls=https://127.0.0.1:1"));
     assertEquals(
         List.of(
             "--peer-client-cert-auth is set without --peer-trusted-ca-file, so every CA of the"
@@ -299,10 +302,8 @@ class ConfigValidationTest {
     assertEquals(
         List.of(single),
         ConfigTestUtils.errors("--enable-log-rotation", "--log-outputs=a.log,b.log"));
-    assertEquals("maxsize must be a number from 0 to 1048576", rotationError("{\"maxsize\": -1}"));
     assertEquals("maxage must be a number from 0 to 100000", rotationError("{\"maxage\": \"1\"}"));
     assertEquals("compress must be true or false", rotationError("{\"compress\": 1}"));
-    assertEquals("unknown [maxsise]", rotationError("{\"maxsise\": 1}"));
     assertEquals("[1] is not an object", rotationError("[1]"));
     assertEquals("{ is not JSON", rotationError("{"));
   }

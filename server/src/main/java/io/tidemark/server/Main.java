@@ -25,7 +25,6 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.security.Security;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -165,20 +164,17 @@ public final class Main {
                 .log(UNCAUGHT_MESSAGE);
           });
       valid.warnings().forEach(log::warn);
-      int maxRequestBytes = valid.config().limits().maxRequestBytes();
-      MemoryBudget memory = RaftConfigMapper.memoryBudget(valid.config().limits());
-      if (maxRequestBytes > MemberLimits.DEFAULT_MAX_REQUEST_BYTES) {
-        Optional<String> problem =
-            MemoryValidator.validate(
-                maxRequestBytes, memory.heap().bytes(), MemoryBudget.maxDirectBytes());
-        if (problem.isPresent()) {
-          printToStderr(problem.get());
-          return EXIT_BAD_CONFIG;
-        }
-      }
+      MemberLimits configured = valid.config().limits();
+      MemberLimits limits =
+          configured.withMaxRequestBytes(
+              MemoryValidator.limitRequestBytes(
+                  configured.maxRequestBytes(),
+                  MemoryBudget.Heap.current().bytes(),
+                  MemoryBudget.maxDirectBytes(),
+                  log::warn));
       // Only warn, because a member with a light load stays far below its limits.
-      MemoryValidator.validate(memory).ifPresent(log::warn);
-      return run(valid.config(), log);
+      MemoryValidator.validate(RaftConfigMapper.memoryBudget(limits)).ifPresent(log::warn);
+      return run(valid.config().withLimits(limits), log);
     }
 
     @Override

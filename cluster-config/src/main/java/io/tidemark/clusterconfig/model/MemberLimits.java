@@ -43,8 +43,30 @@ public record MemberLimits(
    */
   public static final int MAX_REQUEST_BYTES_LIMIT = 16 << 20;
 
+  /**
+   * A request above the default limit needs a heap of this many times its size, on every member.
+   */
+  public static final int REQUESTS_IN_HEAP = 128;
+
   /** etcd's allowance for gRPC overhead ({@code grpcOverheadBytes}). */
   private static final int MESSAGE_OVERHEAD_BYTES = 512 * 1024;
+
+  /** Returns a copy with another limit on the size of a request, in bytes. */
+  public MemberLimits withMaxRequestBytes(int bytes) {
+    return new MemberLimits(
+        quotaBackendBytes,
+        memoryBytes,
+        storeMemoryBytes,
+        compactionBatchLimit,
+        compactionSleepInterval,
+        maxTxnOps,
+        bytes,
+        maxConcurrentStreams,
+        maxLearners,
+        watchProgressNotifyInterval,
+        warningApplyDuration,
+        warningUnaryRequestDuration);
+  }
 
   /** Returns the maximum size of a gRPC message: the largest request plus etcd's allowance. */
   public int maxMessageBytes() {

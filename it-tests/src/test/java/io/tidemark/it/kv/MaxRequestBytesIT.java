@@ -10,6 +10,7 @@ import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.MemberSpec;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -27,10 +28,15 @@ class MaxRequestBytesIT {
   @Test
   void membersWithTheDefaultLimitReplicateAndReplayTheLargestRequest() {
     String raised = "--max-request-bytes=" + MAX_FLAG_VALUE;
+    Map<String, String> heap = Map.of("TIDEMARK_JVM_FLAGS", "-Xmx2g");
     ProcessCluster cluster =
         clustersExtension.register(
             ClusterSpec.of(2)
-                .start(spec -> spec.name().equals("m0") ? spec.withFlags(raised) : spec));
+                .start(
+                    spec ->
+                        spec.name().equals("m0")
+                            ? spec.withFlags(raised)
+                            : spec.withEnvironment(heap)));
     ByteString value = ByteString.copyFrom(new byte[MAX_FLAG_VALUE - 100]);
     PutRequest put =
         PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).setValue(value).build();

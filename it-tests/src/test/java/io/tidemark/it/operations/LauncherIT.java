@@ -343,21 +343,6 @@ class LauncherIT {
     return flags;
   }
 
-  @Test
-  void aRequestLimitThatExceedsTheMemoryIsRejected() {
-    Result result =
-        singleMember(tidemark("--max-request-bytes=8388608"), PortAllocator.allocate())
-            .env(Map.of("TIDEMARK_JVM_FLAGS", "-Xmx512m"))
-            .run(TIMEOUT);
-    assertEquals(2, result.exitCode(), result::describe);
-    assertEquals(
-        "tidemark: --max-request-bytes=8388608 needs 1024 MiB of heap and 768 MiB of direct memory,"
-            + " but the JVM has 512 MiB and 512 MiB; lower the flag, or run the JVM with -Xmx1152m"
-            + " -XX:MaxDirectMemorySize=768m (in TIDEMARK_JVM_FLAGS or conf/jvm.options)\n",
-        result.err());
-    assertFalse(Files.exists(directory.resolve("m")), "data directory");
-  }
-
   /**
    * Libraries catch {@link OutOfMemoryError}, so without an explicit check the member would keep
    * running in a broken state.

@@ -180,16 +180,20 @@ class RemediesIT {
   }
 
   @Test
-  void theJvmFlagsInTheErrorAllowALargerRequestLimit() {
+  void theJvmFlagsInTheWarningAllowALargerRequestLimit() {
     ProcessCluster cluster = clusters.start(ClusterSpec.of(1));
     MemberProcess member = cluster.member(0);
     member.kill();
     MemberSpec spec = member.spec().withFlags("--max-request-bytes=8388608");
     member.setSpec(spec.withEnvironment(Map.of("TIDEMARK_JVM_FLAGS", "-Xmx512m")));
-    member.start();
+    cluster.restart(0);
     String flags = "-Xmx1152m -XX:MaxDirectMemorySize=768m";
-    awaitLog(member, "run the JVM with " + flags);
-    assertEquals(2, member.awaitExit(TIMEOUT));
+    awaitLog(
+        member, "so 4194304 is used; give the member more memory, or run the JVM with " + flags);
+    cluster.client(0).put("key", "v".repeat(4_190_000)).orThrow();
+    String error = cluster.client(0).put("key", "v".repeat(4_200_000)).toString();
+    assertTrue(error.contains("etcdserver: request is too large"), error);
+    member.kill();
     member.setSpec(spec.withEnvironment(Map.of("TIDEMARK_JVM_FLAGS", flags)));
     cluster.restart(0);
     cluster.client(0).put("key", "v".repeat(8_000_000)).orThrow();

@@ -1,7 +1,9 @@
 package io.tidemark.server.preflight;
 
+import io.tidemark.clusterconfig.model.MemberLimits;
 import io.tidemark.common.memory.MemoryBudget;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * Checks the JVM's memory limits against {@code --max-request-bytes}. A large request is copied
@@ -9,37 +11,48 @@ import java.util.Optional;
  * and each of them holds several requests. Thread-safe.
  */
 public final class MemoryValidator {
-  private static final int REQUESTS_IN_HEAP = 128;
   private static final long MIB = 1 << 20;
   private static final long MIN_HEAP_BYTES = 96 * MIB;
 
   private MemoryValidator() {}
 
   /**
-   * Returns a message with the cause and the remedy if a memory limit is too low. All arguments are
-   * in bytes.
+   * Returns the request limit, lowered to what the memory allows, but not below the default. All
+   * sizes are in bytes.
+   *
+   * @param warn receives the cause and the remedy if the limit is lowered
    */
-  public static Optional<String> validate(long maxRequestBytes, long heapBytes, long directBytes) {
-    long heapNeeded = REQUESTS_IN_HEAP * maxRequestBytes;
-    long directNeeded = MemoryBudget.REQUESTS_IN_NETWORK_BUFFERS * maxRequestBytes;
-    if (heapBytes >= heapNeeded && directBytes >= directNeeded) {
-      return Optional.empty();
+  public static int limitRequestBytes(
+      int maxRequestBytes, long heapBytes, long directBytes, Consumer<String> warn) {
+    long allowed =
+        Math.max(
+            MemberLimits.DEFAULT_MAX_REQUEST_BYTES,
+            Math.min(
+                heapBytes / MemberLimits.REQUESTS_IN_HEAP,
+                directBytes / MemoryBudget.REQUESTS_IN_NETWORK_BUFFERS));
+    if (maxRequestBytes <= allowed) {
+      return maxRequestBytes;
     }
+    long heapNeeded = (long) MemberLimits.REQUESTS_IN_HEAP * maxRequestBytes;
+    long directNeeded = (long) MemoryBudget.REQUESTS_IN_NETWORK_BUFFERS * maxRequestBytes;
     // Suggest an -Xmx above the need, because the serial and parallel GCs report a maximum heap of
     // up to a ninth less than -Xmx.
     long heapFlag = Math.max(heapBytes, heapNeeded + heapNeeded / 8);
-    return Optional.of(
+    warn.accept(
         String.format(
             "--max-request-bytes=%s needs %s MiB of heap and %s MiB of direct memory, but the JVM"
-                + " has %s MiB and %s MiB; lower the flag, or run the JVM with -Xmx%sm"
+                + " has %s MiB and %s MiB, so %s is used; give the member more memory, or"
+                + " run the JVM with -Xmx%sm"
                 + " -XX:MaxDirectMemorySize=%sm (in TIDEMARK_JVM_FLAGS or conf/jvm.options)",
             maxRequestBytes,
             ceilMib(heapNeeded),
             ceilMib(directNeeded),
             heapBytes / MIB,
             directBytes / MIB,
+            allowed,
             ceilMib(heapFlag),
             ceilMib(Math.max(directBytes, directNeeded))));
+    return (int) allowed;
   }
 
   /**

@@ -8,6 +8,7 @@ import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.clusterconfig.model.MemberLimits;
 import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.flow.Flow;
@@ -142,6 +143,13 @@ public final class BackendQuota implements Proposals {
       Command command, Flow flow, Executor callbackExecutor, CallScope scope) {
     Command request =
         command instanceof Command.Authenticated wrapper ? wrapper.command() : command;
+    if (isTooLargeForAPeer(request)) {
+      LOG.atWarn()
+          .addKeyValue("smallest-heap-bytes", memory.get().heap().bytes())
+          .log("request is too large for another member; give all members the same memory");
+      return CompletableFuture.completedFuture(
+          new ProposalResult.NotStarted(EtcdError.REQUEST_TOO_LARGE));
+    }
     Map<StoredState, Long> costs = new EnumMap<>(StoredState.class);
     for (StoredState kind : KINDS) {
       long quota = kind.quota(memory.get().heap());
@@ -166,6 +174,24 @@ public final class BackendQuota implements Proposals {
     Executor releaser =
         costs.containsKey(StoredState.LONG_KEYS) ? AFTER_MEASUREMENT : Runnable::run;
     return proposed.whenComplete((result, failure) -> releaser.execute(() -> release(costs)));
+  }
+
+  /** This member's own heap has already limited its {@code --max-request-bytes}. */
+  private boolean isTooLargeForAPeer(Command request) {
+    long heap = memory.get().heap().bytes();
+    return heap < ClusterMemory.LOCAL.heap().bytes()
+        && size(request)
+            > Math.max(
+                MemberLimits.DEFAULT_MAX_REQUEST_BYTES, heap / MemberLimits.REQUESTS_IN_HEAP);
+  }
+
+  private static int size(Command request) {
+    if (request instanceof Command.Put put) {
+      return put.request().getSerializedSize();
+    }
+    return request instanceof Command.Txn txn
+        ? txn.request().getSerializedSize()
+        : request.encode().size();
   }
 
   private long used(StoredState kind) {

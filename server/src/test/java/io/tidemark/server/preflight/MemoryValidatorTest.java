@@ -5,17 +5,28 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.concurrent.ThreadCounts;
 import io.tidemark.common.memory.MemoryBudget;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class MemoryValidatorTest {
   private static final long MIB = 1 << 20;
 
+  private final List<String> warnings = new ArrayList<>();
+
+  private int limit(long heapBytes, long directBytes) {
+    return MemoryValidator.limitRequestBytes(2 << 20, heapBytes, directBytes, warnings::add);
+  }
+
   @Test
-  void bothLimitsAreChecked() {
-    assertEquals(Optional.empty(), MemoryValidator.validate(MIB, 128 * MIB, 96 * MIB));
-    assertTrue(MemoryValidator.validate(MIB, 128 * MIB - 1, 96 * MIB).isPresent());
-    assertTrue(MemoryValidator.validate(MIB, 128 * MIB, 96 * MIB - 1).isPresent());
+  void eitherMemoryLimitLowersTheRequestLimitDownToItsDefault() {
+    assertEquals(2 * MIB, limit(256 * MIB, 192 * MIB));
+    assertEquals(List.of(), warnings);
+    assertEquals(2 * MIB - 1, limit(256 * MIB - 1, 192 * MIB));
+    assertEquals(2 * MIB - 1, limit(256 * MIB, 192 * MIB - 1));
+    assertEquals(3 * MIB / 2, limit(MIB, MIB));
+    assertEquals(3, warnings.size());
   }
 
   @Test
@@ -32,9 +43,11 @@ class MemoryValidatorTest {
 
   @Test
   void theRemedyLowersNeitherLimit() {
-    String direct = MemoryValidator.validate(MIB, 4096 * MIB, 64 * MIB).orElseThrow();
-    assertTrue(direct.contains("-Xmx4096m -XX:MaxDirectMemorySize=96m"), direct);
-    String heap = MemoryValidator.validate(MIB, 64 * MIB, 512 * MIB).orElseThrow();
-    assertTrue(heap.contains("-Xmx144m -XX:MaxDirectMemorySize=512m"), heap);
+    assertEquals(3 * MIB / 2, limit(4096 * MIB, 64 * MIB));
+    assertTrue(
+        warnings.get(0).contains("-Xmx4096m -XX:MaxDirectMemorySize=192m"), warnings::toString);
+    assertEquals(3 * MIB / 2, limit(64 * MIB, 512 * MIB));
+    assertTrue(
+        warnings.get(1).contains("-Xmx288m -XX:MaxDirectMemorySize=512m"), warnings::toString);
   }
 }

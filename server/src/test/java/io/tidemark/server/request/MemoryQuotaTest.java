@@ -88,6 +88,29 @@ final class MemoryQuotaTest {
   }
 
   @Test
+  void theSmallestHeapLimitsRequestsAboveTheDefaultSize() {
+    PutRequest put =
+        PutRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("k"))
+            .setValue(ByteString.copyFrom(new byte[1_600_000]))
+            .build();
+    heap = new MemoryBudget.Heap(128L * put.getSerializedSize(), heap.threads());
+    assertAccepted(new Command.Put(put));
+    heap = new MemoryBudget.Heap(heap.bytes() - 1, heap.threads());
+    List.of(
+            new Command.Put(put),
+            new Command.Txn(
+                TxnRequest.newBuilder()
+                    .addSuccess(RequestOp.newBuilder().setRequestPut(put))
+                    .build()),
+            changePassword(1_700_000))
+        .forEach(command -> assertRejected(EtcdError.REQUEST_TOO_LARGE, command));
+    heap = new MemoryBudget.Heap(3 << 20, heap.threads());
+    assertAccepted(
+        new Command.Put(put.toBuilder().setValue(put.getValue().substring(30_000)).build()));
+  }
+
+  @Test
   void usersAndRolesAreChargedUntilTheyAreDeleted() {
     EtcdError full = EtcdError.AUTH_QUOTA_EXCEEDED;
     Command grantRole =
