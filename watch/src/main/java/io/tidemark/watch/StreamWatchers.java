@@ -103,14 +103,9 @@ final class StreamWatchers {
     }
   }
 
-  /**
-   * Returns the heap bytes charged for the watchers and resets them to 0. Called when the stream
-   * closes.
-   */
-  long releaseBytes() {
-    long released = bytes;
-    bytes = 0;
-    return released;
+  /** Returns the heap of the watchers. */
+  long bytes() {
+    return bytes;
   }
 
   int activeCount() {

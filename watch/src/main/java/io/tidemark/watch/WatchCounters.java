@@ -4,7 +4,6 @@ import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.watch.model.WatchStats;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -18,27 +17,12 @@ final class WatchCounters {
 
   final AtomicInteger streams = new AtomicInteger();
 
-  /**
-   * The heap bytes of the watchers of all streams. A watcher that the server canceled counts until
-   * its client cancels it too or closes the stream.
-   */
-  private final AtomicLong watcherBytes = new AtomicLong();
-
   final LongAdder events = new LongAdder();
   final LongAdder compactCancels = new LongAdder();
   final LongAdder progressAllSent = new LongAdder();
   final LongAdder progressAllSkipped = new LongAdder();
   final LongAdder queueOverflows = new LongAdder();
   final LongAdder revisionsReadFromDisk = new LongAdder();
-
-  long watcherBytes() {
-    return watcherBytes.get();
-  }
-
-  void addWatcherBytes(ClientAccount client, long delta) {
-    watcherBytes.addAndGet(delta);
-    client.add(Usage.WATCHER_BYTES, delta);
-  }
 
   void onStateChange(ClientAccount client, WatcherState from, WatcherState to) {
     if (from != to) {

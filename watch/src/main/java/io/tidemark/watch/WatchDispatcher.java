@@ -200,6 +200,7 @@ final class WatchDispatcher implements WorkerLoop.Worker {
     for (int i = 0; i < MAX_REQUESTS_PER_STREAM; i++) {
       WatchStreamRequest request = stream.pollRequest();
       if (request == null) {
+        stream.checkFinished();
         return i;
       }
       requestHandler.handle(stream, request, now);

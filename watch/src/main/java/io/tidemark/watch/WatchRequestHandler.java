@@ -1,7 +1,5 @@
 package io.tidemark.watch;
 
-import io.tidemark.common.flow.ClientAccount;
-import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.history.WatchHistory;
 import io.tidemark.watch.model.WatchMessage;
@@ -17,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class WatchRequestHandler {
   static final String EMPTY_RANGE = "mvcc: watcher range is empty";
   static final String DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
-  static final String TOO_MANY_REQUESTS = "etcdserver: too many requests";
+
   static final String COMPACTED = "etcdserver: mvcc: required revision has been compacted";
 
   /** The minimum interval between two rounds of per-watcher progress responses on one stream. */
@@ -28,7 +26,7 @@ final class WatchRequestHandler {
   private final WatchCounters counters;
   private final ProgressNotifier progressNotifier;
   private final WatchPermissionChecker permissionChecker;
-  private final long maxWatcherBytes;
+
   private final long resumeIntervalNanos;
   private long nextSequence;
 
@@ -40,7 +38,7 @@ final class WatchRequestHandler {
     this.registry = registry;
     this.watchHistory = dependencies.watchHistory();
     this.counters = dependencies.counters();
-    this.maxWatcherBytes = dependencies.limits().maxWatcherBytes();
+
     this.resumeIntervalNanos = dependencies.limits().resumeInterval().toNanos();
     this.progressNotifier = progressNotifier;
     this.permissionChecker = permissionChecker;
@@ -53,7 +51,7 @@ final class WatchRequestHandler {
   /** Cancels the watchers of a closed stream and releases their resources. */
   void closeStream(WatchStream stream) {
     stream.watchers.forEach(registry::cancel);
-    counters.addWatcherBytes(stream.client(), -stream.watchers.releaseBytes());
+    stream.memory.tryResize(0);
     progressNotifier.remove(stream);
     permissionChecker.remove(stream);
   }
@@ -90,7 +88,7 @@ final class WatchRequestHandler {
       sendQueue.enqueueCreated(new WatchMessage.Created(id, revision));
       watchers.add(watcher, revision);
       permissionChecker.add(stream);
-      counters.addWatcherBytes(stream.client(), watcher.bytes());
+
       registry.compact(watchHistory.compactRevision());
       if (start > 0 && start < registry.compactRevision()) {
         registry.cancelCompacted(watcher);
@@ -119,14 +117,13 @@ final class WatchRequestHandler {
       if (spec.watchId() != 0 && watchers.isIdInUse(spec.watchId())) {
         return DUPLICATE_ID;
       }
-      // Concurrent requests may exceed the limit by one watcher for each other dispatcher.
-      long freeBytes = maxWatcherBytes - counters.watcherBytes() - Watcher.bytes(range);
-      if (!ClientAccount.isWithinShare(stream.client().get(Usage.WATCHER_BYTES), freeBytes)) {
-        stream.client().add(Usage.REJECTIONS, 1);
-        return TOO_MANY_REQUESTS;
-      }
+
       // Permissions may have changed while the request was queued.
-      return stream.authorizer.denialReason(range);
+      String denial = stream.authorizer.denialReason(range);
+      if (denial == null && !stream.memory.tryResize(watchers.bytes() + Watcher.bytes(range))) {
+        return WatcherMemory.EXHAUSTED;
+      }
+      return denial;
     }
 
     @Override
@@ -139,7 +136,7 @@ final class WatchRequestHandler {
     public void cancel(WatchStreamRequest.Cancel request) {
       Watcher watcher = watchers.remove(request.watchId());
       if (watcher != null) {
-        counters.addWatcherBytes(stream.client(), -watcher.bytes());
+        stream.memory.tryResize(watchers.bytes());
         registry.cancel(watcher);
         sendQueue.enqueueCanceled(
             new WatchMessage.Canceled(watcher.id, watchHistory.revision()),

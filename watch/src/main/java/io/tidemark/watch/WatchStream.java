@@ -38,6 +38,7 @@ public final class WatchStream implements AutoCloseable {
   private final String owner;
   private final WatchSendQueue sendQueue;
   private final WatchCounters counters;
+  private final Runnable onOutbound;
   private final Consumer<WatchStream> dispatcher;
 
   /** Confined to the dispatcher thread. */
@@ -46,6 +47,9 @@ public final class WatchStream implements AutoCloseable {
   final WatchAuthorizer authorizer;
 
   volatile boolean unrequestedFragmentsAllowed;
+  volatile WatcherMemory memory = WatcherMemory.UNLIMITED;
+  private volatile boolean halfClosed;
+  private volatile boolean finished;
 
   /** The client, and the highest priority of the watchers that the stream has requested. */
   private volatile Flow flow;
@@ -85,6 +89,7 @@ public final class WatchStream implements AutoCloseable {
     this.authorizer = authorizer;
     this.watchers = new StreamWatchers(hashSeed);
     this.counters = counters;
+    this.onOutbound = onOutbound;
     this.flow = new Flow(limits.defaultClient(), Priority.NORMAL);
     this.dispatcher = dispatcher;
     this.sendQueue = new WatchSendQueue(limits, onOutbound, this::onDrained);
@@ -103,6 +108,11 @@ public final class WatchStream implements AutoCloseable {
       replacement.client().add(Usage.WATCH_STREAMS, 1);
       sendQueue.setClient(replacement.client());
     }
+  }
+
+  /** Sets the limit for the watchers. Must be called before the first request. */
+  public void setMemory(WatcherMemory memory) {
+    this.memory = memory;
   }
 
   /** Returns the stream's client, with the highest priority of its watchers. */
@@ -153,6 +163,38 @@ public final class WatchStream implements AutoCloseable {
    */
   public void requestProgressAll() {
     enqueueRequest(new WatchStreamRequest.Progress());
+  }
+
+  /** Declares that the client will send no more requests. Its watchers continue. */
+  public void halfClose() {
+    halfClosed = true;
+    schedule();
+  }
+
+  /**
+   * Returns whether no more messages will be queued, because the stream is half-closed and all its
+   * watchers have ended. The {@code onOutbound} callback signals that.
+   */
+  public boolean isFinished() {
+    return finished;
+  }
+
+  /** Called by the dispatcher, which may have yet to queue the watcher's last message. */
+  void onWatcherEnded() {
+    if (halfClosed && watchers.activeCount() == 0 && !isClosed()) {
+      schedule();
+    }
+  }
+
+  /** Called by the dispatcher between requests. */
+  void checkFinished() {
+    synchronized (this) {
+      if (!halfClosed || !requestQueue.isEmpty() || watchers.activeCount() > 0) {
+        return;
+      }
+    }
+    finished = true;
+    onOutbound.run();
   }
 
   /** Returns whether the transport may submit another request now. */
@@ -292,7 +334,7 @@ public final class WatchStream implements AutoCloseable {
   /** Schedules the stream again if the dispatcher left requests unprocessed. */
   void rescheduleIfRequestsPending() {
     synchronized (this) {
-      if (requestQueue.isEmpty()) {
+      if (requestQueue.isEmpty() && !halfClosed) {
         return;
       }
     }

@@ -169,6 +169,9 @@ final class WatcherRegistry {
     watcher.setState(to);
     counters.onStateChange(watcher.stream.client(), from, to);
     watcher.stream.watchers.onStateChange(watcher, from, to);
+    if (to == WatcherState.ENDED) {
+      watcher.stream.onWatcherEnded();
+    }
     addToGroup(watcher);
   }
 

@@ -27,7 +27,6 @@ final class RandomWatchWorkload {
         8 << random.nextInt(4),
         1_000 << random.nextInt(4),
         random.nextInt(4) == 0 ? 6_000 : 1 << 20,
-        1 << 24,
         300 << random.nextInt(3),
         1 + random.nextInt(8),
         200 << random.nextInt(3),

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.concurrent.ThreadCounts;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchOptions;
@@ -28,16 +30,7 @@ final class SlowWatcherTest {
   private static WatchTestHarness withRing(long bytes) {
     return new WatchTestHarness(
         new WatchLimits(
-            bytes,
-            16,
-            1 << 20,
-            1 << 20,
-            1 << 24,
-            1_024,
-            5,
-            600,
-            Duration.ofSeconds(1),
-            Duration.ZERO));
+            bytes, 16, 1 << 20, 1 << 20, 1_024, 5, 600, Duration.ofSeconds(1), Duration.ZERO));
   }
 
   private static WatchLimits limits(int ringRevisions, long streamBytes, long serverBytes) {
@@ -46,7 +39,6 @@ final class SlowWatcherTest {
         ringRevisions,
         streamBytes,
         serverBytes,
-        1 << 24,
         1_024,
         5,
         600,
@@ -304,8 +296,9 @@ final class SlowWatcherTest {
   void queuesGetAShareOfTheHeap() {
     assertEquals(12 << 20, WatchLimits.forHeapSize(256 << 20).maxTotalQueueBytes());
     assertEquals(256 << 20, WatchLimits.forHeapSize(8L << 30).maxTotalQueueBytes());
-    long million = 1_000_000 * Watcher.bytes(WatchTestHarness.key("registry/pods/123456"));
-    assertTrue(million <= WatchLimits.forHeapSize(4L << 30).maxWatcherBytes());
+    long million = 1_000_000 * Watcher.bytes(A);
+    assertTrue(
+        million <= new MemoryBudget.Heap(2L << 30, ThreadCounts.current()).clientBytes() / 2);
   }
 
   @Test

@@ -34,7 +34,6 @@ final class WatchConcurrencyTest {
             512,
             16_384,
             1 << 20,
-            1 << 24,
             4_096,
             100,
             1 << 20,

@@ -1,16 +1,19 @@
 package io.tidemark.watch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
 import io.tidemark.watch.model.WatchStats;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 /** Tests creating and canceling watchers: IDs, start revisions, rejections and response order. */
@@ -175,39 +178,41 @@ final class WatchCreateTest {
 
   @Test
   void rejectsWatchersBeyondMemoryLimit() {
-    String rejected = "rejected @2 etcdserver: too many requests";
-    // The limit is 3.5 watchers, because a client must leave some of it free.
-    WatchTestHarness full = new WatchTestHarness(WatchLimits.forHeapSize(28 * Watcher.bytes(A)));
-    full.put("a", "1");
-    VerifyingWatchClient first = full.newClient();
-    first.create(WatchTestHarness.watch(A, 0));
-    first.create(WatchTestHarness.watch(A, 0));
-    full.runUntilIdle();
-    VerifyingWatchClient second = full.newClient();
-    second.create(WatchTestHarness.watch(A, 0));
-    second.create(WatchTestHarness.watch(A, 0));
-    full.runUntilIdle();
-    assertEquals(List.of("created 0 @2", rejected), second.readAll());
-    first.cancel(0);
-    full.runUntilIdle();
-    second.create(WatchTestHarness.watch(A, 0));
-    second.create(WatchTestHarness.watch(A, 0));
-    full.runUntilIdle();
-    assertEquals(List.of("created 1 @2", rejected), second.readAll());
-    for (VerifyingWatchClient stream : List.of(first, second)) {
-      full.removeClient(stream);
-      stream.stream().close();
-      full.runUntilIdle();
+    String rejected = "rejected @1 etcdserver: too many requests";
+    AtomicLong held = new AtomicLong();
+    stream.stream().setMemory(bytes -> bytes <= 2 * Watcher.bytes(A) && held.getAndSet(bytes) >= 0);
+    for (int i = 0; i < 3; i++) {
+      stream.create(WatchTestHarness.watch(A, 0));
     }
-    VerifyingWatchClient third = full.newClient();
-    for (int i = 0; i < 4; i++) {
-      third.create(WatchTestHarness.watch(A, 0));
-    }
-    full.runUntilIdle();
-    assertEquals(
-        List.of("created 0 @2", "created 1 @2", "created 2 @2", rejected), third.readAll());
-    full.put("a", "2");
-    full.checkComplete();
+    assertEquals(List.of("created 0 @1", "created 1 @1", rejected), responses());
+    stream.cancel(0);
+    assertEquals(List.of("canceled 0 @1"), responses());
+    assertEquals(Watcher.bytes(A), held.get());
+    stream.create(WatchTestHarness.watch(A, 0));
+    stream.create(WatchTestHarness.watch(A, 0));
+    assertEquals(List.of("created 2 @1", rejected), responses());
+    harness.put("a", "2");
+    harness.checkComplete();
+    harness.removeClient(stream);
+    stream.stream().close();
+    harness.runUntilIdle();
+    assertEquals(0, held.get());
+  }
+
+  @Test
+  void halfClosedStreamFinishesWithItsLastWatcher() {
+    harness.putRepeatedly("a", 5);
+    harness.compact(4);
+    WatchStream halfClosed = harness.store.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
+    halfClosed.create(WatchTestHarness.watch(A, 1));
+    stream.create(WatchTestHarness.watch(A, 0));
+    harness.runUntilIdle();
+    assertFalse(halfClosed.isFinished());
+    halfClosed.halfClose();
+    stream.stream().halfClose();
+    harness.runUntilIdle();
+    assertFalse(stream.stream().isFinished());
+    assertTrue(halfClosed.isFinished());
   }
 
   @Test

@@ -25,7 +25,6 @@ final class WatchFairnessTest {
           16,
           1 << 24,
           1 << 28,
-          1 << 24,
           1 << 20,
           10,
           1 << 20,
@@ -112,19 +111,5 @@ final class WatchFairnessTest {
     harness.stepDispatcher();
     assertEquals(1, quiet.get(Usage.SYNCED_WATCHERS));
     assertEquals(1_024, busy.get(Usage.SYNCED_WATCHERS));
-  }
-
-  @Test
-  void clientOverItsShareOfWatcherMemoryIsRejectedAlone() {
-    WatchTestHarness small =
-        new WatchTestHarness(WatchLimits.forHeapSize(8 * 90 * Watcher.bytes(A)));
-    ClientAccount greedy = watch(small, Priority.NORMAL, 2, 50, 0);
-    small.runUntilIdle();
-    ClientAccount other = watch(small, Priority.NORMAL, 1, 5, 0);
-    small.runUntilIdle();
-    assertEquals(80, greedy.get(Usage.SYNCED_WATCHERS));
-    assertEquals(80 * Watcher.bytes(A), greedy.get(Usage.WATCHER_BYTES));
-    assertEquals(20, greedy.get(Usage.REJECTIONS));
-    assertEquals(5, other.get(Usage.SYNCED_WATCHERS));
   }
 }

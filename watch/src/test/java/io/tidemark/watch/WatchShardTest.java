@@ -19,18 +19,6 @@ final class WatchShardTest {
   }
 
   @Test
-  void watcherLimitAppliesToAllShardsTogether() {
-    WatchTestHarness harness = twoShards(WatchLimits.forHeapSize(8 * Watcher.bytes(A)));
-    VerifyingWatchClient first = harness.newClient();
-    VerifyingWatchClient second = harness.newClient();
-    first.create(WatchTestHarness.watch(A, 0));
-    second.create(WatchTestHarness.watch(A, 0));
-    harness.runUntilIdle();
-    assertEquals(List.of("created 0 @1"), first.readAll());
-    assertEquals(List.of("rejected @1 etcdserver: too many requests"), second.readAll());
-  }
-
-  @Test
   void ringAndNotifiedRevisionFollowTheSlowestShard() {
     WatchTestHarness harness = twoShards(WatchLimits.defaults());
     harness.newClient();

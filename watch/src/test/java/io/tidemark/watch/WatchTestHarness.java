@@ -19,16 +19,7 @@ import java.util.List;
 final class WatchTestHarness {
   static final WatchLimits SMALL_LIMITS =
       new WatchLimits(
-          1 << 20,
-          16,
-          4_096,
-          1 << 20,
-          1 << 24,
-          1_024,
-          5,
-          600,
-          Duration.ofSeconds(1),
-          Duration.ZERO);
+          1 << 20, 16, 4_096, 1 << 20, 1_024, 5, 600, Duration.ofSeconds(1), Duration.ZERO);
 
   final WatchLimits limits;
   final InMemoryWatchHistory model;

@@ -25,13 +25,13 @@ public final class ClientAccount {
     SYNCED_WATCHERS,
     UNSYNCED_WATCHERS,
     VICTIM_WATCHERS,
-    /** The estimated heap of the watchers. */
-    WATCHER_BYTES,
+    /** The estimated heap of connections, long-lived calls and watchers. */
+    LONG_LIVED_BYTES,
     /** The estimated heap of the events in the send queues of watch streams. */
     WATCH_QUEUE_BYTES,
-    /** The estimated heap of open calls. */
+    /** The estimated heap of short calls and their requests. */
     CALL_BYTES,
-    /** The bytes of requests that are being received or processed. */
+    /** The bytes that the HTTP and WebSocket decoders hold. */
     INBOUND_BYTES,
     /** The declared size of large requests that are being received or processed. */
     ADMITTED_BYTES,

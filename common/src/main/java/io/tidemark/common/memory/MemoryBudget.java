@@ -98,7 +98,9 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
     return storeBytes - memtableBytes() * 3 / 2;
   }
 
-  /** Returns the network buffers for partially received requests, without their reserve of 25%. */
+  /**
+   * Returns the network buffers for partially received HTTP requests, without their reserve of 25%.
+   */
   public long inboundBytes() {
     return networkBytes / 4;
   }
@@ -114,8 +116,8 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
   }
 
   /**
-   * Divides the heap. The shares, with their spare capacity, add up to at most 7/8 of it, without
-   * the quotas for stored state. A cache has an upper limit too, because it stays full.
+   * Divides the heap. The pool for clients, the caches and queues, and one operation of the largest
+   * size fit into it together. A cache has an upper limit too, because it stays full.
    *
    * @param bytes the heap limit
    * @param threads the thread pools, among which some shares are divided
@@ -126,9 +128,12 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
       return new Heap(Runtime.getRuntime().maxMemory(), ThreadCounts.current());
     }
 
-    /** Returns the limit for open calls and their headers, without their reserve of 25%. */
-    public long callBytes() {
-      return bytes / 12;
+    /**
+     * Returns the pool for connections, streams, watchers, and calls with their requests, without
+     * its reserve of a sixteenth. The member needs 32 MiB without any client.
+     */
+    public long clientBytes() {
+      return Math.max(bytes / 4, (bytes - 32 * MIB) * 5 / 8);
     }
 
     /** Returns the limit on what requests grow by when they are decompressed and parsed. */
@@ -228,14 +233,6 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
     /** Returns the largest response that is built on the heap. One is built at a time. */
     public long largestReadBytes() {
       return bytes / 8;
-    }
-
-    /**
-     * Returns the limit for all watchers. On a large heap, they also get what the caches and queues
-     * with an upper limit leave.
-     */
-    public long watcherBytes() {
-      return bytes / 8 + Math.max(0, bytes - 2048 * MIB) / 4;
     }
 
     /** Returns the size of the ring of recent revisions. More processors fill it faster. */

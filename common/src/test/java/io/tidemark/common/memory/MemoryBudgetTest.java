@@ -31,20 +31,15 @@ class MemoryBudgetTest {
         Heap heap = budget.heap();
         assertTrue(heap.readBytes() >= MAX_REQUEST_BYTES, budget::toString);
         long shares =
-            heap.callBytes() * 5 / 4 * 17 / 16
-                + heap.proposalQueueBytes(MAX_REQUEST_BYTES)
+            heap.clientBytes() * 17 / 16
                 + heap.logSegmentBytes() * 5 / 2
                 + heap.recentWriteBytes() * 9 / 8
                 + heap.leaseCacheBytes()
-                + heap.readBytes() * 2 * heap.readThreads()
                 + heap.largestReadBytes()
-                + heap.watcherBytes()
                 + heap.watchRingBytes()
                 + heap.watchQueueBytes() * 3 / 2
-                + heap.catchUpBytes() * 2
-                + heap.smallRevisionsBytes()
-                + heap.largestRevisionBytes();
-        assertTrue(shares <= heap.bytes() * 7 / 8, budget::toString);
+                + heap.smallRevisionsBytes();
+        assertTrue(shares <= heap.bytes(), budget::toString);
       }
     }
   }

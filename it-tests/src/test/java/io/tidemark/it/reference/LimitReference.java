@@ -42,7 +42,7 @@ final class LimitReference {
   }
 
   static String memoryLimits() throws ReflectiveOperationException {
-    long perConnection = constant("server.transport.TransportLimits#HEAP_BYTES_PER_CONNECTION");
+    long perConnection = constant("server.transport.ClientConnection#HEAP_BYTES");
     String budgets = BUDGETS.stream().map(LimitReference::bytes).collect(Collectors.joining(" | "));
     return Markdown.row("Memory budget", budgets)
         + "|---".repeat(BUDGETS.size() + 1)
@@ -53,9 +53,12 @@ final class LimitReference {
         + row(
             "One revision, for a watch without fragments",
             heap -> bytes(heap.largestRevisionBytes()))
-        + row("Open calls and streams", heap -> bytes(heap.callBytes()))
-        + row("Watchers", heap -> bytes(heap.watcherBytes()))
-        + row("Client connections", heap -> count(heap.bytes() / perConnection));
+        + row(
+            "Connections, streams, watchers and requests together",
+            heap -> bytes(heap.clientBytes()))
+        + row(
+            "Client connections without TLS and streams",
+            heap -> count(heap.clientBytes() * 15 / 16 / perConnection));
   }
 
   /** The launcher gives the heap 3/8 of the budget. */

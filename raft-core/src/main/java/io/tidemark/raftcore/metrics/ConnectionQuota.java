@@ -52,8 +52,8 @@ public final class ConnectionQuota {
         .addKeyValue("remote-addr", remote)
         .addKeyValue("limit", limit)
         .log(
-            "rejected connection: too many open connections; the limit follows from the file"
-                + " descriptor limit (ulimit -n) and the heap size");
+            "rejected connection: too many open connections; raise the file descriptor limit"
+                + " (ulimit -n), give the member more memory, or close unused connections");
   }
 
   /** Returns the number of connections rejected since startup. */

@@ -17,6 +17,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -38,6 +39,10 @@ public final class CallAttributes {
   public static final Attributes.Key<ResponseLimiter.Factory> RESPONSE_LIMITERS =
       Attributes.Key.create("tidemark-response-limiters");
 
+  /** Tells whether few calls are open on the member; see {@link #hasFewCalls}. */
+  public static final Attributes.Key<BooleanSupplier> HAS_FEW_CALLS =
+      Attributes.Key.create("tidemark-has-few-calls");
+
   /** Writes a response in parts; present on every call. */
   public static final Attributes.Key<MessagePartWriter> PART_WRITER =
       Attributes.Key.create("tidemark-part-writer");
@@ -52,6 +57,15 @@ public final class CallAttributes {
   public static ClientAccount connectionAccount(Attributes attributes) {
     ClientAccount account = attributes.get(ACCOUNT);
     return account != null ? account : Flow.shared(Priority.NORMAL).client();
+  }
+
+  /**
+   * Returns whether a new call may leave small responses unsent without charging them. That saves
+   * work for each response, but is affordable only for a bounded number of calls.
+   */
+  public static boolean hasFewCalls(Attributes attributes) {
+    BooleanSupplier few = attributes.get(HAS_FEW_CALLS);
+    return few == null || few.getAsBoolean();
   }
 
   public static RequestLimiter newRequestLimiter(Attributes attributes) {

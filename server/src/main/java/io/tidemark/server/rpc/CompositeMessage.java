@@ -17,6 +17,9 @@ import java.util.List;
  * with other messages and are not copied until they are written to the transport's buffer.
  */
 public final class CompositeMessage {
+  /** The heap of a message that is queued in the transport, however small it is. */
+  public static final int UNSENT_HEAP_BYTES = 300;
+
   private static final long MAX_UNSENT_MESSAGES = 24;
 
   private final List<ByteString> parts;
@@ -72,9 +75,8 @@ public final class CompositeMessage {
   }
 
   /**
-   * Returns the on-ready threshold for a stream that sends this message. A queued message takes
-   * about 300 bytes of heap however small it is, so the call stays ready only while it has few
-   * unsent ones.
+   * Returns the on-ready threshold for a stream that sends this message. The call stays ready only
+   * while it has few unsent ones.
    */
   public int readyThreshold() {
     return (int) Math.min(Responder.UNTRACKED_RESPONSE_BYTES, MAX_UNSENT_MESSAGES * (size() + 1L));

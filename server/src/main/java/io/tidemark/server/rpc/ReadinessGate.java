@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -32,8 +31,7 @@ import org.slf4j.LoggerFactory;
  * leader is lost.
  *
  * <p>{@link MethodRegistry} applies the gate to every method, so it covers calls from gRPC, the
- * JSON gateway and the console. A call waits for at most 7 s and then fails with UNAVAILABLE. Calls
- * beyond {@link #MAX_WAITING_CALLS} fail immediately.
+ * JSON gateway and the console. A call waits for at most 7 s and then fails with UNAVAILABLE.
  *
  * <p>Thread-safe; no method blocks.
  *
@@ -49,12 +47,6 @@ public final class ReadinessGate implements ServerInterceptor {
   private static final long TIMEOUT_SECONDS = 7;
 
   /**
-   * Bounds memory: each waiting call may hold a 64 KiB flow-control window that no other limit
-   * counts.
-   */
-  public static final int MAX_WAITING_CALLS = 256;
-
-  /**
    * The error message for a request that is rejected because the starting member has not caught up
    * with a leader.
    */
@@ -64,7 +56,6 @@ public final class ReadinessGate implements ServerInterceptor {
   @GuardedBy("this")
   private final Set<Runnable> waiters = new LinkedHashSet<>();
 
-  private final Semaphore waitingCalls = new Semaphore(MAX_WAITING_CALLS);
   private volatile boolean open;
 
   /** Returns a gate that holds back no requests. */
@@ -132,10 +123,7 @@ public final class ReadinessGate implements ServerInterceptor {
     if (open) {
       return handler.startCall(call, headers);
     }
-    if (!waitingCalls.tryAcquire()) {
-      reject(call);
-      return new ServerCall.Listener<>() {};
-    }
+
     return new WaitingCall<>(call, () -> handler.startCall(call, headers));
   }
 
@@ -166,7 +154,6 @@ public final class ReadinessGate implements ServerInterceptor {
           admitted
               .thenAcceptAsync(
                   isAdmitted -> {
-                    waitingCalls.release();
                     if (call.isCancelled()) {
                       return;
                     }

@@ -42,6 +42,9 @@ public final class Responder extends CallStageTimer {
    */
   public static final int UNTRACKED_RESPONSE_BYTES = 8 * 1024;
 
+  /** The size of a response that the fixed charge of its call covers, however many are open. */
+  private static final int INCLUDED_RESPONSE_BYTES = 256;
+
   /** The limit of each method for {@link #startOperation}: 256 calls with small requests. */
   static final int MAX_OPERATION_BYTES = 256 * FairExecutor.TASK_OVERHEAD_BYTES;
 
@@ -49,6 +52,7 @@ public final class Responder extends CallStageTimer {
 
   private final ServerCall<RawRequest, CompositeMessage> call;
   private final Metadata headers;
+  private final int untrackedBytes;
   private final CallInterceptors interceptors;
   private final @Nullable CallAuditor auditor;
   private final Semaphore operationBytes;
@@ -78,7 +82,7 @@ public final class Responder extends CallStageTimer {
   @GuardedBy("lock")
   private long sentBytes;
 
-  /** Null until the call has a response above {@link #UNTRACKED_RESPONSE_BYTES}. */
+  /** Null until the call has a response above {@link #untrackedBytes}. */
   @GuardedBy("lock")
   private @Nullable ResponseLimiter limiter;
 
@@ -105,6 +109,10 @@ public final class Responder extends CallStageTimer {
     this.headers = headers;
 
     this.flow = connectionFlow(call);
+    this.untrackedBytes =
+        CallAttributes.hasFewCalls(call.getAttributes())
+            ? UNTRACKED_RESPONSE_BYTES
+            : INCLUDED_RESPONSE_BYTES;
   }
 
   /** Assigns the call to its flow, and counts its request. */
@@ -234,7 +242,7 @@ public final class Responder extends CallStageTimer {
    * @return whether the message may be sent now
    */
   public boolean reserve(long bytes, Runnable onReserved) {
-    if (bytes <= UNTRACKED_RESPONSE_BYTES) {
+    if (bytes <= untrackedBytes) {
       return true;
     }
     synchronized (lock) {
@@ -268,7 +276,7 @@ public final class Responder extends CallStageTimer {
       if (!isOpen()) {
         return;
       }
-      if (message.size() > UNTRACKED_RESPONSE_BYTES) {
+      if (message.size() > untrackedBytes) {
         if (!limiter().acquireNow(message.size())) {
           audit(Status.OK, message);
           reject(Limit.UNREAD_RESPONSES, RpcStatus.RESPONSE_DISCARDED);
@@ -285,11 +293,11 @@ public final class Responder extends CallStageTimer {
   public void sendMessage(CompositeMessage message) {
     synchronized (lock) {
       if (isOpen()) {
-        call.setOnReadyThreshold(message.readyThreshold());
+        call.setOnReadyThreshold(Math.min(untrackedBytes, message.readyThreshold()));
         writeMessage(message);
         // Count the message as unsent only if the call is not ready now. Otherwise gRPC would not
         // call onReady, which is what releases the bytes.
-        if (message.size() > UNTRACKED_RESPONSE_BYTES && !call.isReady()) {
+        if (message.size() > untrackedBytes && !call.isReady()) {
           limiter().onUnsent(message.size(), () -> false);
         }
         releaseIfWritten();

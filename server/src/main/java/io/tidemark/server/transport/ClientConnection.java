@@ -13,24 +13,29 @@ import io.netty.channel.ChannelPromise;
 import io.netty.channel.EventLoop;
 import io.netty.channel.MaxMessagesRecvByteBufAllocator;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.ClientOptions;
 import io.tidemark.common.flow.Flow;
+import io.tidemark.common.flow.Limit;
+import io.tidemark.common.flow.Priority;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.transport.limits.Budget;
 import io.tidemark.server.transport.limits.ConnectionLimiter;
+import io.tidemark.server.transport.limits.HeaderTable;
 import io.tidemark.server.transport.limits.RequestLimiter;
 import io.tidemark.server.transport.limits.ResponseLimiter;
 import io.tidemark.server.transport.limits.SendProgressTracker;
 import io.tidemark.server.transport.limits.StallDetector;
+import java.security.cert.Certificate;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,22 +52,21 @@ final class ClientConnection extends ChannelDuplexHandler {
   private static final AttributeKey<ClientConnection> KEY =
       AttributeKey.valueOf(ClientConnection.class, "KEY");
 
-  /**
-   * Estimated heap per call, excluding headers. Sized for the largest case, a watch and its HTTP/2
-   * stream.
-   */
-  static final int CALL_OVERHEAD_BYTES = 8 * 1024;
+  /** The measured heap of a connection, with the header table of a client that makes few calls. */
+  static final int HEAP_BYTES = 11_776;
 
-  /** The header fields and query parameters whose objects {@link #CALL_OVERHEAD_BYTES} covers. */
+  private static final int INCLUDED_TABLE_BYTES = 1536;
+
+  /** The measured heap of a TLS session, without the client's certificates. */
+  private static final int TLS_BYTES = 5 * 1024;
+
+  /** What Netty's tables keep for the most streams that a connection has had, per stream. */
+  private static final int STREAM_SLOT_BYTES = 32;
+
+  /** The header fields and query parameters whose objects {@link CallKind#heapBytes} covers. */
   private static final int USUAL_FIELDS = 16;
 
   private static final int FIELD_OVERHEAD_BYTES = 256;
-
-  private static final Pattern ESSENTIAL_PATH =
-      Pattern.compile(
-          "/(livez|readyz|health)([/?].*)?|/grpc.health.v1.Health/Check"
-              + "|/etcdserverpb.(Lease/LeaseKeepAlive|Auth/Authenticate)"
-              + "|/v3/(lease/keepalive|auth/authenticate)");
 
   private static final List<Metadata.Key<String>> CLASSIFYING_HEADERS =
       Stream.of("token", "authorization", ClientOptions.PRIORITY_HEADER)
@@ -73,6 +77,8 @@ final class ClientConnection extends ChannelDuplexHandler {
   private final TransportLimiters limiters;
   private final MethodRegistry methodRegistry;
   private final ClientAccount client;
+  private final Budget.Permit ownBytes;
+  private final Budget.Account streams;
   private final Budget.Account calls;
   private final Budget.Account inbound;
   private final Budget.Account admitted;
@@ -81,7 +87,10 @@ final class ClientConnection extends ChannelDuplexHandler {
   private final Budget.Account watchResponses;
   private final StallDetector stallDetector;
   private @Nullable SendProgressTracker progressTracker;
+  private @Nullable Http2ConnectionHandler http2;
   private boolean anonymous;
+  private int peakStreams;
+  private long decoderBytes;
   private long readBytes;
   private long submittedBytes;
 
@@ -92,7 +101,11 @@ final class ClientConnection extends ChannelDuplexHandler {
     this.methodRegistry = methodRegistry;
     this.client = methodRegistry.clients().openConnection(channel.remoteAddress());
     EventLoop eventLoop = channel.eventLoop();
-    this.calls = limiters.callMemory().newAccount(eventLoop);
+    Flow flow = classifyHttp(name -> null);
+    this.anonymous = methodRegistry.clients().isAnonymous(flow.client());
+    this.ownBytes = limiters.pool().newLongLivedAccount(eventLoop).newPermit(flow);
+    this.streams = limiters.pool().newLongLivedAccount(eventLoop);
+    this.calls = limiters.pool().newAccount(eventLoop);
     this.inbound = limiters.inboundBytes().newAccount(eventLoop);
     this.admitted = limiters.requestBytes().newAccount(eventLoop);
     this.parsed = limiters.parsedBytes().newAccount(eventLoop);
@@ -112,8 +125,7 @@ final class ClientConnection extends ChannelDuplexHandler {
         .<MaxMessagesRecvByteBufAllocator>getRecvByteBufAllocator()
         .maxMessagesPerRead(1);
     channel.pipeline().addFirst(connection);
-    connection.anonymous =
-        methodRegistry.clients().isAnonymous(connection.classifyHttp(name -> null).client());
+    connection.charge(HEAP_BYTES);
     if (connection.anonymous) {
       limiters.anonymousConnections().add(channel);
     }
@@ -122,6 +134,7 @@ final class ClientConnection extends ChannelDuplexHandler {
             .closeFuture()
             .addListener(
                 closed -> {
+                  connection.ownBytes.release();
                   methodRegistry.clients().close(connection.client);
                   connection.leaveAnonymous();
                 });
@@ -136,7 +149,70 @@ final class ClientConnection extends ChannelDuplexHandler {
     if (anonymous) {
       anonymous = false;
       limiters.anonymousConnections().remove(channel);
+      ownBytes.setFlow(new Flow(client, Priority.NORMAL));
     }
+  }
+
+  /**
+   * Charges heap that the connection already takes. Without room for it, the oldest connection
+   * without a user is closed, or else this one if it has grown.
+   */
+  private void charge(long bytes) {
+    if (!channel.isOpen() || ownBytes.tryAdd(bytes)) {
+      return;
+    }
+    boolean grown = ownBytes.bytes() > 0 && !ConnectionLimiter.isOverflow(channel);
+    boolean full = limiters.pool().bytesForConnections() < 0;
+    ownBytes.hold(ownBytes.bytes() + bytes);
+    if (anonymous && (full || !anonymousIsWithinShare())) {
+      var unused = evictAnonymous();
+    } else if (grown && full) {
+      client.recordRejection(Limit.CLIENT_MEMORY);
+      channel.eventLoop().execute(() -> ConnectionLimiter.closeNow(channel));
+    }
+  }
+
+  private ClientAccount anonymousClient() {
+    return classifyHttp(name -> null).client();
+  }
+
+  private boolean anonymousIsWithinShare() {
+    return Priority.LOW.isWithinShare(
+        anonymousClient().get(Usage.LONG_LIVED_BYTES), limiters.pool().bytesForConnections());
+  }
+
+  private boolean evictAnonymous() {
+    boolean evicted = limiters.anonymousConnections().evictOldest();
+    if (evicted) {
+      anonymousClient().recordRejection(Limit.CLIENT_MEMORY);
+    }
+    return evicted;
+  }
+
+  /** Charges the tables and buffers of the connection's decoder, which never shrink. */
+  void onDecoderBytes(long bytes) {
+    if (bytes > decoderBytes) {
+      charge(bytes - decoderBytes);
+      decoderBytes = bytes;
+    }
+  }
+
+  /** Charges the TLS session. A parsed certificate takes about four times its encoded size. */
+  void useTls(SslHandler ssl) {
+    charge(TLS_BYTES);
+    var unused =
+        ssl.handshakeFuture()
+            .addListener(
+                finished -> {
+                  try {
+                    for (Certificate certificate :
+                        ssl.engine().getSession().getPeerCertificates()) {
+                      charge(4L * certificate.getEncoded().length);
+                    }
+                  } catch (SSLPeerUnverifiedException noCertificate) {
+                    // The session holds nothing more.
+                  }
+                });
   }
 
   /** Returns the handler of a connection, or of the parent connection of an HTTP/2 stream. */
@@ -145,18 +221,11 @@ final class ClientConnection extends ChannelDuplexHandler {
   }
 
   /**
-   * Returns whether a call is a health probe, a login or a lease keep-alive. A member that fails
-   * them is restarted, locks its operators out, or lets the leases of live clients expire.
-   */
-  static boolean isEssential(@Nullable CharSequence path) {
-    return path != null && ESSENTIAL_PATH.matcher(path).matches();
-  }
-
-  /**
    * Starts measuring how fast the client reads each stream's responses. Must be called before the
    * connection has any streams.
    */
-  void trackSendProgress(Http2ConnectionHandler http2) {
+  void useHttp2(Http2ConnectionHandler http2) {
+    this.http2 = http2;
     progressTracker = SendProgressTracker.install(http2, this::writtenBytes, this::hasUnwritten);
   }
 
@@ -172,9 +241,10 @@ final class ClientConnection extends ChannelDuplexHandler {
         .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, callChannel.remoteAddress())
         .set(CallAttributes.EVENT_LOOP, callChannel.eventLoop())
         .set(CallAttributes.ACCOUNT, client)
+        .set(CallAttributes.HAS_FEW_CALLS, limiters::hasFewCalls)
         .set(
             CallAttributes.REQUEST_LIMITERS,
-            () -> new RequestLimiter(inbound, parsed, channel.eventLoop()))
+            () -> new RequestLimiter(streams, parsed, channel.eventLoop()))
         .set(
             CallAttributes.RESPONSE_LIMITERS,
             (flow, headers, watch) ->
@@ -234,23 +304,48 @@ final class ClientConnection extends ChannelDuplexHandler {
     return method != null && !method.getMethodDescriptor().getType().clientSendsOneMessage();
   }
 
-  Budget.Permit newCallPermit(Flow flow, boolean essential) {
-    return essential ? calls.newEssentialPermit(flow) : calls.newPermit(flow);
+  /** Charges a new call to the pool. Returns null, and logs that, if the call must be rejected. */
+  Budget.@Nullable Permit tryOpenCall(Flow flow, boolean longLived, boolean essential, long bytes) {
+    Budget.Account account = longLived ? streams : calls;
+    Budget.Permit permit = essential ? account.newEssentialPermit(flow) : account.newPermit(flow);
+    if (bytes == 0 || permit.tryAdd(bytes)) {
+      return permit;
+    }
+    // Connections without a user may have used up the reserve. Two of them make room for one call.
+    if (essential
+        && bytes <= Budget.MAX_ESSENTIAL_BYTES
+        && account.bytes() == 0
+        && (ConnectionLimiter.isOverflow(channel) || evictAnonymous())) {
+      var unused = evictAnonymous();
+      permit.hold(bytes);
+      return permit;
+    }
+    flow.client().recordRejection(Limit.CLIENT_MEMORY);
+    return null;
   }
 
-  Budget.Permit newInboundPermit(Flow flow, boolean essential) {
-    return essential ? inbound.newEssentialPermit(flow) : inbound.newPermit(flow);
+  /** Returns a permit of the pool, for the requests of a call. */
+  Budget.Permit newRequestPermit(Flow flow, boolean longLived) {
+    return (longLived ? streams : calls).newPermit(flow);
+  }
+
+  long shortCallBytes() {
+    return calls.bytes();
+  }
+
+  Budget.Permit newInboundPermit(Flow flow) {
+    return inbound.newPermit(flow);
   }
 
   Budget.Permit newAdmissionPermit(Flow flow) {
     return admitted.newPermit(flow);
   }
 
-  /** Returns whether a request of the declared size would currently fit. Acquires nothing. */
-  boolean hasCapacityFor(long declaredBytes) {
-    Budget budget = limiters.inboundBytes();
-    return declaredBytes <= RequestAdmission.WINDOW_BYTES
-        || budget.usedBytes() + declaredBytes <= budget.capacity();
+  /** Returns the size above which the body of a new HTTP request needs admission. */
+  int httpWindow() {
+    return limiters.isUnderPressure()
+        ? Http2Backpressure.SMALL_WINDOW_BYTES
+        : RequestAdmission.WINDOW_BYTES;
   }
 
   /**
@@ -260,7 +355,7 @@ final class ClientConnection extends ChannelDuplexHandler {
   boolean mayReadAheadOfAdmission(Flow flow) {
     Budget admission = limiters.requestBytes();
     return flow.client().get(Usage.ADMITTED_BYTES) == 0
-        && limiters.inboundBytes().usedBytes() <= admission.capacity() / 2
+        && limiters.pool().shortLivedBytes() <= admission.capacity() / 2
         && admission.usedBytes() <= admission.capacity();
   }
 
@@ -270,6 +365,11 @@ final class ClientConnection extends ChannelDuplexHandler {
    */
   StallDetector.Transfer beginReceiving(Budget.Permit permit) {
     return stallDetector.begin(permit.bytes(), () -> readBytes, permit::delaysWaiter);
+  }
+
+  /** Returns whether calls are handled, and not held back until the member has started. */
+  boolean isReady() {
+    return methodRegistry.readiness().isOpen();
   }
 
   /** Returns the socket channel. */
@@ -283,6 +383,13 @@ final class ClientConnection extends ChannelDuplexHandler {
       readBytes += bytes.readableBytes();
     }
     ctx.fireChannelRead(message);
+    if (http2 != null) {
+      peakStreams = Math.max(peakStreams, http2.connection().numActiveStreams());
+      onDecoderBytes(
+          HeaderTable.heapBytes(http2)
+              - INCLUDED_TABLE_BYTES
+              + (long) peakStreams * STREAM_SLOT_BYTES);
+    }
   }
 
   @Override
@@ -319,6 +426,7 @@ final class ClientConnection extends ChannelDuplexHandler {
   }
 
   private void closeStalled() {
+    client.recordRejection(Limit.UNREAD_RESPONSES);
     LOG.atWarn()
         .addKeyValue("remote-addr", channel.remoteAddress())
         .log("closing the connection of a stalled client");

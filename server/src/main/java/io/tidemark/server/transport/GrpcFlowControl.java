@@ -8,7 +8,13 @@ import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Charges gRPC requests to a {@link RequestAdmission}, and pauses large ones through HTTP/2 flow
@@ -25,14 +31,22 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
   static final int PREFIX_BYTES = 5;
 
   private final Http2ConnectionHandler http2;
+  private final Http2Backpressure backpressure;
   private final int maxMessageBytes;
   private final Http2Connection.PropertyKey callKey;
   private final Http2Connection.PropertyKey key;
 
+  /** The initial window of streams that the client has acknowledged. */
+  private int window = RequestAdmission.WINDOW_BYTES;
+
   private GrpcFlowControl(
-      Http2ConnectionHandler http2, Http2Connection.PropertyKey callKey, int maxMessageBytes) {
+      Http2ConnectionHandler http2,
+      Http2Backpressure backpressure,
+      Http2Connection.PropertyKey callKey,
+      int maxMessageBytes) {
     super(http2.decoder().frameListener());
     this.http2 = http2;
+    this.backpressure = backpressure;
     this.maxMessageBytes = maxMessageBytes;
     this.callKey = callKey;
     this.key = http2.connection().newKey();
@@ -45,8 +59,11 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
    * @param maxMessageBytes the size above which the transport rejects a message without reading it
    */
   static void install(
-      Http2ConnectionHandler http2, Http2Connection.PropertyKey callKey, int maxMessageBytes) {
-    GrpcFlowControl control = new GrpcFlowControl(http2, callKey, maxMessageBytes);
+      Http2ConnectionHandler http2,
+      Http2Backpressure backpressure,
+      Http2Connection.PropertyKey callKey,
+      int maxMessageBytes) {
+    GrpcFlowControl control = new GrpcFlowControl(http2, backpressure, callKey, maxMessageBytes);
     http2.decoder().frameListener(control);
     http2
         .connection()
@@ -56,32 +73,34 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
               public void onStreamClosed(Http2Stream stream) {
                 InboundStream inboundStream = stream.removeProperty(control.key);
                 if (inboundStream != null) {
-                  inboundStream.admission.release();
+                  inboundStream.release();
                 }
               }
             });
   }
 
-  /**
-   * Makes the connection-level flow-control window practically unlimited. The stream windows
-   * already bound what a client can send, and paused streams could use up a smaller connection
-   * window and block the others.
-   */
-  static void openConnectionWindow(ChannelHandlerContext ctx, Http2ConnectionHandler http2) {
-    changeWindow(ctx, http2, http2.connection().connectionStream(), 1 << 30);
-    ctx.flush();
+  private Http2LocalFlowController windows() {
+    return http2.decoder().flowController();
   }
 
-  /**
-   * Changes the size to which Netty replenishes a window. At size 0, Netty sends no WINDOW_UPDATE.
-   */
-  private static void changeWindow(
-      ChannelHandlerContext ctx, Http2ConnectionHandler http2, Http2Stream stream, int delta) {
-    try {
-      http2.decoder().flowController().incrementWindowSize(stream, delta);
-    } catch (Http2Exception e) {
-      http2.onError(ctx, false, e);
+  /** A lower setting can exhaust the windows of open streams, which Netty would not replenish. */
+  @Override
+  public void onSettingsAckRead(ChannelHandlerContext ctx) throws Http2Exception {
+    if (window != windows().initialWindowSize()) {
+      window = windows().initialWindowSize();
+      http2
+          .connection()
+          .forEachActiveStream(
+              stream -> {
+                InboundStream inboundStream = stream.getProperty(key);
+                if (inboundStream != null) {
+                  inboundStream.admit(0);
+                }
+                return true;
+              });
     }
+    backpressure.onAcknowledged(ctx);
+    super.onSettingsAckRead(ctx);
   }
 
   @Override
@@ -95,24 +114,33 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
       stream.setProperty(key, inboundStream);
     }
     RequestAdmission admission = inboundStream.admission;
+    int bytes = data.readableBytes();
     boolean completed = inboundStream.scan(data);
-    if (data.isReadable() && !admission.tryCharge(data.readableBytes(), inboundStream.length)) {
+    if (bytes > 0 && !admission.tryCharge(bytes, inboundStream.length)) {
       inboundStream.reject();
-      return data.readableBytes() + padding;
+      return bytes + padding;
     }
     if (completed) {
       admission.onRequestComplete();
+      inboundStream.admitted = false;
     }
-    // Unconsumed bytes from earlier frames mean that the call has not requested a message. gRPC
-    // then withholds WINDOW_UPDATE frames itself, so the stream need not be paused here.
-    int unconsumed = http2.decoder().flowController().unconsumedBytes(stream);
-    if (!endOfStream && unconsumed <= data.readableBytes() + padding) {
-      inboundStream.admit(); // must pause before gRPC consumes the frame and sends a WINDOW_UPDATE
+    if (!endOfStream) {
+      inboundStream.admit(
+          bytes + padding); // before gRPC consumes the frame and sends a WINDOW_UPDATE
     }
-    int consumed = super.onDataRead(ctx, streamId, data, padding, endOfStream);
-    if (completed && stream.getProperty(key) != null && inboundStream.isClientStreaming()) {
-      admission.retainAtMost(
-          inboundStream.partialBytes() + http2.decoder().flowController().unconsumedBytes(stream));
+    if (bytes > RequestAdmission.INCLUDED_BYTES) {
+      backpressure.update(ctx);
+    }
+    boolean consumedAtOnce =
+        completed
+            && endOfStream
+            && !inboundStream.clientStreaming
+            && inboundStream.connection.isReady();
+    ByteBuf chunk =
+        consumedAtOnce || admission.mayRetain(data) ? data : RequestAdmission.copyToHeap(data);
+    int consumed = super.onDataRead(ctx, streamId, chunk, padding, endOfStream);
+    if (inboundStream.clientStreaming && bytes > 0 && stream.getProperty(key) != null) {
+      inboundStream.onChunk(bytes);
     }
     return consumed;
   }
@@ -121,28 +149,70 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
   private final class InboundStream implements RequestAdmission.Reader {
     private final ChannelHandlerContext ctx;
     private final Http2Stream stream;
-    private final CharSequence path;
+    private final ClientConnection connection;
+    private final boolean clientStreaming;
     private final RequestAdmission admission;
     private int prefixBytes;
     private long length;
     private long remaining;
+    private boolean admitted;
+
+    /** The sizes of the chunks that gRPC holds of a stream of requests; null if there are none. */
+    private @Nullable Queue<Integer> chunks;
+
+    private long chunkBytes;
+    private @Nullable Future<?> recheck;
 
     InboundStream(ChannelHandlerContext ctx, Http2Stream stream, Http2StreamLimiter.Call call) {
       this.ctx = ctx;
       this.stream = stream;
-      this.path = call.path();
-      this.admission =
-          new RequestAdmission(
-              ClientConnection.of(ctx.channel()), call.flow(), call.essential(), this);
+      this.connection = ClientConnection.of(ctx.channel());
+      this.clientStreaming = connection.isClientStreaming(call.path());
+      this.admission = new RequestAdmission(connection, call.flow(), call.longLived(), this);
     }
 
-    boolean isClientStreaming() {
-      return ClientConnection.of(ctx.channel()).isClientStreaming(path);
+    /**
+     * Returns the bytes of an incomplete message, and those that the call has not requested yet.
+     */
+    private long bufferedBytes() {
+      int unconsumed = windows().unconsumedBytes(stream);
+      return unconsumed > 0
+          ? unconsumed
+          : prefixBytes + (prefixBytes == PREFIX_BYTES ? length - remaining : 0);
     }
 
-    /** Returns the bytes that have arrived of an incomplete message. */
-    long partialBytes() {
-      return prefixBytes == PREFIX_BYTES ? length - remaining : 0;
+    void onChunk(int bytes) {
+      if (bufferedBytes() > 0) {
+        chunks = chunks == null ? new ArrayDeque<>() : chunks;
+        chunks.add(bytes);
+        chunkBytes += bytes;
+      }
+      releaseConsumed();
+    }
+
+    /** Releases the chunks that gRPC has delivered. It does not tell when, so this method polls. */
+    private void releaseConsumed() {
+      while (chunks != null && chunkBytes - chunks.element() >= bufferedBytes()) {
+        chunkBytes -= chunks.remove();
+        chunks = chunks.isEmpty() ? null : chunks;
+      }
+      long count = chunks == null ? 0 : chunks.size();
+      admission.retainAtMost(chunkBytes + count * RequestAdmission.CHUNK_OVERHEAD_BYTES);
+      if (recheck == null && windows().unconsumedBytes(stream) > 0) {
+        Runnable again =
+            () -> {
+              recheck = null;
+              releaseConsumed();
+            };
+        recheck = ctx.executor().schedule(again, 1, TimeUnit.SECONDS);
+      }
+    }
+
+    void release() {
+      admission.release();
+      if (recheck != null) {
+        recheck.cancel(false);
+      }
     }
 
     /**
@@ -169,36 +239,46 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
       return completed;
     }
 
-    void admit() {
+    /**
+     * Asks for the memory of the current message if it is large, and sets the stream's window.
+     *
+     * @param frameBytes the bytes that gRPC has not seen yet
+     */
+    void admit(int frameBytes) {
+      // Unconsumed bytes from earlier frames mean that the call has not requested a message. gRPC
+      // then withholds WINDOW_UPDATE frames itself, so the stream need not be paused here.
       if (remaining > 0
-          && length > RequestAdmission.WINDOW_BYTES
           && length <= maxMessageBytes
-          && stream.state() == Http2Stream.State.OPEN) {
+          && stream.state() == Http2Stream.State.OPEN
+          && windows().unconsumedBytes(stream) <= frameBytes) {
+        admission.onBytesReceived(length - remaining, length, window);
+      }
+      updateWindow();
+    }
 
-        admission.onBytesReceived(length - remaining, length);
+    /** Lets the client send nothing, the rest of an admitted message at once, or one window. */
+    private void updateWindow() {
+
+      if (stream.state().remoteSideOpen()) {
+        backpressure.setWindow(
+            ctx, stream, admission.isPaused() ? 0 : window + (admitted ? (int) remaining : 0));
       }
     }
 
     @Override
     public void pause() {
-      changeWindow(ctx, http2, stream, -RequestAdmission.WINDOW_BYTES);
+      updateWindow();
     }
 
+    /** The window opens when the request is admitted, or with the frame that completed it. */
     @Override
-    public void resume() {
-      changeWindow(ctx, http2, stream, RequestAdmission.WINDOW_BYTES);
-      flushLater();
-    }
+    public void resume() {}
 
-    /**
-     * Lets the client send the rest of the message at once: enlarges the flow-control window by
-     * that much, then restores its size for later messages.
-     */
     @Override
     public void onAdmitted() {
-      int remainingBytes = (int) remaining;
-      changeWindow(ctx, http2, stream, remainingBytes);
-      changeWindow(ctx, http2, stream, -remainingBytes);
+      admitted = true;
+      updateWindow();
+      backpressure.onRequestAdmitted(ctx, (int) remaining);
       flushLater();
     }
 

@@ -1,6 +1,7 @@
 package io.tidemark.server.transport;
 
 import io.grpc.Attributes;
+import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
@@ -14,8 +15,8 @@ import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.AsciiString;
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.Flow;
+import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.server.transport.limits.Budget;
 import java.util.Map;
 import java.util.Objects;
@@ -25,10 +26,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Classifies each stream of one HTTP/2 connection, and charges its headers and a fixed overhead to
- * its client's share of {@link TransportLimits#maxCallMemoryBytes}, from its HEADERS frame until
- * the stream is removed. A stream over the limit is rejected here, before any handler retains it.
- * The rejection is followed by RST_STREAM, because the connection would otherwise keep the stream
- * for as long as the client leaves its side open.
+ * its client's share of {@link TransportLimits#maxPoolBytes}, from its HEADERS frame until the
+ * stream is removed. A stream over the limit is rejected here, before any handler retains it. The
+ * rejection is followed by RST_STREAM, because the connection would otherwise keep the stream for
+ * as long as the client leaves its side open.
  *
  * <p>Confined to the connection's event loop.
  */
@@ -36,18 +37,18 @@ final class Http2StreamLimiter extends Http2FrameListenerDecorator {
   /** The per-field overhead that HTTP/2 uses to compute header list sizes. */
   private static final int HEADER_FIELD_OVERHEAD_BYTES = 32;
 
+  /** A longer path is not converted to a string, which its header would retain. */
+  private static final int MAX_KNOWN_PATH = 256;
+
   private final Http2ConnectionHandler http2;
+  private final Http2Backpressure backpressure;
   private final ClientConnection connection;
   private final Attributes attributes;
   private final Predicate<Http2Headers> isGrpc;
   private final Http2Connection.PropertyKey callKey;
 
-  /**
-   * An admitted stream.
-   *
-   * @param essential see {@link ClientConnection#isEssential}
-   */
-  record Call(Flow flow, CharSequence path, boolean essential, Budget.Permit permit) {}
+  /** An admitted stream. */
+  record Call(Flow flow, CharSequence path, boolean longLived, Budget.Permit permit) {}
 
   /**
    * Installs a limiter. The connection must have no streams yet.
@@ -58,13 +59,15 @@ final class Http2StreamLimiter extends Http2FrameListenerDecorator {
    */
   static void install(
       Http2ConnectionHandler http2,
+      Http2Backpressure backpressure,
       ClientConnection connection,
       Attributes attributes,
       Http2Connection.PropertyKey callKey,
       Predicate<Http2Headers> isGrpc) {
     http2
         .decoder()
-        .frameListener(new Http2StreamLimiter(http2, connection, attributes, callKey, isGrpc));
+        .frameListener(
+            new Http2StreamLimiter(http2, backpressure, connection, attributes, callKey, isGrpc));
     http2
         .connection()
         .addListener(
@@ -74,6 +77,7 @@ final class Http2StreamLimiter extends Http2FrameListenerDecorator {
                 Call call = stream.removeProperty(callKey);
                 if (call != null) {
                   call.permit.release();
+                  backpressure.onStreamClosed(call.longLived);
                 }
               }
             });
@@ -81,12 +85,14 @@ final class Http2StreamLimiter extends Http2FrameListenerDecorator {
 
   private Http2StreamLimiter(
       Http2ConnectionHandler http2,
+      Http2Backpressure backpressure,
       ClientConnection connection,
       Attributes attributes,
       Http2Connection.PropertyKey callKey,
       Predicate<Http2Headers> isGrpc) {
     super(http2.decoder().frameListener());
     this.http2 = http2;
+    this.backpressure = backpressure;
     this.connection = connection;
     this.attributes = attributes;
     this.callKey = callKey;
@@ -120,6 +126,7 @@ final class Http2StreamLimiter extends Http2FrameListenerDecorator {
       ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
       throws Http2Exception {
     Http2Stream stream = http2.connection().stream(streamId);
+    backpressure.onData(ctx);
     return stream == null || stream.getProperty(callKey) == null
         ? data.readableBytes() + padding
         : super.onDataRead(ctx, streamId, data, padding, endOfStream);
@@ -143,15 +150,16 @@ final class Http2StreamLimiter extends Http2FrameListenerDecorator {
     Function<String, @Nullable CharSequence> header = name -> headers.get(AsciiString.of(name));
     Flow flow = grpc ? connection.classify(header, attributes) : connection.classifyHttp(header);
     CharSequence path = Objects.requireNonNullElse(headers.path(), "");
-    boolean essential =
-        ClientConnection.isEssential(path) || connection.hasInvalidToken(flow, header);
-    Budget.Permit permit = connection.newCallPermit(flow, essential);
-    if (!permit.tryAdd(ClientConnection.CALL_OVERHEAD_BYTES + headerBytes(headers))) {
-      flow.client().add(Usage.REJECTIONS, 1);
+    CallKind kind = path.length() > MAX_KNOWN_PATH ? CallKind.SHORT : CallKind.of(path.toString());
+    boolean essential = kind.essential() || connection.hasInvalidToken(flow, header);
+    long bytes = (grpc ? kind.heapBytes() : CallKind.HTTP_HEAP_BYTES) + headerBytes(headers);
+    Budget.Permit permit = connection.tryOpenCall(flow, kind.longLived(), essential, bytes);
+    if (permit == null) {
       rejectStream(ctx, streamId, grpc);
       return false;
     }
-    stream.setProperty(callKey, new Call(flow, path, essential, permit));
+    stream.setProperty(callKey, new Call(flow, path, kind.longLived(), permit));
+    backpressure.onStreamOpened(ctx, grpc, kind.longLived());
     return true;
   }
 
@@ -195,9 +203,10 @@ final class Http2StreamLimiter extends Http2FrameListenerDecorator {
   }
 
   private static Http2Headers grpcRejectionTrailers() {
+    Status status = RpcStatus.of(EtcdError.TOO_MANY_REQUESTS);
     return new DefaultHttp2Headers()
-        .add("grpc-status", "8")
-        .add("grpc-message", EtcdError.TOO_MANY_REQUESTS.message());
+        .addInt("grpc-status", status.getCode().value())
+        .add("grpc-message", status.getDescription());
   }
 
   private static Http2Headers httpRejectionHeaders() {

@@ -27,7 +27,6 @@ import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.ssl.SslHandler;
 import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.concurrent.Futures;
-import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.http.HttpRequestContext;
@@ -59,7 +58,7 @@ import org.slf4j.LoggerFactory;
  * Serves the HTTP requests of one HTTP/1.1 connection or one HTTP/2 stream, one at a time and in
  * order. Reading is paused while a request is being handled, so the queue holds only pipelined
  * requests that arrived in the same read. Requests count against {@link
- * TransportLimits#maxCallMemoryBytes} until their response is written.
+ * TransportLimits#maxPoolBytes} until their response is written.
  *
  * <p>Confined to the connection's event loop.
  */
@@ -162,14 +161,16 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     ClientConnection client = ClientConnection.of(ctx.channel());
     Channel connection = client.channel();
     Flow flow = requestLimiter.flow();
-    Budget.Permit permit = client.newCallPermit(flow, ClientConnection.isEssential(request.uri()));
+    CallKind kind = CallKind.of(request.uri());
     // An HTTP/2 stream has been charged for everything but its body.
     long bytes = request.content().readableBytes() + (hostRequired ? headBytes(request) : 0);
     // Netty decodes at most 1024 query parameters, and distinct ones take a few characters each.
     bytes += ClientConnection.fieldOverheadBytes(Math.min(request.uri().length() / 4, 1024));
-    if (!ConnectionLimiter.tryAdmitRequest(connection, request.method().equals(HttpMethod.GET))
-        || (bytes > 0 && !permit.tryAdd(bytes))) {
-      flow.client().add(Usage.REJECTIONS, 1);
+    Budget.Permit permit =
+        ConnectionLimiter.tryAdmitRequest(connection, request.method().equals(HttpMethod.GET))
+            ? client.tryOpenCall(flow, kind.longLived(), kind.essential(), bytes)
+            : null;
+    if (permit == null) {
       return rejected(HttpErrorResponses.tooManyRequests());
     }
     try {
@@ -221,7 +222,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
 
   /** Estimates the memory that a request retains while its call is open, without its body. */
   private static long headBytes(FullHttpRequest request) {
-    long bytes = ClientConnection.CALL_OVERHEAD_BYTES + request.uri().length();
+    long bytes = CallKind.HTTP_HEAP_BYTES + request.uri().length();
     bytes += ClientConnection.fieldOverheadBytes(request.headers().size());
     for (Map.Entry<String, String> header : request.headers()) {
       bytes += header.getKey().length() + header.getValue().length();

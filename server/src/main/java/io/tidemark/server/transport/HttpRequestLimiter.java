@@ -27,6 +27,7 @@ import io.netty.util.concurrent.Future;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.server.http.WebSocket;
+import io.tidemark.server.transport.limits.Budget;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -34,9 +35,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Enforces size, memory and time limits on the request that an HTTP/1.1 connection or HTTP/2 stream
  * is currently receiving. Sits before the {@link HttpObjectAggregator}, which buffers the body, and
- * charges the received bytes to a budget shared by all connections. A rejected request is replaced
- * by one with a decoder failure, so that its error response is sent in order, and all later input
- * is discarded.
+ * charges the body to the pool, and what the codec holds to the network buffers. A rejected request
+ * is replaced by one with a decoder failure, so that its error response is sent in order, and all
+ * later input is discarded.
  *
  * <p>A large body is read only as far as {@link RequestAdmission} allows; time spent waiting for
  * admission does not count toward the read timeout.
@@ -62,6 +63,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   private final int maxBodyBytes;
   private final ClientConnection connection;
   private final RequestAdmission admission;
+  private final Budget.Permit codecBytes;
   private final TransportConfig.Timeouts timeouts;
   private @Nullable ChannelHandlerContext handlerContext;
   private @Nullable Future<?> timer;
@@ -112,6 +114,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
     this.connection = connection;
     this.admission =
         new RequestAdmission(connection, connection.classifyHttp(name -> null), false, this);
+    this.codecBytes = connection.newInboundPermit(flow());
     this.timeouts = timeouts;
   }
 
@@ -131,7 +134,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
           factory.getNameValidator().validateName(name);
           int before = ClientConnection.fieldOverheadBytes(headerFields++);
           int bytes = ClientConnection.fieldOverheadBytes(headerFields) - before;
-          if (bytes > 0 && !rejected && !admission.tryCharge(bytes, Long.MAX_VALUE)) {
+          if (bytes > 0 && !rejected && !codecBytes.tryAdd(bytes, Priority.LOW)) {
             throw new TooLongHttpHeaderException();
           }
         });
@@ -163,7 +166,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
         pipeline,
         maxBodyBytes,
         timeouts.request(),
-        () -> connection.newInboundPermit(new Flow(flow().client(), Priority.LOW), false),
+        () -> connection.newInboundPermit(new Flow(flow().client(), Priority.LOW)),
         onClose);
   }
 
@@ -265,10 +268,23 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
       return;
     }
     boolean last = message instanceof LastHttpContent;
-    ctx.fireChannelRead(message);
+    if (last) {
+      admission.retainAtMost(0); // the next handler charges the whole request
+    }
+    ctx.fireChannelRead(
+        message instanceof HttpContent chunk && !last ? retainable(chunk) : message);
     if (last && !rejected) {
       onRequestComplete();
     }
+  }
+
+  private HttpContent retainable(HttpContent chunk) {
+    if (admission.mayRetain(chunk.content())) {
+      return chunk;
+    }
+    HttpContent copy = chunk.replace(RequestAdmission.copyToHeap(chunk.content()));
+    chunk.release();
+    return copy;
   }
 
   /**
@@ -280,11 +296,9 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
       declaredBytes = declaredLength(request);
       bodyBytes = 0;
       admission.setFlow(connection.classifyHttp(request.headers()::get));
+      codecBytes.setFlow(flow());
       if (declaredBytes > maxBodyBytes) {
         return 413;
-      }
-      if (!connection.hasCapacityFor(declaredBytes)) {
-        return 429;
       }
     }
     if (!chargeReceivedBytes()) {
@@ -298,16 +312,19 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
     if (bodyBytes > maxBodyBytes) {
       return 413;
     }
-    if (!countsRawBytes) {
-      recordBytes(addedBytes);
-      if (!chargeReceivedBytes()) {
-        return 429;
-      }
+    if (countsRawBytes) {
+      codecBytes.hold(Math.max(0, codecBytes.bytes() - addedBytes));
+    } else {
+      receivedBytes += addedBytes;
+    }
+    if (addedBytes > 0 && !admission.tryCharge(addedBytes, declaredBytes)) {
+      return 429;
     }
     // A chunked body declares no length, so once it exceeds 64 KiB, reserve memory for the maximum
     // body size.
     boolean unbounded = declaredBytes == 0 && bodyBytes > RequestAdmission.WINDOW_BYTES;
-    admission.onBytesReceived(bodyBytes, unbounded ? maxBodyBytes : declaredBytes);
+    admission.onBytesReceived(
+        bodyBytes, unbounded ? maxBodyBytes : declaredBytes, connection.httpWindow());
     return 0;
   }
 
@@ -333,9 +350,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
     unchargedBytes = 0;
     // Accept small headers even over the limit, because a health probe must get through and cannot
     // be recognized until its headers are complete.
-    return bytes == 0
-        || admission.tryCharge(bytes, declaredBytes)
-        || (countsRawBytes && receivedBytes <= MAX_PROBE_HEADER_BYTES);
+    return bytes == 0 || codecBytes.tryAdd(bytes) || receivedBytes <= MAX_PROBE_HEADER_BYTES;
   }
 
   private void beginRequest() {
@@ -351,7 +366,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
     receiving = false;
     declaredBytes = 0;
     headerFields = 0;
-    admission.retainAtMost(0);
+    codecBytes.release();
     admission.onRequestComplete();
     if (!responding) {
       onIdle();
@@ -399,6 +414,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   private void cleanUp() {
     cancelTimer();
     admission.release();
+    codecBytes.release();
     paused = false;
   }
 
@@ -431,6 +447,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
         int size = (int) Math.min(buffer.readableBytes(), limit);
         undecodedBytes += remainingBody > 0 ? 0 : size;
         longLine |= undecodedBytes > MAX_RETAINED_LINE_BYTES;
+        connection.onDecoderBytes(2L * Math.min(undecodedBytes, MAX_RETAINED_LINE_BYTES));
         ctx.fireChannelRead(buffer.readRetainedSlice(size));
       }
       buffer.release();

@@ -144,12 +144,18 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
     if (ssl != null) {
       attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, ssl.engine().getSession());
     }
-    connection.trackSendProgress(grpc);
+    connection.useHttp2(grpc);
+    Http2Backpressure backpressure =
+        new Http2Backpressure(grpc, connection, limiters, config.maxConcurrentStreams());
     Http2Connection.PropertyKey callKey = grpc.connection().newKey();
     GrpcFlowControl.install(
-        grpc, callKey, TransportServer.maxInboundMessageSize(config.maxMessageBytes()));
+        grpc,
+        backpressure,
+        callKey,
+        TransportServer.maxInboundMessageSize(config.maxMessageBytes()));
     Http2StreamRouter router = Http2StreamRouter.install(grpc, mode, this::configureHttpStream);
-    Http2StreamLimiter.install(grpc, connection, attributes.build(), callKey, router::isGrpc);
+    Http2StreamLimiter.install(
+        grpc, backpressure, connection, attributes.build(), callKey, router::isGrpc);
     // The handler must be in the pipeline before handleProtocolNegotiationCompleted is called.
     pipeline.addAfter(ctx.name(), null, grpc);
     pipeline.addAfter(ctx.name(), null, new OutOfMemoryHandler());
@@ -158,7 +164,7 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
     }
     attributes.set(CallAttributes.PART_WRITER, new Http2PartWriter(pipeline.context(grpc), grpc));
     grpc.handleProtocolNegotiationCompleted(attributes.build(), null);
-    GrpcFlowControl.openConnectionWindow(pipeline.context(grpc), grpc);
+    backpressure.start(pipeline.context(grpc));
     pipeline.remove(ctx.handler());
   }
 
@@ -220,6 +226,7 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
 
   private SslHandler sslHandler(ChannelHandlerContext ctx, TlsAcceptor acceptor) {
     SslHandler ssl = acceptor.newHandler(ctx.channel());
+    ClientConnection.of(ctx.channel()).useTls(ssl);
     ssl.setHandshakeTimeoutMillis(config.timeouts().handshake().toMillis());
     return ssl;
   }

@@ -1,7 +1,10 @@
 package io.tidemark.server.transport;
 
-import io.tidemark.common.flow.ClientAccount.Usage;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.tidemark.common.flow.Flow;
+import io.tidemark.common.flow.Limit;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.server.transport.limits.Budget;
 import io.tidemark.server.transport.limits.StallDetector;
@@ -12,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Limits the memory held by the requests of one HTTP/2 stream or HTTP/1.1 connection.
  *
- * <p>Received bytes are charged to {@link TransportLimits#maxInboundBytes}, and a request that
- * exceeds it is rejected. Large requests (above 64 KiB) are paused well before that: once about 32
- * KiB of one have arrived, reading continues only when its whole declared size fits into {@link
+ * <p>Received bytes are charged to the pool, and a request that exceeds it is rejected. Large
+ * requests (above the flow-control window) are paused well before that: once half a window of one
+ * has arrived, reading continues only when its whole declared size fits into {@link
  * TransportLimits#maxAdmittedBytes}, so that half-received requests cannot deadlock waiting for
  * each other's memory. That size stays counted until the response is sent, or for at most 10 s
  * after the request has arrived, which keeps the proposal queue from overflowing. While the
@@ -24,18 +27,14 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to the connection's event loop.
  */
 final class RequestAdmission {
-  /** HTTP/2's initial flow-control window. Requests up to this size are never paused. */
+  /** HTTP/2's default flow-control window. */
   static final int WINDOW_BYTES = 65_535;
 
   /** Charged per received chunk, so that a message sent in tiny frames does not count as small. */
-  static final int CHUNK_OVERHEAD_BYTES = 512;
+  static final int CHUNK_OVERHEAD_BYTES = 192;
 
-  /**
-   * Bytes of a request after which the server decides whether to pause it: just under half a
-   * window, the point at which Netty would send a WINDOW_UPDATE and let the client send more.
-   */
-  private static final int ADMISSION_THRESHOLD_BYTES =
-      WINDOW_BYTES / 2 - GrpcFlowControl.PREFIX_BYTES;
+  /** What the fixed charge of a call covers: a keep-alive or a login, in two chunks. */
+  static final int INCLUDED_BYTES = 2 * CHUNK_OVERHEAD_BYTES + 256;
 
   /**
    * Maximum time that a fully received request counts as admitted. Longer than the default write
@@ -64,6 +63,7 @@ final class RequestAdmission {
   /** Not null while an admitted request is arriving. */
   private StallDetector.@Nullable Transfer transfer;
 
+  private long receivedBytes;
   private long admissionBytes;
   private boolean waiting;
   private boolean paused;
@@ -72,13 +72,13 @@ final class RequestAdmission {
   /**
    * Creates the limiter.
    *
-   * @param essential whether the call is {@linkplain ClientConnection#isEssential essential}
+   * @param longLived see {@link CallKind#longLived}
    */
-  RequestAdmission(ClientConnection connection, Flow flow, boolean essential, Reader reader) {
+  RequestAdmission(ClientConnection connection, Flow flow, boolean longLived, Reader reader) {
     this.connection = connection;
     this.flow = flow;
     this.reader = reader;
-    this.received = connection.newInboundPermit(flow, essential);
+    this.received = connection.newRequestPermit(flow, longLived);
   }
 
   Flow flow() {
@@ -108,21 +108,44 @@ final class RequestAdmission {
     } else if (declaredBytes > WINDOW_BYTES) {
       priority = Priority.LOW;
     }
-    return received.tryAdd((long) chunkBytes + CHUNK_OVERHEAD_BYTES, priority);
+    long charged = Math.max(INCLUDED_BYTES, receivedBytes);
+    receivedBytes += chunkBytes + CHUNK_OVERHEAD_BYTES;
+    return receivedBytes <= charged || received.tryAdd(receivedBytes - charged, priority);
+  }
+
+  /**
+   * Returns whether a chunk may stay in its network buffer. Any other must be {@linkplain
+   * #copyToHeap copied}, because the pool is much larger than the network buffers.
+   */
+  boolean mayRetain(ByteBuf chunk) {
+    return transfer != null && chunk.readableBytes() >= Http2Backpressure.SMALL_WINDOW_BYTES;
+  }
+
+  static ByteBuf copyToHeap(ByteBuf chunk) {
+    return Unpooled.wrappedBuffer(ByteBufUtil.getBytes(chunk));
+  }
+
+  boolean isPaused() {
+    return paused;
   }
 
   /** Lowers the charge for received bytes to those that are still buffered. */
   void retainAtMost(long bufferedBytes) {
-    received.hold(Math.min(received.bytes(), bufferedBytes));
+    boolean charged = receivedBytes > INCLUDED_BYTES;
+    receivedBytes = Math.min(receivedBytes, bufferedBytes);
+    if (charged) {
+      received.hold(Math.max(0, receivedBytes - INCLUDED_BYTES));
+    }
   }
 
   void countRejection() {
-    flow.client().add(Usage.REJECTIONS, 1);
+    flow.client().recordRejection(Limit.CLIENT_MEMORY);
   }
 
   /** Records how many bytes of the current request have arrived. May pause the reader. */
-  void onBytesReceived(long bytes, long declaredBytes) {
-    if (declaredBytes <= WINDOW_BYTES || bytes < ADMISSION_THRESHOLD_BYTES) {
+  void onBytesReceived(long bytes, long declaredBytes, int window) {
+    // At half a window, Netty would send a WINDOW_UPDATE and let the client send more.
+    if (declaredBytes <= window || bytes < window / 2 - GrpcFlowControl.PREFIX_BYTES) {
       return;
     }
     if (!isReceiving()) {
@@ -198,6 +221,6 @@ final class RequestAdmission {
   /** Releases everything, after the stream or connection has ended. */
   void release() {
     endAdmission();
-    received.release();
+    retainAtMost(0);
   }
 }

@@ -11,22 +11,55 @@ import java.util.function.IntSupplier;
  * TransportLimits}. Thread-safe.
  */
 record TransportLimiters(
-    Budget callMemory,
+    Budget pool,
     Budget inboundBytes,
     Budget requestBytes,
     Budget parsedBytes,
     Budget responseBytes,
     Budget watchResponseBytes,
-    AnonymousConnections anonymousConnections) {
+    AnonymousConnections anonymousConnections,
+    IntSupplier openConnections) {
 
   static TransportLimiters of(TransportLimits limits, IntSupplier openConnections) {
+    Budget pool = Budget.pool(limits.maxPoolBytes());
     return new TransportLimiters(
-        new Budget(limits.maxCallMemoryBytes(), Usage.CALL_BYTES),
+        pool,
         new Budget(limits.maxInboundBytes(), Usage.INBOUND_BYTES),
         new Budget(limits.maxAdmittedBytes(), Usage.ADMITTED_BYTES),
         new Budget(MemoryBudget.Heap.current().parsedRequestBytes(), Usage.PARSED_BYTES),
         new Budget(limits.maxResponseBytes(), Usage.RESPONSE_BYTES),
         new Budget(limits.maxWatchResponseBytes(), Usage.WATCH_RESPONSE_BYTES),
-        new AnonymousConnections(() -> limits.maxConnections() - openConnections.getAsInt()));
+        new AnonymousConnections(() -> limits.maxConnections() - openConnections.getAsInt()),
+        openConnections);
+  }
+
+  /**
+   * Returns what short calls may hold before clients are made to wait. The rest of the pool is for
+   * what they send before they learn of it.
+   */
+  private long pressureBytes() {
+    return pool.shortLivedCapacity() / 8;
+  }
+
+  boolean isUnderPressure() {
+    return pool.shortLivedBytes() > pressureBytes();
+  }
+
+  /** Returns what the short calls of each connection could hold without causing pressure. */
+  long fairShareBytes() {
+    return pressureBytes() / Math.max(1, openConnections.getAsInt());
+  }
+
+  /**
+   * Returns whether few requests are admitted, and this many more bytes would cause no pressure.
+   */
+  boolean hasSpare(long bytes) {
+    return requestBytes.usedBytes() <= requestBytes.capacity() / 2
+        && pool.shortLivedBytes() + bytes <= pressureBytes() / 2;
+  }
+
+  /** Returns whether so few calls are open that the small responses of a new one need no limit. */
+  boolean hasFewCalls() {
+    return pool.usedBytes() <= pool.capacity() / 12;
   }
 }

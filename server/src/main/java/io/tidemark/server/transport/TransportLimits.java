@@ -9,32 +9,29 @@ import io.tidemark.server.transport.limits.ConnectionLimiter;
  * Limits on the resources that clients can hold in one {@link TransportServer}, summed over all
  * connections. Each limit on bytes is the capacity of a {@link Budget}.
  *
- * @param maxCallMemoryBytes heap held by open calls, including their headers
- * @param maxInboundBytes bytes of partially received requests, and of the requests of open unary
- *     gRPC calls; further requests are rejected
- * @param maxAdmittedBytes total declared size of the requests above 64 KiB that are being received
- *     or processed; further ones are paused
+ * @param maxPoolBytes heap held by connections, watchers, and open calls with their headers and
+ *     requests
+ * @param maxInboundBytes network buffers that hold incomplete HTTP headers and WebSocket messages
+ * @param maxAdmittedBytes total declared size of the requests larger than their flow-control window
+ *     that are being received or processed; further ones are paused
  * @param maxResponseBytes bytes of responses in network buffers; further reads wait
  * @param maxWatchResponseBytes bytes of watch responses in network buffers; further ones wait
  * @param maxConnections open connections of any protocol; see {@link ConnectionLimiter}
  */
 public record TransportLimits(
-    long maxCallMemoryBytes,
+    long maxPoolBytes,
     long maxInboundBytes,
     long maxAdmittedBytes,
     long maxResponseBytes,
     long maxWatchResponseBytes,
     int maxConnections) {
-  /** Estimated heap per connection: TLS state, HPACK tables and the settings of both endpoints. */
-  private static final int HEAP_BYTES_PER_CONNECTION = 64 * 1024;
 
   /**
    * Derives the limits from the memory budget and this process's file descriptor limit.
    *
    * <p>Partially received requests get only a quarter of the network buffers, because buffers are
    * larger than their contents, but at least twice the maximum message size, up to half of them.
-   * Large requests, paused or not, together stay within that budget, and those that are not paused
-   * fill at most half of the proposal queue.
+   * Admitted requests fill at most a third of the proposal queue.
    *
    * @param proposalQueueBytes the capacity of the proposal queue
    */
@@ -44,7 +41,7 @@ public record TransportLimits(
         Math.max(memory.inboundBytes(), Math.min(2 * memory.inboundBytes(), 2L * maxMessageBytes));
 
     return new TransportLimits(
-        memory.heap().callBytes(),
+        memory.heap().clientBytes(),
         inbound,
         Math.min(inbound / 4, proposalQueueBytes / 3),
         memory.responseBytes(),
@@ -52,17 +49,17 @@ public record TransportLimits(
         (int)
             Math.min(
                 FileDescriptorLimits.ofProcess().clientConnections(),
-                memory.heap().bytes() / HEAP_BYTES_PER_CONNECTION));
+                memory.heap().clientBytes() / ClientConnection.HEAP_BYTES));
   }
 
   /** Returns reduced limits for the metrics listeners, which serve only health and metrics. */
   TransportLimits forMetricsPort() {
     return new TransportLimits(
-        maxCallMemoryBytes / 16,
+        maxPoolBytes / 32,
         maxInboundBytes / 8,
         maxAdmittedBytes / 8,
         maxResponseBytes / 8,
         0,
-        Math.min(FileDescriptorLimits.ofProcess().metricsConnections(), maxConnections / 8 + 1));
+        Math.min(FileDescriptorLimits.ofProcess().metricsConnections(), maxConnections / 64 + 1));
   }
 }

@@ -103,7 +103,7 @@ public final class TransportServer implements AutoCloseable {
     this.limiters = TransportLimiters.of(config.limits(), connections::size);
     String listener = config.listenUrls().isEmpty() ? "metrics" : "client";
     this.quota = new ConnectionQuota(listener, config.limits().maxConnections());
-    this.limiter = new ConnectionLimiter(quota);
+    this.limiter = new ConnectionLimiter(quota, limiters.pool());
   }
 
   /**
@@ -234,7 +234,8 @@ public final class TransportServer implements AutoCloseable {
             .maxInboundMessageSize(maxInboundMessageSize(config.maxMessageBytes()))
             .flowControlWindow(RequestAdmission.WINDOW_BYTES)
             .maxInboundMetadataSize(MAX_METADATA_BYTES)
-            .maxConcurrentCallsPerConnection(config.maxConcurrentStreams())
+            .maxConcurrentCallsPerConnection(
+                Math.min(config.maxConcurrentStreams(), Http2Backpressure.INITIAL_CALLS))
             .handshakeTimeout(HANDSHAKE_TIMEOUT_DAYS, TimeUnit.DAYS)
             .addStreamTracerFactory(
                 new ServerStreamTracer.Factory() {

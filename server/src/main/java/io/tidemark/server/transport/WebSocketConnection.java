@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to the connection's event loop.
  */
 final class WebSocketConnection extends ChannelInboundHandlerAdapter implements WebSocket {
-  private static final long CHUNK_OVERHEAD_BYTES = RequestAdmission.CHUNK_OVERHEAD_BYTES;
+  private static final long CHUNK_OVERHEAD_BYTES = 512;
 
   /** The objects that each fragment or queued message takes, however small it is. */
   static final long FRAGMENT_OVERHEAD_BYTES = 96;

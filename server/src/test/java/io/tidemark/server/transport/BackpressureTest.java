@@ -2,7 +2,6 @@ package io.tidemark.server.transport;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.BytesValue;
@@ -12,7 +11,6 @@ import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Headers;
@@ -30,10 +28,8 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.BooleanSupplier;
@@ -56,7 +52,7 @@ final class BackpressureTest {
 
   private final TestTransportServer server =
       TestTransportServer.open(
-          new TransportLimits(1 << 30, 2 * LARGE_BYTES, LARGE_BYTES, 1 << 30, 0, 100),
+          new TransportLimits(64 << 20, 2 * LARGE_BYTES, LARGE_BYTES, 1 << 30, 0, 100),
           TransportConfig.Timeouts.defaults());
   private final Budget requests = server.transport.limiters().requestBytes();
   private final ManagedChannel channel = server.client().build();
@@ -143,37 +139,31 @@ final class BackpressureTest {
     }
   }
 
-  /** Each paused request holds a flow-control window of the limit on received bytes. */
+  /** This client never acknowledges the lower settings, so each paused request holds 64 KiB. */
   @Test
   void tooManyWaitersAreRejectedWithoutDisplacingOtherRequests() throws Exception {
     var unused = call(TestTransportServer.NEVER, LARGE);
     Responder pendingReply = server.pendingReplies.take();
-    List<Future<BytesValue>> calls = new ArrayList<>();
-    Future<BytesValue> last;
-    do {
-      Future<BytesValue> next = call(TestTransportServer.ECHO, LARGE);
-      calls.add(next);
-      await(() -> next.isDone() || requests.waiters() == calls.size());
-      assertEquals(
-          SMALL, call(TestTransportServer.ECHO, SMALL).get()); // after the window has arrived
-      last = next;
-    } while (!last.isDone());
-    assertEquals("RESOURCE_EXHAUSTED etcdserver: too many requests", failure(last));
-    calls.remove(last);
-
-    ManagedChannel other = server.client().build();
-    try {
-      calls.add(
-          ClientCalls.futureUnaryCall(
-              other.newCall(TestTransportServer.ECHO, CallOptions.DEFAULT), LARGE));
-      await(() -> requests.waiters() == calls.size());
-      pendingReply.sendAndClose(CompositeMessage.of(ByteString.EMPTY));
-      for (Future<BytesValue> call : calls) {
-        assertEquals(LARGE, call.get());
+    Future<BytesValue> waiting;
+    try (Http2FrameClient hostile = Http2FrameClient.connect(server)) {
+      for (int stream = 1; stream < 1500; stream += 2) {
+        hostile.openStream(
+            stream, post("/" + TestTransportServer.ECHO.getFullMethodName(), "application/grpc"));
+        hostile.write(Http2FrameClient.DATA, 0, stream, PREFIX);
+        send(hostile, stream, WINDOW_BYTES - PREFIX.length);
       }
-    } finally {
-      TestTransportServer.stop(other);
+      assertEquals(
+          "14",
+          hostile
+              .decodeHeaders(hostile.read(Http2FrameClient.HEADERS))
+              .get("grpc-status")
+              .toString());
+      assertEquals(SMALL, call(TestTransportServer.ECHO, SMALL).get());
+      waiting = call(TestTransportServer.ECHO, LARGE);
+      assertEquals(SMALL, call(TestTransportServer.ECHO, SMALL).get());
     }
+    pendingReply.sendAndClose(CompositeMessage.of(ByteString.EMPTY));
+    assertEquals(LARGE, waiting.get());
   }
 
   /**
@@ -303,11 +293,6 @@ final class BackpressureTest {
   private Future<BytesValue> call(
       MethodDescriptor<BytesValue, BytesValue> method, BytesValue request) {
     return ClientCalls.futureUnaryCall(channel.newCall(method, CallOptions.DEFAULT), request);
-  }
-
-  private static String failure(Future<?> call) {
-    Status status = Status.fromThrowable(assertThrows(ExecutionException.class, call::get));
-    return status.getCode() + " " + status.getDescription();
   }
 
   private static void await(BooleanSupplier condition) throws InterruptedException {

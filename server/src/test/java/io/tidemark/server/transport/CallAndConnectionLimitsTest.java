@@ -13,6 +13,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.tidemark.api.errors.EtcdError;
 import io.tidemark.server.http.ServerHttpResponse;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -20,6 +21,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -43,7 +45,7 @@ final class CallAndConnectionLimitsTest {
 
   /** The bytes charged for one call with {@link #headers}. */
   private static final long CALL_BYTES =
-      ClientConnection.CALL_OVERHEAD_BYTES
+      CallKind.SHORT.heapBytes()
           + bytes(":method", "POST")
           + bytes(":scheme", "http")
           + bytes(":path", STREAM)
@@ -52,7 +54,7 @@ final class CallAndConnectionLimitsTest {
           + bytes("te", "trailers")
           + bytes("junk", "x".repeat(FIELD_BYTES));
 
-  private static final long MAX_BYTES = (MAX_CALLS + 1) * CALL_BYTES;
+  private static final long MAX_BYTES = (MAX_CALLS + 1) * CALL_BYTES + ClientConnection.HEAP_BYTES;
 
   private TestTransportServer server;
 
@@ -84,7 +86,7 @@ final class CallAndConnectionLimitsTest {
   }
 
   private long openCallBytes() {
-    return server.transport.limiters().callMemory().usedBytes();
+    return server.transport.limiters().pool().shortLivedBytes();
   }
 
   @Test
@@ -106,8 +108,8 @@ final class CallAndConnectionLimitsTest {
             new DefaultHttp2Headers()
                 .status("200")
                 .add("content-type", "application/grpc")
-                .add("grpc-status", "8")
-                .add("grpc-message", "etcdserver: too many requests"),
+                .add("grpc-status", "14")
+                .add("grpc-message", EtcdError.TOO_MANY_REQUESTS.message()),
             client.decodeHeaders(rejection));
         // Without the reset, the connection would keep the stream while the client leaves its side
         // open.
@@ -132,10 +134,10 @@ final class CallAndConnectionLimitsTest {
     assertEquals(0, openCallBytes());
   }
 
-  private void awaitInboundBytes(long bytes) throws InterruptedException {
-    while (server.transport.limiters().inboundBytes().usedBytes() != bytes) {
+  private void awaitCallBytes(long bytes) throws InterruptedException {
+    while (openCallBytes() != bytes) {
       if (Thread.interrupted()) {
-        throw new InterruptedException("" + server.transport.limiters().inboundBytes().usedBytes());
+        throw new InterruptedException("" + openCallBytes());
       }
       Thread.onSpinWait();
     }
@@ -145,9 +147,16 @@ final class CallAndConnectionLimitsTest {
   @Test
   void completeRequestsCountUntilCallEnds() throws Exception {
     int messageBytes = 10_000;
-    long retainedBytes = GrpcFlowControl.PREFIX_BYTES + messageBytes + 512;
-    // The budget holds 3.5 of these.
-    TransportLimits limits = TestTransportServer.limits(1 << 20, retainedBytes * 7 / 2, 3);
+    long retainedBytes =
+        CALL_BYTES
+            - "Stream".length()
+            + GrpcFlowControl.PREFIX_BYTES
+            + messageBytes
+            + RequestAdmission.CHUNK_OVERHEAD_BYTES
+            - RequestAdmission.INCLUDED_BYTES;
+    // The client's share holds three of these, and the headers of a fourth.
+    TransportLimits limits =
+        TestTransportServer.limits(ClientConnection.HEAP_BYTES + retainedBytes * 4, 0, 3);
     byte[] message =
         ByteBuffer.allocate(5 + messageBytes).put((byte) 0).putInt(messageBytes).array();
     Http2Headers headers =
@@ -158,22 +167,22 @@ final class CallAndConnectionLimitsTest {
       for (int calls = 1; calls <= 3; calls++) {
         client.openStream(2 * calls - 1, headers);
         client.write(Http2FrameClient.DATA, 0, 2 * calls - 1, message);
-        awaitInboundBytes(calls * retainedBytes);
+        awaitCallBytes(calls * retainedBytes);
       }
       client.openStream(7, headers);
       client.write(Http2FrameClient.DATA, 0, 7, message);
       Http2FrameClient.Frame rejection = client.read(Http2FrameClient.HEADERS);
       assertEquals(7, rejection.stream());
       assertEquals(
-          "etcdserver: too many requests",
+          EtcdError.TOO_MANY_REQUESTS.message(),
           client.decodeHeaders(rejection).get("grpc-message").toString());
-      awaitInboundBytes(3 * retainedBytes);
+      awaitCallBytes(3 * retainedBytes);
       client.write(Http2FrameClient.RST_STREAM, 0, 1, new byte[] {0, 0, 0, 8});
-      awaitInboundBytes(2 * retainedBytes);
+      awaitCallBytes(2 * retainedBytes);
       client.write(Http2FrameClient.DATA, Http2FrameClient.END_STREAM, 3, new byte[0]);
-      awaitInboundBytes(retainedBytes);
+      awaitCallBytes(retainedBytes);
     }
-    awaitInboundBytes(0);
+    awaitCallBytes(0);
   }
 
   @Test
@@ -187,12 +196,12 @@ final class CallAndConnectionLimitsTest {
         client.write(Http2FrameClient.DATA, 0, 1, new byte[1]);
       }
       assertEquals(
-          "etcdserver: too many requests",
+          EtcdError.TOO_MANY_REQUESTS.message(),
           client
               .decodeHeaders(client.read(Http2FrameClient.HEADERS))
               .get("grpc-message")
               .toString());
-      awaitInboundBytes(0);
+      awaitCallBytes(0);
     }
   }
 
@@ -200,20 +209,30 @@ final class CallAndConnectionLimitsTest {
   void messageOfAStreamCountsUntilItIsComplete() throws Exception {
     try (Http2FrameClient client = Http2FrameClient.connect(server)) {
       client.openStream(1, headers(STREAM, "application/grpc"));
-      byte[] message = BytesValue.of(ByteString.copyFrom(new byte[100])).toByteArray();
+      byte[] message = BytesValue.of(ByteString.copyFrom(new byte[2000])).toByteArray();
       client.write(
           Http2FrameClient.DATA,
           0,
           1,
           ByteBuffer.allocate(5).put((byte) 0).putInt(message.length).array());
-      awaitInboundBytes(5 + 512);
-      client.write(Http2FrameClient.DATA, 0, 1, message);
-      awaitInboundBytes(0);
+      client.write(Http2FrameClient.DATA, 0, 1, Arrays.copyOf(message, 1000));
+      awaitCallBytes(
+          CALL_BYTES
+              + 1005
+              + 2 * RequestAdmission.CHUNK_OVERHEAD_BYTES
+              - RequestAdmission.INCLUDED_BYTES);
+      client.write(Http2FrameClient.DATA, 0, 1, Arrays.copyOfRange(message, 1000, message.length));
+      awaitCallBytes(CALL_BYTES);
     }
   }
 
   @Test
   void otherClientsAreRejectedOnlyWhenTheWholeBudgetIsInUse() throws Exception {
+    server.close();
+    server =
+        TestTransportServer.open(
+            TestTransportServer.limits(MAX_BYTES + ClientConnection.HEAP_BYTES, 0, 3),
+            TransportConfig.Timeouts.defaults());
     ManagedChannel channel = server.client().build();
     try (Http2FrameClient client = Http2FrameClient.connect(server);
         Http2FrameClient other = Http2FrameClient.connect(server)) {
@@ -223,7 +242,7 @@ final class CallAndConnectionLimitsTest {
       }
       other.openStream(1, headers(STREAM, "application/grpc"));
       server.streams.take();
-      assertEquals(MAX_BYTES, openCallBytes());
+      assertEquals((MAX_CALLS + 1) * CALL_BYTES, openCallBytes());
       StatusRuntimeException rejection =
           assertThrows(
               StatusRuntimeException.class,
@@ -233,8 +252,8 @@ final class CallAndConnectionLimitsTest {
                       TestTransportServer.ECHO,
                       CallOptions.DEFAULT,
                       BytesValue.getDefaultInstance()));
-      assertEquals(Status.Code.RESOURCE_EXHAUSTED, rejection.getStatus().getCode());
-      assertEquals("etcdserver: too many requests", rejection.getStatus().getDescription());
+      assertEquals(Status.Code.UNAVAILABLE, rejection.getStatus().getCode());
+      assertEquals(EtcdError.TOO_MANY_REQUESTS.message(), rejection.getStatus().getDescription());
     } finally {
       TestTransportServer.stop(channel);
     }
@@ -262,12 +281,12 @@ final class CallAndConnectionLimitsTest {
   void http1RequestsCountUntilResponseIsSent() throws Exception {
     try (Socket first = connect();
         Socket second = connect()) {
-      String head = "GET /slow HTTP/1.1\r\nHost: a\r\nJunk: " + "x".repeat(100_000) + "\r\n\r\n";
+      String head = "GET /slow HTTP/1.1\r\nHost: a\r\nJunk: " + "x".repeat(60_000) + "\r\n\r\n";
       send(first, head);
       var response = server.pendingHttpResponses.take();
       send(second, head);
       assertEquals(
-          List.of("HTTP/1.1 429 Too Many Requests", "etcdserver: too many requests"),
+          List.of("HTTP/1.1 429 Too Many Requests", EtcdError.TOO_MANY_REQUESTS.message()),
           firstAndLast(second));
       response.complete(ServerHttpResponse.text(200, "at last"));
       readUntil(first, "at last");
@@ -284,7 +303,8 @@ final class CallAndConnectionLimitsTest {
     server.close();
     server =
         TestTransportServer.open(
-            TestTransportServer.limits(0, 0, 10), TransportConfig.Timeouts.defaults());
+            TestTransportServer.limits(4 << 20, 0, 10), TransportConfig.Timeouts.defaults());
+    server.exhaustPool();
     try (Http2FrameClient http2 = Http2FrameClient.connect(server)) {
       int stream = 1;
       for (String path : List.of("/livez", "/readyz?verbose", "/health", "/hello")) {
@@ -374,11 +394,16 @@ final class CallAndConnectionLimitsTest {
     server.close();
     server =
         TestTransportServer.open(
-            TestTransportServer.limits(MAX_BYTES + 1000, 1 << 20, 100),
+            TestTransportServer.limits(
+                MAX_BYTES + 2L * MAX_CALLS * ClientConnection.HEAP_BYTES + 1000, 1 << 20, 100),
             TransportConfig.Timeouts.defaults());
-    server.authEnabled = true;
     List<Http2FrameClient> clients = new ArrayList<>();
     try {
+      for (int i = 0; i <= 2 * MAX_CALLS; i++) {
+        clients.add(Http2FrameClient.connect(server));
+        clients.get(i).read(Http2FrameClient.SETTINGS);
+      }
+      server.authEnabled = true;
       for (int i = 0; i <= 2 * MAX_CALLS; i++) {
         Http2Headers headers = headers(STREAM, "application/grpc");
         if (i == 2 * MAX_CALLS) {
@@ -387,7 +412,6 @@ final class CallAndConnectionLimitsTest {
         } else if (loggedIn) {
           headers.add("authorization", "noisy");
         }
-        clients.add(Http2FrameClient.connect(server));
         clients.get(i).openStream(1, headers);
         clients.get(i).read(Http2FrameClient.HEADERS);
       }
@@ -404,12 +428,13 @@ final class CallAndConnectionLimitsTest {
     server.close();
     server =
         TestTransportServer.open(
-            TestTransportServer.limits(0, 0, 10), TransportConfig.Timeouts.defaults());
+            TestTransportServer.limits(4 << 20, 0, 10), TransportConfig.Timeouts.defaults());
+    server.exhaustPool();
     server.authEnabled = true;
     try (Http2FrameClient client = Http2FrameClient.connect(server)) {
       client.openStream(1, headers(STREAM, "application/grpc"));
       assertEquals(
-          "8",
+          "14",
           client
               .decodeHeaders(client.read(Http2FrameClient.HEADERS))
               .get("grpc-status")

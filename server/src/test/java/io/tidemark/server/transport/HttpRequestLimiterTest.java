@@ -22,8 +22,9 @@ final class HttpRequestLimiterTest {
   private static final Duration NEVER = Duration.ofHours(1);
   private static final Duration SOON = Duration.ofMillis(200);
   private static final int MAX_INBOUND_BYTES = 400_000;
+  private static final int POOL_BYTES = 500_000;
   private static final String TOO_MANY =
-      "HTTP/1.1 429 Too Many Requests\r\netcdserver: too many requests";
+      "HTTP/1.1 429 Too Many Requests\r\netcdserver: too many requests; retry later";
 
   // Each test opens the server with its own limits.
   @SuppressWarnings("NullAway.Init")
@@ -32,14 +33,19 @@ final class HttpRequestLimiterTest {
   private void open(Duration request, Duration idle) throws Exception {
     server =
         TestTransportServer.open(
-            TestTransportServer.limits(1 << 30, MAX_INBOUND_BYTES, 1000),
+            TestTransportServer.limits(POOL_BYTES, MAX_INBOUND_BYTES, 1000),
             new TransportConfig.Timeouts(NEVER, request, idle));
   }
 
   @AfterEach
   void close() {
     server.close();
-    assertEquals(0, server.transport.limiters().inboundBytes().usedBytes());
+    assertEquals(0, inboundBytes());
+  }
+
+  private long inboundBytes() {
+    return server.transport.limiters().inboundBytes().usedBytes()
+        + server.transport.limiters().pool().shortLivedBytes();
   }
 
   private Socket connect(String start) throws Exception {
@@ -59,7 +65,7 @@ final class HttpRequestLimiterTest {
   }
 
   private void awaitInboundBytes(long bytes) throws InterruptedException {
-    while (server.transport.limiters().inboundBytes().usedBytes() < bytes) {
+    while (inboundBytes() < bytes) {
       if (Thread.interrupted()) {
         throw new InterruptedException();
       }
@@ -90,13 +96,13 @@ final class HttpRequestLimiterTest {
   }
 
   @Test
-  void rejectsContentLengthBeyondRemainingBudget() throws Exception {
+  void rejectsBodyBeyondRemainingBudget() throws Exception {
     open(NEVER, NEVER);
     String body = "x".repeat(120_000);
     try (Socket first = connect(post("Content-Length: 120001") + body);
         Socket second = connect(post("Content-Length: 120001") + body)) {
       awaitInboundBytes(240_000);
-      try (Socket third = connect(post("Content-Length: 200000"))) {
+      try (Socket third = connect(post("Content-Length: 230000") + "x".repeat(230_000))) {
         assertEquals(TOO_MANY, readResponse(third));
       }
       // Small requests still pass, and completing a request frees its capacity.
@@ -135,7 +141,7 @@ final class HttpRequestLimiterTest {
     try (Socket head = connect("GET /hello HTTP/1.1\r\nHost: a\r\nX: " + "x".repeat(300_000))) {
       awaitInboundBytes(300_000);
       for (int i = 0; i < 20; i++) {
-        try (Socket another = connect(post("Content-Length: 1500000"))) {
+        try (Socket another = connect("GET /hello HTTP/1.1\r\nX: " + "x".repeat(120_000))) {
           assertEquals(TOO_MANY, readResponse(another));
         }
       }

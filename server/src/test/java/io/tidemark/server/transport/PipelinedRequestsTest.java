@@ -88,7 +88,7 @@ final class PipelinedRequestsTest {
     assertTrue(channel.isOpen());
     read();
     assertFalse(channel.isOpen());
-    assertEquals(0, limiters.callMemory().usedBytes());
+    assertEquals(0, limiters.pool().shortLivedBytes());
   }
 
   /** The codec keeps a buffer for its longest line, which an idle connection is not charged for. */

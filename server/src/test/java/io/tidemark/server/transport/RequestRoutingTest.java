@@ -157,15 +157,13 @@ final class RequestRoutingTest {
   }
 
   @Test
-  void waitingCallsAreBoundedAndCancelledOnesAreNotStarted() throws Exception {
+  void manyCallsWaitAndCancelledOnesAreNotStarted() throws Exception {
     Http2FrameClient client = connect(Wire.PLAIN, start(ListenerMode.BOTH, Wire.PLAIN));
     int stream = 1;
-    for (int i = 0; i <= ReadinessGate.MAX_WAITING_CALLS; i++, stream += 2) {
+    for (int i = 0; i < 1000; i++, stream += 2) {
       send(client, stream, RANGE, GRPC);
     }
-    Http2Headers rejection = client.decodeHeaders(client.read(HEADERS));
-    assertEquals("14", rejection.get("grpc-status").toString());
-    assertEquals(ReadinessGate.NOT_READY, rejection.get("grpc-message").toString());
+
     for (int cancelled = 3; cancelled < stream; cancelled += 2) {
       client.write(Http2FrameClient.RST_STREAM, 0, cancelled, new byte[] {0, 0, 0, 8});
     }

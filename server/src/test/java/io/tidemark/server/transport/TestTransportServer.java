@@ -14,8 +14,12 @@ import io.grpc.Status;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.lite.ProtoLiteUtils;
+import io.netty.util.concurrent.GlobalEventExecutor;
 import io.tidemark.clusterconfig.tls.TlsConfig;
+import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientRegistry;
+import io.tidemark.common.flow.Flow;
+import io.tidemark.common.flow.Priority;
 import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;
@@ -28,6 +32,7 @@ import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.ReadinessGate;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.transport.TransportConfig.Keepalive;
+import io.tidemark.server.transport.limits.Budget;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -60,6 +65,11 @@ final class TestTransportServer implements AutoCloseable {
       method("Never", MethodType.UNARY, BytesValue.getDefaultInstance());
   static final MethodDescriptor<BytesValue, BytesValue> ECHO_STREAM =
       method("EchoStream", MethodType.BIDI_STREAMING, BytesValue.getDefaultInstance());
+
+  /** Echoes too, but the transport treats it as long-lived. */
+  static final MethodDescriptor<BytesValue, BytesValue> WATCH =
+      ECHO_STREAM.toBuilder().setFullMethodName("etcdserverpb.Watch/Watch").build();
+
   static final MethodDescriptor<BytesValue, BytesValue> FLOOD =
       method("Flood", MethodType.BIDI_STREAMING, BytesValue.getDefaultInstance());
 
@@ -154,6 +164,7 @@ final class TestTransportServer implements AutoCloseable {
                 (request, responder) -> responder.sendAndClose(CompositeMessage.of(zeros(request))))
             .add(NEVER, (request, responder) -> pendingReplies.add(responder))
             .addClientStreaming(ECHO_STREAM, (call, headers) -> openStream(call))
+            .addClientStreaming(WATCH, (call, headers) -> openStream(call))
             .addClientStreaming(FLOOD, (call, headers) -> new Flood(call));
     transport = TransportServer.listen(config);
     transport.serve(methodRegistry, this::handleHttp);
@@ -219,6 +230,16 @@ final class TestTransportServer implements AutoCloseable {
         timeouts,
         limits,
         HttpAccessPolicy.allowAll());
+  }
+
+  /** Takes the whole pool and its reserve, as the short calls of many connections could. */
+  void exhaustPool() {
+    Budget pool = transport.limiters().pool();
+    Flow flow = new Flow(new ClientAccount("others"), Priority.HIGH);
+    pool.newAccount(GlobalEventExecutor.INSTANCE).newPermit(flow).hold(pool.capacity());
+    for (boolean added = true; added; ) {
+      added = pool.newAccount(GlobalEventExecutor.INSTANCE).newPermit(flow).tryAdd(100);
+    }
   }
 
   int port() {

@@ -15,6 +15,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.tidemark.api.errors.EtcdError;
 import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.raftcore.config.FileDescriptorLimits;
 import java.net.Socket;
@@ -25,7 +26,6 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the table of resource limits in {@code SECURITY.md}. */
@@ -39,14 +39,13 @@ final class TransportLimitsTest {
     MemoryBudget.Heap heap =
         new MemoryBudget.Heap(512 * MIB, MemoryBudget.Heap.current().threads());
     MemoryBudget memory = new MemoryBudget(2048 * MIB, heap, 256 * MIB, 0);
-    int connections = Math.min(8192, FileDescriptorLimits.ofProcess().clientConnections());
+    int connections = Math.min(26_713, FileDescriptorLimits.ofProcess().clientConnections());
     assertEquals(
-        new TransportLimits(
-            512 * MIB / 12, 64 * MIB, 32 * MIB / 3, 64 * MIB, 32 * MIB, connections),
+        new TransportLimits(300 * MIB, 64 * MIB, 32 * MIB / 3, 64 * MIB, 32 * MIB, connections),
         TransportLimits.forProcess(memory, 2 << 20, heap.proposalQueueBytes(3 << 19)));
     assertEquals(80 * MIB, TransportLimits.forProcess(memory, 40 << 20, 0).maxInboundBytes());
     assertEquals(128 * MIB, TransportLimits.forProcess(memory, 100 << 20, 0).maxInboundBytes());
-    assertEquals(64 * MIB, heap.watcherBytes());
+
     assertEquals(32 * MIB, heap.handshakeBytes());
     assertEquals(
         new TransportConfig.Timeouts(
@@ -55,11 +54,11 @@ final class TransportLimitsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0, 1000000", "1000000, 0"})
-  void rejectedRequestNeverReachesItsHandler(long callBytes, long inboundBytes) throws Exception {
+  @ValueSource(ints = {1000, 5300}) // no room for the call, or for its message
+  void rejectedRequestNeverReachesItsHandler(int freeBytes) throws Exception {
     TestTransportServer server =
         TestTransportServer.open(
-            TestTransportServer.limits(callBytes, inboundBytes, 10),
+            TestTransportServer.limits(ClientConnection.HEAP_BYTES + freeBytes, 0, 10),
             TransportConfig.Timeouts.defaults());
     try (server) {
       ManagedChannel channel = server.client().build();
@@ -67,7 +66,7 @@ final class TransportLimitsTest {
           assertThrows(
               StatusRuntimeException.class, () -> call(channel, TestTransportServer.NEVER));
       TestTransportServer.stop(channel);
-      assertEquals("etcdserver: too many requests", e.getStatus().getDescription());
+      assertEquals(EtcdError.TOO_MANY_REQUESTS.message(), e.getStatus().getDescription());
     }
     assertEquals(List.of(), List.copyOf(server.pendingReplies));
   }

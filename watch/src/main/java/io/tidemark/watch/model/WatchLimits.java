@@ -14,8 +14,6 @@ import java.time.Duration;
  * @param maxTotalQueueBytes soft limit on the heap bytes queued for all streams. Above it, only a
  *     stream whose queue is empty and whose transport is waiting may queue one batch; for a batch
  *     above {@link #SMALL_BATCH_BYTES}, the total must also be within 150% of the limit
- * @param maxWatcherBytes heap bytes of all watchers in any state, above which create requests are
- *     rejected
  * @param maxBatchBytes bytes in one event batch; a single revision may exceed this
  * @param maxBatchRevisions distinct revisions in one event batch; also the number of queued events
  *     at which a watcher with the coalesce option is behind
@@ -29,7 +27,6 @@ public record WatchLimits(
     int maxRingRevisions,
     long chanBufBytes,
     long maxTotalQueueBytes,
-    long maxWatcherBytes,
     long maxBatchBytes,
     int maxBatchRevisions,
     long fragmentBytes,
@@ -49,7 +46,7 @@ public record WatchLimits(
     requirePositive(maxRingRevisions, "maxRingRevisions");
     requirePositive(chanBufBytes, "chanBufBytes");
     requirePositive(maxTotalQueueBytes, "maxTotalQueueBytes");
-    requirePositive(maxWatcherBytes, "maxWatcherBytes");
+
     requirePositive(maxBatchBytes, "maxBatchBytes");
     requirePositive(maxBatchRevisions, "maxBatchRevisions");
     requirePositive(fragmentBytes, "fragmentBytes");
@@ -70,7 +67,6 @@ public record WatchLimits(
         // A few stalled streams must not fill the total.
         Math.max(MIB, Math.min(8 * MIB, heap.watchQueueBytes() / 6)),
         heap.watchQueueBytes(),
-        heap.watcherBytes(),
         MIB,
         1000,
         2 * MIB,
@@ -94,7 +90,6 @@ public record WatchLimits(
         maxRingRevisions,
         chanBufBytes,
         maxTotalQueueBytes,
-        maxWatcherBytes,
         maxBatchBytes,
         maxBatchRevisions,
         fragmentBytes,
@@ -109,7 +104,6 @@ public record WatchLimits(
         maxRingRevisions,
         chanBufBytes,
         maxTotalQueueBytes,
-        maxWatcherBytes,
         maxBatchBytes,
         maxBatchRevisions,
         bytes,

@@ -62,6 +62,9 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
   /** Replaced when the call starts. */
   private ClientAccount client;
 
+  /** The responses that may still be queued in the transport. */
+  private int unsent;
+
   private boolean requestsPaused;
   private boolean halfClosed;
   private boolean hasReceived;
@@ -89,6 +92,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
       end(e.status());
       return;
     }
+    call.setOnReadyThreshold(1);
     call.sendHeaders(new Metadata());
     call.request(1);
   }
@@ -174,10 +178,14 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
   }
 
   private void flushResponses() {
+    if (call.isReady()) {
+      unsent = 0;
+    }
     for (PendingRenewal head = pending.peek();
-        !closed && head != null && head.result.isDone() && call.isReady();
+        !closed && head != null && head.result.isDone();
         head = pending.peek()) {
       pending.remove();
+      unsent++;
       head.result.join().accept(new ResponseSender(head));
     }
     if (closed) {
@@ -200,14 +208,14 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
                 && !renewer.keepAlives().isBacklogged()
             ? MAX_PENDING_RENEWALS
             : 1;
-    requestsPaused = !chargePending() || stopping || pending.size() >= limit || !call.isReady();
+    requestsPaused = !chargePending() || stopping || pending.size() + unsent >= limit;
     if (!requestsPaused) {
       call.request(1);
     }
   }
 
   private boolean chargePending() {
-    return limiter.tryHold(flow(), pending.size() * RENEWAL_BYTES);
+    return limiter.tryHold(flow(), (pending.size() + unsent) * RENEWAL_BYTES);
   }
 
   private Flow flow() {
@@ -248,7 +256,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
                   .setID(renewal.id)
                   .setTTL(renewed.ttlSeconds())
                   .build());
-      call.setOnReadyThreshold(response.readyThreshold());
+
       call.sendMessage(response);
       client.add(Usage.SENT_BYTES, response.size());
       return true;

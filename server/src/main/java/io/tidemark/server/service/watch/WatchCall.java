@@ -12,6 +12,7 @@ import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.ClientOptions;
 import io.tidemark.common.flow.Flow;
+import io.tidemark.common.flow.Limit;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.StreamAuthorizer;
@@ -21,9 +22,11 @@ import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.RpcStatus;
+import io.tidemark.server.transport.limits.Budget;
 import io.tidemark.server.transport.limits.RequestLimiter;
 import io.tidemark.server.transport.limits.ResponseLimiter;
 import io.tidemark.watch.WatchStream;
+import io.tidemark.watch.WatcherMemory;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchOptions;
@@ -34,6 +37,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,7 +45,8 @@ import org.slf4j.LoggerFactory;
  * One gRPC Watch stream, comparable to etcd's {@code serverWatchStream}. It polls the store's watch
  * stream only while the transport is ready (backpressure), so it buffers nothing beyond the
  * transport's buffers, which {@link ResponseLimiter} bounds across all calls. A client that
- * half-closes keeps receiving events; a cancelled call is released immediately.
+ * half-closes keeps receiving events until its last watcher ends; a cancelled call is released
+ * immediately.
  *
  * <p>Confined to the connection's event loop, except for {@link #scheduleSend} and {@link
  * #terminate}.
@@ -62,6 +67,9 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private static final Metadata.Key<String> CLIENT_API_VERSION =
       Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER);
 
+  private static final Metadata.Key<String> USER_AGENT =
+      Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER);
+
   private final ServerCall<RawRequest, CompositeMessage> call;
   private final StreamAuthorizer authorizer;
   private final WatchService service;
@@ -70,6 +78,9 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private final WatchStream stream;
   private final ResponseLimiter limiter;
   private final RequestLimiter requestLimiter;
+  private final Budget.Permit watcherBytes;
+  private final boolean chargesSmallResponses;
+  private final boolean javaClient;
   private final CallScope scope = new CallScope();
   private final LongPredicate hasCapacity = this::acquire;
   private final Runnable onCapacity = this::scheduleSend;
@@ -95,6 +106,9 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   /** Whether the last poll left a response queued, which now waits for network buffers. */
   private boolean awaitsCapacity;
 
+  /** Whether a watcher was rejected for its credentials, on which jetcd opens another stream. */
+  private boolean denied;
+
   private boolean closed;
 
   WatchCall(
@@ -113,6 +127,10 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
       stream.allowUnrequestedFragments();
     }
     this.requestLimiter = CallAttributes.newRequestLimiter(call.getAttributes());
+    this.watcherBytes = requestLimiter.newWatcherPermit(stream.flow());
+    stream.setMemory(watcherBytes::tryResize);
+    this.chargesSmallResponses = !CallAttributes.hasFewCalls(call.getAttributes());
+    this.javaClient = String.valueOf(headers.get(USER_AGENT)).contains("grpc-java");
     this.limiter =
         CallAttributes.newResponseLimiter(call.getAttributes(), stream.flow(), headers, true);
   }
@@ -130,6 +148,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     }
     limiter.setFlow(flow());
 
+    watcherBytes.setFlow(flow());
     call.sendHeaders(new Metadata());
     call.request(1);
   }
@@ -164,6 +183,11 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   @Override
   public void onReady() {
     scheduleSend();
+  }
+
+  @Override
+  public void onHalfClose() {
+    stream.halfClose();
   }
 
   @Override
@@ -226,12 +250,12 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private long send() {
     long sent = 0;
     long lastSize = 0;
+    int messages = 0;
     while (!closed && call.isReady()) {
       if (lastSize > 0 || limiter.hasUnsent()) {
         limiter.release();
       }
-      awaitsCapacity = false;
-      WatchMessage message = stream.poll(hasCapacity);
+      WatchMessage message = poll();
       if (message == null) {
         break;
       }
@@ -240,9 +264,16 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
       call.sendMessage(response);
       lastSize = response.size();
       sent += lastSize;
+      messages++;
       service.recordSent(message);
     }
     flow().client().add(Usage.SENT_BYTES, sent);
+    if (chargesSmallResponses && messages > 0) {
+      call.setOnReadyThreshold(1); // so that the call learns when all of them have been sent
+      limiter.release();
+      limiter.onUnsent(
+          sent + (long) messages * CompositeMessage.UNSENT_HEAP_BYTES, stream::delaysOtherStreams);
+    }
     // Check readiness even if nothing was sent above: the JSON gateway converts messages
     // asynchronously, so an earlier message may have filled the transport since.
     boolean notReady = !closed && !call.isReady();
@@ -258,8 +289,56 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     return sent;
   }
 
+  /** Returns the next response, or null if there is none for now. May end the call. */
+  private @Nullable WatchMessage poll() {
+    awaitsCapacity = false;
+    boolean finished = stream.isFinished();
+    if (chargesSmallResponses && stream.pendingRequestBytes() > 0 && !acquire(0)) {
+      return null;
+    }
+    WatchMessage message = stream.poll(hasCapacity);
+    if (message instanceof WatchMessage.Rejected rejected) {
+      denied |=
+          rejected.reason().contains(EtcdError.PERMISSION_DENIED.message())
+              || rejected.reason().contains(EtcdError.INVALID_AUTH_TOKEN.message());
+      if (rejected.reason().equals(WatcherMemory.EXHAUSTED)) {
+        onMemoryExhausted();
+      }
+    } else if (message == null && finished && !awaitsCapacity) {
+      finish();
+    }
+    return closed ? null : message;
+  }
+
+  /**
+   * Ends the stream, because clients retry a stream, perhaps on another member, but never a
+   * rejected watcher. A stream that holds much of the pool itself would only fail again, so it
+   * continues.
+   */
+  private void onMemoryExhausted() {
+    flow().client().recordRejection(Limit.CLIENT_MEMORY);
+    if (watcherBytes.bytes() < watcherBytes.budgetCapacity() / 16) {
+      end(RpcStatus.of(EtcdError.TOO_MANY_REQUESTS));
+    }
+  }
+
+  /**
+   * Ends a stream that can deliver nothing more. etcd leaves it open, and jetcd must not notice the
+   * difference: it reports OK to a watcher's listener even after it has closed the watcher, and it
+   * applies any status to a watcher that it has moved to another stream.
+   */
+  private void finish() {
+    if (!javaClient) {
+      end(Status.OK);
+    } else if (!denied) {
+      end(Status.CANCELLED.withDescription("etcdserver: watch canceled"));
+    }
+  }
+
   private boolean acquire(long bytes) {
-    awaitsCapacity = bytes > WatchLimits.SMALL_BATCH_BYTES && !limiter.acquire(bytes, onCapacity);
+    awaitsCapacity =
+        (chargesSmallResponses || bytes > WatchLimits.SMALL_BATCH_BYTES)
+            && !limiter.acquire(Math.max(bytes, CompositeMessage.UNSENT_HEAP_BYTES), onCapacity);
     return !awaitsCapacity;
   }
 
@@ -325,7 +404,10 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
       stream.create(spec);
       limiter.setFlow(flow());
     } else {
-      stream.reject(RpcStatus.toGoErrorString(rejection));
+      stream.reject(
+          rejection == EtcdError.TOO_MANY_REQUESTS
+              ? WatcherMemory.EXHAUSTED
+              : RpcStatus.toGoErrorString(rejection));
     }
   }
 

@@ -3,7 +3,6 @@ package io.tidemark.server.transport.limits;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.netty.channel.Channel;
 import io.tidemark.common.flow.Priority;
-import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.function.IntSupplier;
@@ -26,14 +25,21 @@ public final class AnonymousConnections {
 
   /** Adds a new connection, which must be {@linkplain #remove removed} when it closes. */
   public synchronized void add(Channel connection) {
-    Iterator<Channel> candidates = oldestFirst.iterator();
-    if (candidates.hasNext()
-        && !Priority.LOW.isWithinShare(oldestFirst.size(), freeConnections.getAsInt())) {
-      Channel oldest = candidates.next();
-      candidates.remove();
-      oldest.eventLoop().execute(() -> ConnectionLimiter.closeNow(oldest));
+    if (!Priority.LOW.isWithinShare(oldestFirst.size(), freeConnections.getAsInt())) {
+      var unused = evictOldest();
     }
     oldestFirst.add(connection);
+  }
+
+  /** Closes the oldest connection, and returns whether there was one. */
+  public synchronized boolean evictOldest() {
+    if (oldestFirst.isEmpty()) {
+      return false;
+    }
+    Channel oldest = oldestFirst.iterator().next();
+    oldestFirst.remove(oldest);
+    oldest.eventLoop().execute(() -> ConnectionLimiter.closeNow(oldest));
+    return true;
   }
 
   public synchronized void remove(Channel connection) {

@@ -13,16 +13,19 @@ import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A limit on one kind of memory that all clients share, such as that of open calls or of unsent
- * responses. Each connection has an {@link Account}, and each call holds its bytes through a {@link
- * Permit}.
+ * A limit on one kind of memory that all clients share, such as the {@linkplain #pool pool} or the
+ * buffers of unsent responses. Each connection has an {@link Account}, and each call holds its
+ * bytes through a {@link Permit}.
  *
  * <p><b>Shares.</b> A client, however many connections it has, may take bytes while it is
  * {@linkplain Priority#isWithinShare within its share}, which depends on its priority.
  *
- * <p><b>Reserve.</b> Beyond that, there is a reserve of a quarter of the capacity. A connection may
- * hold a small part of what is left of it: 1/4, 1/16 or 1/64 for high, normal or low priority. It
- * keeps a connection usable whose client has used up its share, or which has yet to log in.
+ * <p><b>Reserve.</b> Beyond that, there is a reserve. A connection may hold a small part of what is
+ * left of it: 1/4, 1/16 or 1/64 for high, normal or low priority. It keeps a connection usable
+ * whose client has used up its share, or which has yet to log in.
+ *
+ * <p><b>Long-lived bytes.</b> {@linkplain #newLongLivedAccount These} have shares of their own, and
+ * leave an eighth of the capacity and half of the reserve to the others.
  *
  * <p><b>Waiting.</b> A permit that gets no bytes either fails or waits, without a thread. The
  * client that holds the least for its priority is served first, and among its connections the one
@@ -33,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Budget {
   /** The largest permit that counts as {@linkplain Account#newEssentialPermit essential}. */
-  private static final int MAX_ESSENTIAL_BYTES = 16 * 1024;
+  public static final int MAX_ESSENTIAL_BYTES = 16 * 1024;
 
   /** A connection may hold its priority's weight, divided by this, of the free reserve. */
   private static final int RESERVE_DIVISOR = 64;
@@ -42,6 +45,7 @@ public final class Budget {
   private static final int GRANT_TOLERANCE_BYTES = 32 * 1024;
 
   private final long capacity;
+  private final long reserve;
   private final Usage usage;
 
   /** The waiting permits of each flow on each connection. No set is empty. */
@@ -53,6 +57,10 @@ public final class Budget {
 
   @GuardedBy("this")
   private long usedReserve;
+
+  /** The part of {@link #used} that is long-lived. */
+  @GuardedBy("this")
+  private long usedLongLived;
 
   /** The number of accounts that hold bytes. */
   @GuardedBy("this")
@@ -69,14 +77,26 @@ public final class Budget {
   private record Holder(Flow flow, Account account) {}
 
   /**
-   * Creates a budget.
+   * Creates a budget with a reserve of another quarter.
    *
    * @param capacity the limit in bytes, without the reserve
    * @param usage the quantity in which each client's account counts the bytes that it holds
    */
   public Budget(long capacity, Usage usage) {
+    this(capacity, capacity / 4, usage);
+  }
+
+  private Budget(long capacity, long reserve, Usage usage) {
+    this.reserve = reserve;
     this.capacity = capacity;
     this.usage = usage;
+  }
+
+  /**
+   * Creates the budget for connections, calls and watchers, with a reserve of another sixteenth.
+   */
+  public static Budget pool(long capacity) {
+    return new Budget(capacity, capacity / 16, Usage.CALL_BYTES);
   }
 
   /**
@@ -85,7 +105,33 @@ public final class Budget {
    * @param eventLoop the connection's event loop, which runs the callbacks of its permits
    */
   public Account newAccount(ScheduledExecutorService eventLoop) {
-    return new Account(eventLoop);
+    return new Account(eventLoop, false);
+  }
+
+  /**
+   * Creates an account for bytes that a client may hold for as long as it wants. Its permits never
+   * wait.
+   */
+  public Account newLongLivedAccount(ScheduledExecutorService eventLoop) {
+    return new Account(eventLoop, true);
+  }
+
+  /** Returns the capacity that long-lived bytes leave to the others. */
+  public synchronized long shortLivedCapacity() {
+    return capacity - usedLongLived;
+  }
+
+  /** Returns the bytes that are neither long-lived nor from the reserve. */
+  public synchronized long shortLivedBytes() {
+    return used - usedLongLived;
+  }
+
+  /**
+   * Returns the bytes that new connections may take. They get a sixteenth more than other
+   * long-lived bytes, so that a new client can make short calls when no stream fits any longer.
+   */
+  public synchronized long bytesForConnections() {
+    return Math.min(capacity - capacity / 16 - usedLongLived, capacity + reserve - used);
   }
 
   public long capacity() {
@@ -131,11 +177,19 @@ public final class Budget {
   /** What one connection holds. Guarded by the budget's monitor. */
   public final class Account {
     private final ScheduledExecutorService eventLoop;
+    private final boolean longLived;
     private long bytes;
     private long reserveBytes;
 
-    private Account(ScheduledExecutorService eventLoop) {
+    private Account(ScheduledExecutorService eventLoop, boolean longLived) {
       this.eventLoop = eventLoop;
+      this.longLived = longLived;
+    }
+
+    public long bytes() {
+      synchronized (Budget.this) {
+        return bytes;
+      }
     }
 
     /** Creates a permit that holds no bytes yet. */
@@ -145,8 +199,8 @@ public final class Budget {
 
     /**
      * Creates a permit for a health probe, a login or lease keep-alives. Up to 16 KiB, it uses the
-     * reserve at high priority, and a connection can always have one such permit. The limit on
-     * connections bounds their memory.
+     * reserve at high priority, and a connection can have one such permit until twice the reserve
+     * is in use.
      */
     public Permit newEssentialPermit(Flow flow) {
       return new Permit(this, flow, true);
@@ -187,7 +241,11 @@ public final class Budget {
     /** Like {@link #tryAdd(long)}, with the share of another priority than the flow's. */
     public boolean tryAdd(long additional, Priority priority) {
       synchronized (Budget.this) {
-        if (priority.isWithinShare(clientBytes(), capacity - used - additional)) {
+        long free = capacity - used;
+        if (account.longLived) {
+          free = Math.min(free, capacity - capacity / 8 - usedLongLived);
+        }
+        if (priority.isWithinShare(clientBytes(), free - additional)) {
           add(additional, 0);
           return true;
         }
@@ -195,13 +253,26 @@ public final class Budget {
       }
     }
 
+    /** Sets the held bytes, unless there is no room for an increase. Never waits. */
+    public boolean tryResize(long size) {
+      synchronized (Budget.this) {
+        if (size > bytes) {
+          return tryAdd(size - bytes);
+        }
+        hold(size);
+        return true;
+      }
+    }
+
     private boolean tryAddFromReserve(long additional, Priority priority) {
       synchronized (Budget.this) {
         boolean privileged = essential && bytes + additional <= MAX_ESSENTIAL_BYTES;
         int weight = (privileged ? Priority.HIGH : priority).weight();
-        long limit = (capacity / 4 - usedReserve) * weight / RESERVE_DIVISOR;
-        if (account.reserveBytes + additional > limit
-            && !(privileged && account.reserveBytes == reserveBytes)) {
+        long available = account.longLived ? reserve / 2 : reserve;
+        long limit = (available - usedReserve) * weight / RESERVE_DIVISOR;
+        boolean guaranteed =
+            privileged && account.reserveBytes == reserveBytes && usedReserve <= 2 * available;
+        if (account.reserveBytes + additional > limit && !guaranteed) {
           return false;
         }
         add(additional, additional);
@@ -293,9 +364,9 @@ public final class Budget {
           return;
         }
         boolean waiting = dequeue();
-        flow.client().add(usage, -bytes);
+        flow.client().add(usage(), -bytes);
         flow = other;
-        flow.client().add(usage, bytes);
+        flow.client().add(usage(), bytes);
         if (waiting) {
           waiters.computeIfAbsent(holder(), absent -> new LinkedHashSet<>()).add(this);
         }
@@ -365,7 +436,11 @@ public final class Budget {
     }
 
     private long clientBytes() {
-      return flow.client().get(usage);
+      return flow.client().get(usage());
+    }
+
+    private Usage usage() {
+      return account.longLived ? Usage.LONG_LIVED_BYTES : usage;
     }
 
     private Holder holder() {
@@ -378,11 +453,12 @@ public final class Budget {
         holders -= Long.signum(account.bytes);
         account.bytes += additional;
         holders += Long.signum(account.bytes);
-        flow.client().add(usage, additional);
+        flow.client().add(usage(), additional);
         reserveBytes += fromReserve;
         account.reserveBytes += fromReserve;
         usedReserve += fromReserve;
         used += additional - fromReserve;
+        usedLongLived += account.longLived ? additional - fromReserve : 0;
       }
     }
 

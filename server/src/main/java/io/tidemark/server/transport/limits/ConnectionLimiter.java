@@ -13,7 +13,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Enforces the connection quota on the listeners of one transport server.
+ * Enforces the connection quota on the listeners of one transport server. A full pool counts as an
+ * exhausted quota.
  *
  * <p>A few <i>overflow</i> connections are accepted beyond the quota, each for a single HTTP GET
  * that must arrive within two seconds. Health probes and metrics are thus served even while idle
@@ -45,6 +46,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
       AttributeKey.valueOf(ConnectionLimiter.class, "SERVED");
 
   private final ConnectionQuota quota;
+  private final Budget pool;
   private final Semaphore overflowPermits = new Semaphore(MAX_OVERFLOW_CONNECTIONS);
 
   /**
@@ -53,7 +55,8 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
    */
   private final Queue<Channel> unserved = new ConcurrentLinkedQueue<>();
 
-  public ConnectionLimiter(ConnectionQuota quota) {
+  public ConnectionLimiter(ConnectionQuota quota, Budget pool) {
+    this.pool = pool;
     this.quota = quota;
   }
 
@@ -73,7 +76,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object accepted) {
     Channel connection = (Channel) accepted;
-    if (quota.tryAcquire()) {
+    if (pool.bytesForConnections() >= 0 && quota.tryAcquire()) {
       var unused = connection.closeFuture().addListener(closed -> quota.release());
       ctx.fireChannelRead(connection);
     } else if (overflowPermits.tryAcquire()) {

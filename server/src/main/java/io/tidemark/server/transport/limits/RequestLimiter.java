@@ -1,7 +1,6 @@
 package io.tidemark.server.transport.limits;
 
 import io.tidemark.common.flow.Flow;
-import io.tidemark.common.flow.Priority;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -15,22 +14,22 @@ public final class RequestLimiter {
   /** The bytes that the fixed charge of an open call covers. */
   public static final int UNTRACKED_BYTES = 2 * 1024;
 
-  private final Budget.Account inbound;
+  private final Budget.Account longLived;
   private final Budget.Account parsed;
   private final ScheduledExecutorService eventLoop;
   private Budget.@Nullable Permit permit;
   private Budget.@Nullable Permit acquired;
 
   public RequestLimiter(
-      Budget.Account inbound, Budget.Account parsed, ScheduledExecutorService eventLoop) {
+      Budget.Account longLived, Budget.Account parsed, ScheduledExecutorService eventLoop) {
     this.eventLoop = eventLoop;
-    this.inbound = inbound;
+    this.longLived = longLived;
     this.parsed = parsed;
   }
 
   /**
    * Acquires bytes for a short time in place of the previous ones, or waits for them. They have a
-   * budget of their own, because the requests that wait already hold inbound bytes.
+   * budget of their own, because the requests that wait already hold bytes of the pool.
    *
    * @see Budget.Permit#acquire
    */
@@ -45,7 +44,7 @@ public final class RequestLimiter {
 
   /**
    * Sets the bytes of a stream or another long-lived call, for which no short call may have to
-   * wait. They count as inbound bytes of the lowest priority.
+   * wait.
    *
    * @return false if there is no room; the charge is then unchanged
    */
@@ -55,13 +54,14 @@ public final class RequestLimiter {
       return true;
     }
     if (permit == null) {
-      permit = inbound.newPermit(flow);
+      permit = longLived.newPermit(flow);
     }
-    long additional = bytes - permit.bytes();
-    if (additional < 0) {
-      permit.hold(bytes);
-    }
-    return additional <= 0 || permit.tryAdd(additional, Priority.LOW);
+    return permit.tryResize(bytes);
+  }
+
+  /** Returns a permit for the watchers of a stream, which any thread may use. */
+  public Budget.Permit newWatcherPermit(Flow flow) {
+    return longLived.newPermit(flow);
   }
 
   /**

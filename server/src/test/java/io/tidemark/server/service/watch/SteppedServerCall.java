@@ -7,6 +7,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import io.tidemark.api.etcdserverpb.WatchCancelRequest;
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.api.etcdserverpb.WatchRequest;
 import io.tidemark.api.etcdserverpb.WatchResponse;
@@ -61,6 +62,13 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
             .build()
             .toByteString();
     listener.onMessage(new RawRequest(request, 0, false));
+  }
+
+  void cancelAndHalfClose() {
+    WatchRequest cancel =
+        WatchRequest.newBuilder().setCancelRequest(WatchCancelRequest.getDefaultInstance()).build();
+    listener.onMessage(new RawRequest(cancel.toByteString(), 0, false));
+    listener.onHalfClose();
   }
 
   /** Delivers the same request every time the server requests another message. */

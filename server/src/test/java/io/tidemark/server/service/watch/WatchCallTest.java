@@ -12,9 +12,11 @@ import com.google.protobuf.ByteString;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.ServerCallHandler;
+import io.grpc.Status;
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.etcdserverpb.WatchRequest;
+import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.mvcc.ReadView;
@@ -30,8 +32,8 @@ import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.Responder;
-import io.tidemark.server.testing.FakeServerCall;
 import io.tidemark.server.transport.limits.Budget;
+import io.tidemark.server.transport.limits.RequestLimiter;
 import io.tidemark.server.transport.limits.ResponseLimiter;
 import io.tidemark.server.transport.limits.StallDetector;
 import io.tidemark.statemachine.auth.AuthState;
@@ -44,12 +46,16 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests backpressure and batching with many watch calls on one manually stepped event loop. */
 @Timeout(30)
@@ -121,6 +127,8 @@ final class WatchCallTest {
   private final List<SteppedServerCall> calls = new ArrayList<>();
   private final Budget budget =
       new Budget(MAX_BUFFER_BYTES, ClientAccount.Usage.WATCH_RESPONSE_BYTES);
+  private Budget pool = Budget.pool(Integer.MAX_VALUE);
+  private boolean fewCalls = true;
   private WatchService service;
   private ServerCallHandler<RawRequest, CompositeMessage> handler;
 
@@ -166,7 +174,11 @@ final class WatchCallTest {
     Attributes attributes =
         Attributes.newBuilder()
             .set(CallAttributes.EVENT_LOOP, loop)
-            .set(CallAttributes.REQUEST_LIMITERS, () -> FakeServerCall.unlimitedRequests(loop))
+            .set(
+                CallAttributes.REQUEST_LIMITERS,
+                () ->
+                    new RequestLimiter(pool.newLongLivedAccount(loop), pool.newAccount(loop), loop))
+            .set(CallAttributes.HAS_FEW_CALLS, () -> fewCalls)
             .set(
                 CallAttributes.RESPONSE_LIMITERS,
                 (flow, headers, watch) ->
@@ -244,6 +256,77 @@ final class WatchCallTest {
   private static void spin() {
     assertFalse(Thread.interrupted(), "test timed out");
     Thread.onSpinWait();
+  }
+
+  private void runUntil(BooleanSupplier condition) {
+    while (!condition.getAsBoolean()) {
+      loop.runAll();
+      spin();
+    }
+  }
+
+  private SteppedServerCall open(Metadata headers) {
+    SteppedServerCall call = new SteppedServerCall(loop, connection(), buffers);
+    call.setListener(handler.startCall(call, headers));
+    return call;
+  }
+
+  private Status.Code awaitEnd(SteppedServerCall call) {
+    runUntil(() -> call.closeStatus != null);
+    return Objects.requireNonNull(call.closeStatus).getCode();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"grpc-go/1.75.0, OK", "grpc-java-netty/1.70.0, CANCELLED"})
+  void halfClosedStreamEndsAfterItsLastResponse(String agent, Status.Code status) {
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER), agent);
+    SteppedServerCall call = open(headers);
+    call.create("a");
+    call.cancelAndHalfClose();
+    assertEquals(status, awaitEnd(call));
+    assertEquals(
+        List.of(false, true), call.received.stream().map(WatchResponse::getCanceled).toList());
+    assertEquals(0, pool.usedBytes());
+  }
+
+  @Test
+  void watcherWithoutRoomEndsItsStreamUnlessThatStreamHoldsTheMemory() {
+    pool = Budget.pool(90 * 451 * 8 / 7 + 1); // 90 watchers, of which one client gets 8/9
+    SteppedServerCall greedy = open(new Metadata());
+    for (int i = 1; i <= 100; i++) {
+      int responses = i;
+      greedy.create("a");
+      runUntil(() -> greedy.received.size() == responses);
+    }
+    assertEquals(20, greedy.received.stream().filter(WatchResponse::getCanceled).count());
+    assertNull(greedy.closeStatus);
+    for (int i = 0; i < 10; i++) {
+      SteppedServerCall other = open(new Metadata());
+      other.create("a");
+      runUntil(() -> other.received.size() == 1);
+    }
+    SteppedServerCall late = open(new Metadata());
+    late.create("a");
+    assertEquals(Status.Code.UNAVAILABLE, awaitEnd(late));
+    assertEquals(List.of(), late.received);
+  }
+
+  @Test
+  void smallResponsesAreChargedAndWaitWhenManyCallsAreOpen() {
+    fewCalls = false;
+    SteppedServerCall call = watch("a", 1).get(0);
+    call.clientReading = false;
+    long first = put("a", 10);
+    loop.runAll();
+    long second = put("a", 10);
+    loop.runAll();
+    assertEquals(List.of(first), call.events());
+    assertEquals(buffers.bytes + CompositeMessage.UNSENT_HEAP_BYTES, budget.usedBytes());
+    call.resumeReading();
+    loop.runAll();
+    assertEquals(List.of(first, second), call.events());
+    assertEquals(0, budget.usedBytes());
   }
 
   @Test

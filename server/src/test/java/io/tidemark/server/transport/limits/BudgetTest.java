@@ -95,8 +95,9 @@ final class BudgetTest {
   }
 
   @Test
-  void everyConnectionCanHaveOneSmallEssentialCall() {
-    budget = new Budget(0, Usage.CALL_BYTES);
+  void everyConnectionCanHaveOneSmallEssentialCallUpToTwiceTheReserve() {
+    budget = new Budget(10L * CALL, Usage.CALL_BYTES);
+    connection().newPermit(client(Priority.NORMAL)).hold(budget.capacity());
     Flow anonymous = client(Priority.LOW);
     for (int i = 0; i < 3; i++) {
       Budget.Account connection = connection();
@@ -104,6 +105,23 @@ final class BudgetTest {
       assertTrue(connection.newEssentialPermit(anonymous).tryAdd(2 * CALL));
       assertFalse(connection.newEssentialPermit(anonymous).tryAdd(1));
     }
+    assertFalse(connection().newEssentialPermit(anonymous).tryAdd(1));
+  }
+
+  @Test
+  void longLivedBytesHaveTheirOwnSharesAndLeaveAnEighth() {
+    budget = Budget.pool(144L * CALL);
+    Flow first = client(Priority.NORMAL);
+    assertEquals(112, fill(budget.newLongLivedAccount(channel.eventLoop()), first));
+    assertEquals(
+        List.of(12, 1, 1, 0),
+        Stream.generate(
+                () ->
+                    fill(budget.newLongLivedAccount(channel.eventLoop()), client(Priority.NORMAL)))
+            .limit(4)
+            .toList());
+    assertEquals(9L * CALL, budget.bytesForConnections());
+    assertEquals(16, fill(connection(), first));
   }
 
   @Test
