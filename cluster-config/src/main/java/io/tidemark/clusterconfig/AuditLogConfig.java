@@ -34,7 +34,11 @@ public record AuditLogConfig(String output, Level level, LogRotationConfig rotat
     }
     try {
       return new AuditLogConfig(
-          output, level, LogRotationConfig.parse(flags.string("audit-log-rotation-config-json")));
+          output,
+          level,
+          LogRotationConfig.parse(
+              flags.string("audit-log-rotation-config-json"),
+              problem -> flags.addInvalidValue("audit-log-rotation-config-json", problem)));
     } catch (IllegalArgumentException e) {
       flags.addInvalidValue("audit-log-rotation-config-json", String.valueOf(e.getMessage()));
       return null;

@@ -312,7 +312,7 @@ final class FlagRegistry {
     uintFlag(
         "max-request-bytes",
         Integer.toString(MemberLimits.DEFAULT_MAX_REQUEST_BYTES),
-        "Maximum size in bytes of a client request; at most 16777216 (16 MiB).");
+        "Maximum size in bytes of a client request; lowered to 16 MiB, and to what the memory allows.");
     uintFlag(
         "max-concurrent-streams",
         "4294967295",

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
@@ -44,7 +45,9 @@ public record LogRotationConfig(
       return null;
     }
     try {
-      return parse(flags.string("log-rotation-config-json"));
+      return parse(
+          flags.string("log-rotation-config-json"),
+          problem -> flags.addWarning("ignored in --log-rotation-config-json: " + problem));
     } catch (IllegalArgumentException e) {
       flags.addError("invalid log rotation config: " + e.getMessage());
       return null;
@@ -53,8 +56,10 @@ public record LogRotationConfig(
 
   /**
    * Parses the JSON with the YAML parser that this module already has; JSON is a subset of YAML.
+   *
+   * @param ignored receives the mistakes that etcd tolerates: unknown keys and negative limits
    */
-  static LogRotationConfig parse(String json) {
+  static LogRotationConfig parse(String json, Consumer<String> ignored) {
     Object parsed;
     try {
       parsed = new Yaml(new SafeConstructor(new LoaderOptions())).load(json);
@@ -66,17 +71,16 @@ public record LogRotationConfig(
     }
     Map<String, Object> fields = new TreeMap<>();
     object.forEach((name, value) -> fields.put(lowerCase(name), value));
-    // Unlike etcd, reject unknown keys: a misspelled limit could let the disk fill up.
     Set<String> unknown = new TreeSet<>(fields.keySet());
     unknown.removeAll(KNOWN_KEYS);
     if (!unknown.isEmpty()) {
-      throw new IllegalArgumentException("unknown " + unknown);
+      ignored.accept("unknown " + unknown);
     }
-    int megabytes = intField(fields, "maxsize", MAX_MEGABYTES);
+    int megabytes = intField(fields, "maxsize", MAX_MEGABYTES, ignored);
     return new LogRotationConfig(
         megabytes == 0 ? DEFAULT_MEGABYTES : megabytes,
-        intField(fields, "maxage", MAX_DAYS),
-        intField(fields, "maxbackups", Integer.MAX_VALUE),
+        intField(fields, "maxage", MAX_DAYS, ignored),
+        intField(fields, "maxbackups", Integer.MAX_VALUE, ignored),
         boolField(fields, "localtime"),
         boolField(fields, "compress"));
   }
@@ -86,15 +90,20 @@ public record LogRotationConfig(
     return String.valueOf(name).toLowerCase(Locale.ROOT);
   }
 
-  private static int intField(Map<String, Object> fields, String name, int max) {
+  private static int intField(
+      Map<String, Object> fields, String name, int max, Consumer<String> ignored) {
     Object value = fields.get(name);
     if (value == null) {
       return 0;
     }
-    if (!(value instanceof Integer number) || number < 0 || number > max) {
+    if (!(value instanceof Integer || value instanceof Long)) {
       throw new IllegalArgumentException(name + " must be a number from 0 to " + max);
     }
-    return number;
+    long number = ((Number) value).longValue();
+    if (number < 0) {
+      ignored.accept("negative " + name);
+    }
+    return (int) Math.max(0, Math.min(number, max));
   }
 
   private static boolean boolField(Map<String, Object> fields, String name) {

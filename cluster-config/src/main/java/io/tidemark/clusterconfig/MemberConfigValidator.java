@@ -249,8 +249,13 @@ final class MemberConfigValidator {
 
   private void checkTls() {
     SecurityConfig security = config.security();
-    checkTlsFiles("", security.client());
-    checkTlsFiles("peer-", security.peer());
+    MemberUrls urls = config.urls();
+    boolean clientTls =
+        Stream.of(urls.listenClient(), urls.listenClientHttp(), urls.listenMetrics())
+            .flatMap(List::stream)
+            .anyMatch(Urls::isTls);
+    checkTlsFiles("", security.client(), clientTls);
+    checkTlsFiles("peer-", security.peer(), security.peer().enabled());
     checkSchemes(
         "client", "--cert-file, --key-file", security.client(), config.urls().listenClient());
     checkSchemes(
@@ -280,12 +285,14 @@ final class MemberConfigValidator {
     }
   }
 
-  private void checkTlsFiles(String prefix, TlsInfo tls) {
+  private void checkTlsFiles(String prefix, TlsInfo tls, boolean used) {
+    Consumer<String> report =
+        used ? flags::addError : error -> flags.addWarning("ignored, as no URL uses TLS: " + error);
     if ((tls.certFile() == null) != (tls.keyFile() == null)) {
-      flags.addError(missingCertOrKeyMessage(prefix + "cert-file", prefix + "key-file"));
+      report.accept(missingCertOrKeyMessage(prefix + "cert-file", prefix + "key-file"));
     }
     if ((tls.clientCertFile() == null) != (tls.clientKeyFile() == null)) {
-      flags.addError(
+      report.accept(
           missingCertOrKeyMessage(prefix + "client-cert-file", prefix + "client-key-file"));
     }
     if (tls.clientCertAuth() && tls.trustedCaFile() == null) {
