@@ -1,6 +1,8 @@
 package io.tidemark.ctl;
 
 import io.tidemark.ctl.cli.CommandException;
+import io.tidemark.ctl.cli.SurplusArguments;
+import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -8,18 +10,22 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
  * Finds the command that the arguments name. etcd's tools accept a command's options before its
  * name, as in {@code etcdutl --data-dir DIR snapshot restore FILE}, and picocli does not.
  */
 final class CommandResolver {
+  private static final String ETCD_GROUPS = "lease|member|endpoint|auth|user|role|snapshot|alarm";
+
   private CommandResolver() {}
 
   /**
    * Adds the necessary commands to {@code root}, and returns the arguments with the names of the
    * command and its subcommand first.
    *
+   * @param err receives the warning about an unknown subcommand that etcd's tools ignore
    * @throws CommandException if only etcd's tool has the command
    * @throws CommandLine.ParameterException if the command is unknown
    */
@@ -27,7 +33,8 @@ final class CommandResolver {
       ProgramName program,
       CommandLine root,
       Map<String, Supplier<Object>> commands,
-      String[] args) {
+      String[] args,
+      PrintStream err) {
     List<String> rest = new ArrayList<>(List.of(args));
     List<String> resolved = new ArrayList<>();
     String name = removeFirstWord(root, rest);
@@ -40,16 +47,41 @@ final class CommandResolver {
       throw CommandException.badFeature("Tidemark has no " + name + " command; " + alternative);
     }
     // Register only the named command: building picocli's model for all of them would take half of
-    // a short command's run time. Only help, abbreviations and aliases need all of the commands.
-    Supplier<Object> selected = commands.get(name);
+    // a short command's run time. Only help, completion, abbreviations and aliases need them all.
+    Supplier<Object> selected = name.equals("completion") ? null : commands.get(name);
     for (Supplier<Object> command : selected == null ? commands.values() : List.of(selected)) {
       root.addSubcommand(command.get());
     }
     CommandLine command = root;
     while (!name.isEmpty()) {
-      command = findSubcommand(command, name);
+      try {
+        command = findSubcommand(command, name);
+      } catch (CommandLine.ParameterException e) {
+        if (program == ProgramName.TIDEMARKCTL || !command.getCommandName().matches(ETCD_GROUPS)) {
+          throw e;
+        }
+        // etcd's tools print the group's help and succeed. No later word may select a command.
+        err.println("Warning: " + e.getMessage());
+        while (!name.isEmpty()) {
+          name = removeFirstWord(command, rest);
+        }
+        rest.add(0, "--help");
+        break;
+      }
       resolved.add(command.getCommandName());
       name = command.getSubcommands().isEmpty() ? "" : removeFirstWord(command, rest);
+    }
+    if (program != ProgramName.TIDEMARKCTL
+        && SurplusArguments.ignoresAll(String.join(" ", resolved))) {
+      command
+          .getCommandSpec()
+          .addPositional(
+              PositionalParamSpec.builder()
+                  .index("0..*")
+                  .arity("0..*")
+                  .type(String[].class)
+                  .hidden(true)
+                  .build());
     }
     resolved.addAll(rest);
     return resolved.toArray(String[]::new);

@@ -3,10 +3,13 @@ package io.tidemark.ctl;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.clusterconfig.types.GoBool;
 import io.tidemark.clusterconfig.types.GoDuration;
+import io.tidemark.ctl.cli.ArgumentBytes;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.RpcErrorFormatter;
+import io.tidemark.ctl.cli.SurplusArguments;
 import io.tidemark.ctl.client.GlobalOptions;
 import io.tidemark.ctl.command.CliContext;
+import io.tidemark.ctl.command.CompletionCommand;
 import io.tidemark.ctl.command.RootCommand;
 import io.tidemark.ctl.command.VersionCommand;
 import io.tidemark.ctl.command.auth.AuthCommand;
@@ -39,10 +42,15 @@ import io.tidemark.ctl.command.top.TopCommand;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.Security;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -71,6 +79,8 @@ public final class CtlMain {
     System.setProperty("slf4j.internal.verbosity", "ERROR");
     // Registering Netty's Flight Recorder events would slow down every command.
     System.setProperty("io.netty.jfr.enabled", "false");
+    // A command may wait for a host name that does not exist yet.
+    Security.setProperty("networkaddress.cache.negative.ttl", "1");
     PrintStream out =
         new PrintStream(
             new BufferedOutputStream(new FileOutputStream(FileDescriptor.out)),
@@ -80,11 +90,28 @@ public final class CtlMain {
     int exitCode =
         run(
             ProgramName.valueOf(name.toUpperCase(Locale.ROOT)),
-            args,
+            name.equals("etcdctl") ? withOriginalBytes(args) : args,
             System.getenv(),
             new CliContext(new GlobalOptions(), System.in, out, System.err));
     out.flush();
     System.exit(exitCode);
+  }
+
+  /** Recovers the bytes that the JVM has replaced with U+FFFD, which is possible only on Linux. */
+  private static String[] withOriginalBytes(String[] args) {
+    if (String.join("", args).indexOf('\uFFFD') < 0) {
+      return args;
+    }
+    try {
+      String[] all =
+          Files.readString(Path.of("/proc/self/cmdline"), StandardCharsets.ISO_8859_1)
+              .split("\0", -1);
+      return Arrays.stream(all, all.length - 1 - args.length, all.length - 1)
+          .map(ArgumentBytes::decodeLatin1)
+          .toArray(String[]::new);
+    } catch (IOException e) {
+      return args;
+    }
   }
 
   /**
@@ -107,18 +134,6 @@ public final class CtlMain {
   public static int run(
       ProgramName program, String[] args, Map<String, String> env, CliContext context) {
     PrintStream err = context.err();
-    for (int i = 0; i < args.length; i++) {
-      // The JVM replaces undecodable bytes with U+FFFD, so reject the argument: the command would
-      // use the wrong key.
-      if (args[i].indexOf('\uFFFD') >= 0) {
-        err.println(
-            "Error: argument "
-                + (i + 1)
-                + " is not valid UTF-8, or the JVM's locale is not UTF-8 (set LC_ALL=C.UTF-8);"
-                + " put reads a binary value from standard input");
-        return CommandException.BAD_ARGUMENTS;
-      }
-    }
     context.options().etcdTool = program != ProgramName.TIDEMARKCTL;
     CommandLine root =
         new CommandLine(new RootCommand(context)).setCommandName(program.executable());
@@ -127,7 +142,8 @@ public final class CtlMain {
     }
     String[] resolved;
     try {
-      resolved = CommandResolver.resolve(program, root, commands(program), args);
+      resolved = CommandResolver.resolve(program, root, commands(program), args, err);
+      requireText(args, resolved.length > 0 && resolved[0].matches("put|get|del"));
     } catch (CommandException e) {
       err.println("Error: " + e.getMessage());
       return e.exitCode();
@@ -138,6 +154,21 @@ public final class CtlMain {
     int exitCode = root.execute(resolved);
     context.out().flush();
     return exitCode;
+  }
+
+  /** Rejects an argument whose bytes are lost or would be, since it might name the wrong key. */
+  private static void requireText(String[] args, boolean acceptsBytes) {
+    for (int i = 0; i < args.length; i++) {
+      if (args[i]
+          .codePoints()
+          .anyMatch(c -> c == 0xFFFD || (!acceptsBytes && ArgumentBytes.isEscape(c)))) {
+        throw CommandException.badArguments(
+            "argument "
+                + (i + 1)
+                + " is not valid UTF-8, or the JVM's locale is not UTF-8 (set LC_ALL=C.UTF-8);"
+                + " put reads a binary value from standard input");
+      }
+    }
   }
 
   private static void useEtcdutlOptions(CommandSpec root) {
@@ -169,7 +200,7 @@ public final class CtlMain {
         .registerConverter(Boolean.class, CtlMain::parseBoolean)
         .setDefaultValueProvider(
             argument -> {
-              String value = etcdctlEnv.getOrDefault(variable("ETCDCTL_", argument), "");
+              String value = etcdctlValue(etcdctlEnv, argument);
               value = value.isEmpty() ? env.get(variable("TIDEMARKCTL_", argument)) : value;
               return value == null || value.isEmpty() ? null : value;
             })
@@ -177,6 +208,20 @@ public final class CtlMain {
         .setParameterExceptionHandler((failure, rawArgs) -> reportUsageError(failure, context))
         .setExecutionExceptionHandler(
             (failure, command, parsed) -> reportFailure(failure, context));
+  }
+
+  /** Returns an option's variable. As in etcdctl, an invalid value is not an error. */
+  private static String etcdctlValue(Map<String, String> env, ArgSpec argument) {
+    String name = variable("ETCDCTL_", argument);
+    String value = env.getOrDefault(name, "");
+    if (!value.isEmpty() && argument.typeInfo().isBoolean()) {
+      return GoBool.parse(value).orElse(false).toString();
+    }
+    boolean invalid =
+        name.matches(".*_TIME(OUT)?")
+            ? GoDuration.parse(value).isEmpty()
+            : name.endsWith("_BYTES") && !value.matches("\\d{1,9}");
+    return invalid ? "" : value;
   }
 
   private static int execute(ParseResult parsed, GlobalOptions options) {
@@ -209,6 +254,16 @@ public final class CtlMain {
       last.usage(last.getOut());
       return 0;
     }
+    if (options.etcdTool) {
+      String name = last.getCommandSpec().qualifiedName().split(" ", 2)[1];
+      SurplusArguments.drop(name, last);
+      boolean hasTimeout =
+          last.getParseResult().hasMatchedOption("--command-timeout")
+              || options.etcdctlEnv.containsKey("ETCDCTL_COMMAND_TIMEOUT");
+      options.waitsWithoutLimit =
+          name.matches("txn|watch|lock|elect|(user|role) .*|lease (list|timetolive|keep-alive)")
+              || (name.equals("snapshot save") && !hasTimeout);
+    }
     return new CommandLine.RunLast().execute(parsed);
   }
 
@@ -223,6 +278,9 @@ public final class CtlMain {
   private static Map<String, Supplier<Object>> commands(ProgramName program) {
     Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
     Supplier<Object> snapshot = group(SnapshotCommand::new, "save", "status", "restore");
+    if (program != ProgramName.TIDEMARKCTL) {
+      commands.put("completion", CompletionCommand::new);
+    }
     if (program == ProgramName.ETCDUTL) {
       commands.put("snapshot", snapshot);
       commands.put("defrag", OfflineDefragCommand::new);

@@ -11,19 +11,15 @@ public enum ProgramName {
   /** Has only the commands that work on files. */
   ETCDUTL;
 
-  private static final String NO_COMPLETION = "--help lists the commands and options";
-
   private static final Map<String, String> ETCDCTL_ALTERNATIVES =
       Map.of(
           "check", "measure the cluster with tidemark-bench",
-          "make-mirror", "use etcd's own etcdctl, which works with Tidemark",
-          "completion", NO_COMPLETION);
+          "make-mirror", "use etcd's own etcdctl, which works with Tidemark");
 
   private static final Map<String, String> ETCDUTL_ALTERNATIVES =
       Map.of(
           "hashkv", "run 'etcdctl endpoint hashkv' against a running member",
-          "migrate", "run 'etcdctl downgrade enable' before installing an earlier release",
-          "completion", NO_COMPLETION);
+          "migrate", "run 'etcdctl downgrade enable' before installing an earlier release");
 
   /** Returns the name of the executable. */
   String executable() {

@@ -227,7 +227,7 @@ class CommandArgumentsTest {
   }
 
   private static TxnRequest parseTxn(String text) {
-    return TxnScriptParser.parse(text.lines().toList());
+    return TxnScriptParser.parse(text.lines().toList(), false);
   }
 
   @Test
@@ -273,6 +273,19 @@ class CommandArgumentsTest {
 
             """));
     assertEquals(TxnRequest.getDefaultInstance(), parseTxn(""));
+  }
+
+  @Test
+  void txnScriptsCarryLongAndBinaryValues() {
+    for (int b = 0; b < 256; b++) {
+      ByteString value = bytes("\uFFFD💀").concat(ByteString.copyFrom(new byte[] {(byte) b}));
+      assertEquals(value, putValue("\"\uFFFD💀\\x%02x\"".formatted(b)));
+    }
+    assertEquals(bytes("💀\n".repeat(100_000)), putValue('"' + "💀\\n".repeat(100_000) + '"'));
+  }
+
+  private static ByteString putValue(String literal) {
+    return parseTxn("\nput key " + literal).getSuccess(0).getRequestPut().getValue();
   }
 
   @Test

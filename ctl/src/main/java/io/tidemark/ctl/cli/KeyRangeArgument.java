@@ -24,9 +24,9 @@ public final class KeyRangeArgument {
       throw CommandException.badArguments(
           "too many arguments, only accept one argument when `--prefix` or `--from-key` is set");
     }
-    ByteString first = ByteString.copyFromUtf8(key);
+    ByteString first = ArgumentBytes.encode(key);
     if (!prefix && !fromKey) {
-      return new KeyRange(first, ByteString.copyFromUtf8(end));
+      return new KeyRange(first, ArgumentBytes.encode(end));
     }
     if (first.isEmpty()) {
       return KeyRange.from(ZERO);

@@ -1,5 +1,6 @@
 package io.tidemark.ctl.client;
 
+import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -34,13 +35,17 @@ import io.tidemark.ctl.cli.RpcErrorFormatter;
 import java.io.FileNotFoundException;
 import java.net.ConnectException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,26 +92,50 @@ public final class ClusterConnection implements AutoCloseable {
   }
 
   /**
-   * Like {@link #open}, but waits up to {@code --dial-timeout} while no endpoint is listening. As
-   * with etcdctl, a script can then use a member that it has just started.
+   * Like {@link #open}, but waits while no endpoint is listening. As with etcdctl, a script can
+   * then use a member that it has just started.
    */
   public static ClusterConnection openWhenListening(
       GlobalOptions options, List<ClientEndpoint> endpoints) {
-    return open(options, endpoints, GoFormat.parseDuration("--dial-timeout", options.dialTimeout));
+    return open(options, endpoints, options.connectWait());
   }
 
   private static ClusterConnection open(
       GlobalOptions options, List<ClientEndpoint> endpoints, Duration maxWait) {
     options.validateForConnection();
+    Duration timeout = options.commandTimeout();
+    List<NettyChannelBuilder> builders = channelBuilders(options, endpoints);
+    ManagedChannel channel = builders.get(0).build();
+    Deadline deadline = Deadline.after(maxWait.toNanos(), TimeUnit.NANOSECONDS);
+    for (int i = 1; !deadline.isExpired() && isDown(channel, deadline, options.etcdTool); i++) {
+      channel.shutdownNow(); // a new channel resolves and connects again, without gRPC's backoff
+      LockSupport.parkNanos(RETRY_BACKOFF_NANOS);
+      channel = builders.get(i % builders.size()).build();
+    }
+    return new ClusterConnection(channel, authenticate(channel, options, timeout), timeout);
+  }
+
+  /**
+   * Returns a builder for each socket type. As in etcdctl, the first endpoint decides whether all
+   * use TLS, but an {@code https} endpoint is never contacted in plaintext.
+   */
+  private static List<NettyChannelBuilder> channelBuilders(
+      GlobalOptions options, List<ClientEndpoint> endpoints) {
     boolean tls = options.usesTls(endpoints.get(0));
+    Map<Boolean, List<ClientEndpoint>> byType = new LinkedHashMap<>();
     for (ClientEndpoint endpoint : endpoints) {
-      if (endpoint.isUnix() != endpoints.get(0).isUnix()) {
-        throw CommandException.badArguments("cannot mix Unix socket and TCP endpoints");
-      }
-      if (options.usesTls(endpoint) != tls) {
+      if (!options.etcdTool && options.usesTls(endpoint) != tls) {
         throw CommandException.badArguments("cannot mix TLS and plaintext endpoints");
       }
+      if (tls || !endpoint.tls()) {
+        byType.computeIfAbsent(endpoint.isUnix(), unix -> new ArrayList<>()).add(endpoint);
+      }
     }
+    return byType.values().stream().map(group -> channelBuilder(options, group, tls)).toList();
+  }
+
+  private static NettyChannelBuilder channelBuilder(
+      GlobalOptions options, List<ClientEndpoint> endpoints, boolean tls) {
     NettyChannelBuilder builder =
         NettyChannelBuilder.forTarget(EndpointResolverProvider.target(endpoints))
             .maxInboundMessageSize(
@@ -128,22 +157,16 @@ public final class ClusterConnection implements AutoCloseable {
     } else {
       builder.usePlaintext();
     }
-    Duration timeout = options.commandTimeout();
-    ManagedChannel managedChannel = builder.build();
-    Deadline deadline = Deadline.after(maxWait.toNanos(), TimeUnit.NANOSECONDS);
-    while (!deadline.isExpired() && isRefused(managedChannel, deadline)) {
-      LockSupport.parkNanos(RETRY_BACKOFF_NANOS);
-      managedChannel.enterIdle(); // the next call connects again, without gRPC's backoff
+    if (!options.discoverySrv.isEmpty() && !options.insecureDiscovery) {
+      builder.overrideAuthority(options.discoverySrv); // a forged record could name any host
     }
-    return new ClusterConnection(
-        managedChannel, authenticate(managedChannel, options, timeout), timeout);
+    return builder;
   }
 
   private static void configureKeepalive(NettyChannelBuilder builder, GlobalOptions options) {
-    if (options.keepaliveTime.isEmpty()) {
-      return;
-    }
-    long time = GoFormat.parseDuration("--keepalive-time", options.keepaliveTime).toNanos();
+    String defaultTime = options.etcdTool ? "10s" : "0"; // gRPC raises etcdctl's 2s to 10s
+    String text = options.keepaliveTime.isEmpty() ? defaultTime : options.keepaliveTime;
+    long time = GoFormat.parseDuration("--keepalive-time", text).toNanos();
     long wait = GoFormat.parseDuration("--keepalive-timeout", options.keepaliveTimeout).toNanos();
     if (time > 0 && wait > 0) {
       builder
@@ -169,8 +192,13 @@ public final class ClusterConnection implements AutoCloseable {
             1, new DefaultThreadFactory("tidemark-ctl-unix", true), EpollIoHandler.newFactory());
   }
 
-  /** Connects, and returns whether that failed because nothing listens. Other errors are final. */
-  private static boolean isRefused(ManagedChannel channel, Deadline deadline) {
+  /**
+   * Connects, and returns whether that failed because nothing listens.
+   *
+   * @param anyCause whether other failures count too, such as an unknown host or a proxy that
+   *     closes the connection. A TLS error never does.
+   */
+  private static boolean isDown(ManagedChannel channel, Deadline deadline, boolean anyCause) {
     ConnectivityState state = channel.getState(true);
     while (state == ConnectivityState.IDLE || state == ConnectivityState.CONNECTING) {
       CountDownLatch changed = new CountDownLatch(1);
@@ -192,6 +220,9 @@ public final class ClusterConnection implements AutoCloseable {
               .status(StatusRequest.getDefaultInstance());
       return false;
     } catch (StatusRuntimeException error) {
+      if (anyCause) {
+        return Throwables.getCausalChain(error).stream().noneMatch(SSLException.class::isInstance);
+      }
       // A Unix socket does not exist until its member listens.
       return error.getCause() instanceof ConnectException
           || error.getCause() instanceof FileNotFoundException;
@@ -204,8 +235,8 @@ public final class ClusterConnection implements AutoCloseable {
    */
   private static @Nullable TokenAuthInterceptor authenticate(
       ManagedChannel managedChannel, GlobalOptions options, Duration timeout) {
-    String user = options.userName();
-    if (user == null || !options.authToken.isEmpty()) {
+    String user = options.loginName();
+    if (user == null) {
       return null;
     }
     try {

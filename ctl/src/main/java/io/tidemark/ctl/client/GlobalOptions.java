@@ -1,5 +1,6 @@
 package io.tidemark.ctl.client;
 
+import io.tidemark.clusterconfig.types.SrvRecords;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
 import java.io.ByteArrayOutputStream;
@@ -118,7 +119,8 @@ public final class GlobalOptions {
   @Option(
       names = "--keepalive-time",
       scope = ScopeType.INHERIT,
-      description = "Idle time before a keepalive ping, at least 10s (default: no pings).")
+      description =
+          "Idle time before a keepalive ping, at least 10s (default: no pings; 10s in etcdctl).")
   String keepaliveTime = "";
 
   @Option(
@@ -137,21 +139,32 @@ public final class GlobalOptions {
       names = {"-d", "--discovery-srv"},
       hidden = true,
       scope = ScopeType.INHERIT,
-      description = "Not supported.")
+      description = "Domain whose SRV records list the endpoints.")
   String discoverySrv = "";
 
   @Option(
-      names = {"--discovery-srv-name", "--max-request-bytes"},
+      names = "--discovery-srv-name",
+      hidden = true,
+      scope = ScopeType.INHERIT,
+      description = "Suffix of the service name in the SRV records.")
+  String discoverySrvName = "";
+
+  @Option(
+      names = "--insecure-discovery",
+      fallbackValue = "true",
+      hidden = true,
+      scope = ScopeType.INHERIT,
+      description = "If false, discovered endpoints need a certificate for the domain.")
+  boolean insecureDiscovery = true;
+
+  @Option(
+      names = "--max-request-bytes",
       hidden = true,
       scope = ScopeType.INHERIT,
       description = "Ignored.")
   String ignoredValue = "";
 
-  @Option(
-      names = {"--debug", "--insecure-discovery"},
-      hidden = true,
-      scope = ScopeType.INHERIT,
-      description = "Ignored.")
+  @Option(names = "--debug", hidden = true, scope = ScopeType.INHERIT, description = "Ignored.")
   boolean ignoredFlag;
 
   /** An {@code ETCDCTL_*} variable whose option was given too, or an empty string. */
@@ -166,6 +179,9 @@ public final class GlobalOptions {
   /** Whether the program runs as etcdctl or etcdutl, and keeps to their output and exit codes. */
   public boolean etcdTool;
 
+  /** Whether etcdctl applies no timeout while this command waits for an endpoint. */
+  public boolean waitsWithoutLimit;
+
   /** Rejects the options with which a command might reach a cluster that the user did not mean. */
   void validateForConnection() {
     if (!conflictingVariable.isEmpty()) {
@@ -178,10 +194,39 @@ public final class GlobalOptions {
       throw CommandException.badArguments(
           "empty string is passed to " + emptyTlsOption + " option");
     }
-    if (!discoverySrv.isEmpty()) {
-      throw CommandException.badFeature(
-          "--discovery-srv is not supported; list the members in --endpoints");
+  }
+
+  /** Returns the endpoints from {@code --discovery-srv}, or else as given. Blocks on DNS. */
+  public String endpointList() {
+    if (discoverySrv.isEmpty()) {
+      return String.join(",", endpoints);
     }
+    String suffix =
+        (discoverySrvName.isEmpty() ? "" : "-" + discoverySrvName) + "._tcp." + discoverySrv;
+    List<String> found = new ArrayList<>();
+    String error = "no SRV records for _etcd-client-ssl" + suffix + " or _etcd-client" + suffix;
+    for (String scheme : List.of("https", "http")) {
+      try {
+        String service = scheme.equals("https") ? "_etcd-client-ssl" : "_etcd-client";
+        SrvRecords.lookUp(scheme, service + suffix).forEach(url -> found.add(url.toString()));
+      } catch (IOException e) {
+        error = String.valueOf(e.getMessage());
+      }
+    }
+    if (found.isEmpty()) {
+      throw CommandException.failure(error + "; list the members in --endpoints");
+    }
+    found.removeIf(url -> !insecureDiscovery && url.startsWith("http:"));
+    return String.join(",", found.isEmpty() ? endpoints : found);
+  }
+
+  /** Returns how long to wait for an endpoint. etcdctl limits only a login by the dial timeout. */
+  Duration connectWait() {
+    Duration dial = GoFormat.parseDuration("--dial-timeout", dialTimeout);
+    if (!etcdTool || (loginName() != null && !dial.isZero())) {
+      return dial;
+    }
+    return waitsWithoutLimit ? Duration.ofNanos(Long.MAX_VALUE) : commandTimeout();
   }
 
   public Duration commandTimeout() {
@@ -194,13 +239,16 @@ public final class GlobalOptions {
         || (!endpoint.plaintext() && (hasFiles || !insecureTransport || insecureSkipTlsVerify));
   }
 
-  /** Returns the user name, or null if none was given. */
-  @Nullable String userName() {
-    if (user.isEmpty()) {
+  /**
+   * Returns the user to authenticate, or null. etcdctl skips the login if the password is empty.
+   */
+  @Nullable String loginName() {
+    if (user.isEmpty() || !authToken.isEmpty()) {
       return null;
     }
     int colon = user.indexOf(':');
-    return colon < 0 || !password.isEmpty() ? user : user.substring(0, colon);
+    String name = colon < 0 || !password.isEmpty() ? user : user.substring(0, colon);
+    return etcdTool && (name.isEmpty() || userPassword().isEmpty()) ? null : name;
   }
 
   /** Like etcdctl, reads a missing password from the first line of a redirected input. */
@@ -210,6 +258,11 @@ public final class GlobalOptions {
       return;
     }
     out.print("Password: \n");
+    password = readLine(in);
+  }
+
+  /** Reads a line with a password, and nothing beyond it. */
+  public static String readLine(InputStream in) {
     ByteArrayOutputStream line = new ByteArrayOutputStream();
     try {
       for (int next = in.read(); next >= 0 && next != '\n'; next = in.read()) {
@@ -218,7 +271,7 @@ public final class GlobalOptions {
     } catch (IOException e) {
       throw CommandException.failure("cannot read the password: " + e.getMessage());
     }
-    password = line.toString(StandardCharsets.UTF_8).replaceFirst("\r$", "");
+    return line.toString(StandardCharsets.UTF_8).replaceFirst("\r$", "");
   }
 
   /** Returns the password. If none was given and there is a terminal, prompts for it once. */

@@ -26,22 +26,35 @@ import java.util.function.Function;
 public record CliContext(GlobalOptions options, InputStream in, PrintStream out, PrintStream err) {
 
   public List<ClientEndpoint> endpoints() {
-    return ClientEndpoint.parseAll(String.join(",", options.endpoints));
+    return parse(options.endpointList());
+  }
+
+  private List<ClientEndpoint> parse(String list) {
+    try {
+      return ClientEndpoint.parseAll(list);
+    } catch (CommandException e) {
+      int exitCode = list.isEmpty() ? CommandException.BAD_CONNECTION : CommandException.ERROR;
+      throw options.etcdTool ? new CommandException(exitCode, String.valueOf(e.getMessage())) : e;
+    }
   }
 
   public ClusterConnection connect() {
     var unused = printer(); // rejects an unknown format before a request changes anything
 
     options.readPipedPassword(in, out);
-    return ClusterConnection.openWhenListening(options, endpoints());
+    String list = options.endpointList();
+    List<ClientEndpoint> valid = options.etcdTool ? ClientEndpoint.parseValid(list) : List.of();
+    return ClusterConnection.openWhenListening(options, valid.isEmpty() ? parse(list) : valid);
   }
 
   /**
-   * Connects to one member. It does not wait for the member, so that a report can name it as down.
+   * Connects to one member. etcdctl waits for it, whereas tidemarkctl reports it as down at once.
    */
   public ClusterConnection connect(ClientEndpoint endpoint) {
     options.readPipedPassword(in, out);
-    return ClusterConnection.open(options, List.of(endpoint));
+    return options.etcdTool
+        ? ClusterConnection.openWhenListening(options, List.of(endpoint))
+        : ClusterConnection.open(options, List.of(endpoint));
   }
 
   /** Connects, runs the RPCs of {@code calls}, and disconnects. */

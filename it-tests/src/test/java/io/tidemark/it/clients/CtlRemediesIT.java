@@ -79,7 +79,7 @@ class CtlRemediesIT {
           tidemarkctl get key --print-value-only -w json ¦ only for `--write-out=simple` ¦ tidemarkctl get key --print-value-only --write-out=simple ¦ ^value.$
           tidemarkctl get key --dial-timeout=5 ¦ needs a duration, such as 5s ¦ tidemarkctl get key --dial-timeout 5s ¦ ^key.value.$
           tidemarkctl get key --debug=maybe ¦ the valid values are true and false ¦ tidemarkctl get key --debug=false ¦ ^key.value.$
-          tidemarkctl get key --discovery-srv=example.test ¦ list the members in --endpoints ¦ unset TIDEMARKCTL_ENDPOINTS; tidemarkctl get key --endpoints=$AT ¦ ^key.value.$
+          tidemarkctl get key --discovery-srv=a..b ¦ list the members in --endpoints ¦ unset TIDEMARKCTL_ENDPOINTS; tidemarkctl get key --endpoints=$AT ¦ ^key.value.$
           ETCDCTL_ENDPOINTS=$AT etcdctl get key --endpoints=$AT ¦ unset it or omit its flag ¦ unset TIDEMARKCTL_ENDPOINTS; etcdctl get key --endpoints=$AT && ETCDCTL_ENDPOINTS=$AT etcdctl get key ¦ ^key.value.key.value.$
           tidemarkctl put binary $(printf '\\377') ¦ put reads a binary value from standard input ¦ printf '\\377' | tidemarkctl put binary && tidemarkctl get binary -w json ¦ "value":"/w=="
           LC_ALL=C $JAVA_CTL put text $(printf '\\303\\251') ¦ set LC_ALL=C.UTF-8 ¦ LC_ALL=C.UTF-8 $JAVA_CTL put text $(printf '\\303\\251') && tidemarkctl get text ¦ text.é.$
@@ -100,7 +100,7 @@ class CtlRemediesIT {
           etcdutl defrag --data-dir=m0 ¦ 'etcdctl defrag' waits for that ¦ etcdctl defrag ¦ Finished defragmenting
           etcdutl hashkv ¦ run 'etcdctl endpoint hashkv' against a running member ¦ etcdctl endpoint hashkv -w json ¦ "hash":\\d+
           etcdutl migrate ¦ run 'etcdctl downgrade enable' ¦ etcdctl downgrade enable 0.3 && etcdctl downgrade cancel ¦ enable success
-          etcdctl completion ¦ --help lists the commands and options ¦ etcdctl --help ¦ snapshot
+          etcdctl completion fish ¦ --help lists the commands and options ¦ etcdctl --help ¦ snapshot
           """)
   void theRemedyWorks(String command, String remedy, String corrected, String output) {
     Result error = run(command);

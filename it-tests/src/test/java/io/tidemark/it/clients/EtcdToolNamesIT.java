@@ -54,10 +54,9 @@ class EtcdToolNamesIT {
       Map.of(
           "ETCDCTL check", "tidemark-bench",
           "ETCDCTL make-mirror", "etcd's own etcdctl",
-          "ETCDCTL completion", "--help",
+          "ETCDCTL completion fish", "--help",
           "ETCDCTL watch --interactive", "one 'watch KEY' command",
-          "ETCDCTL get key --discovery-srv=example.com", "--endpoints",
-          "ETCDUTL completion", "--help",
+          "ETCDUTL completion fish", "--help",
           "ETCDUTL hashkv", "etcdctl endpoint hashkv",
           "ETCDUTL migrate", "etcdctl downgrade enable");
 
@@ -83,13 +82,13 @@ class EtcdToolNamesIT {
       for (String line : lines) {
         Result result = run(program, line + " --help");
         String usage = "Usage: " + program.name().toLowerCase(Locale.ROOT) + " ";
-        if (result.exitCode() != 0 || !result.out().startsWith(usage)) {
+        if (result.exitCode() != 0 || !result.err().isEmpty() || !result.out().startsWith(usage)) {
           rejected.put(program + line, result.err());
         }
       }
       // The comparison relies on --help not hiding an unknown flag or command.
       assertEquals(1, run(program, "snapshot status --unknown --help").exitCode());
-      assertEquals(1, run(program, "snapshot unknown --help").exitCode());
+      assertTrue(run(program, "snapshot unknown --help").err().contains("unknown command"));
     }
     assertEquals(Map.of(), rejected);
   }
@@ -200,6 +199,16 @@ class EtcdToolNamesIT {
   }
 
   private void assertOtherEtcdctlFormsWork() throws IOException {
+    assertEquals("key\nsaved\n", output(ETCDCTL, "get k l surplus"));
+    Path etcdctl =
+        Files.createSymbolicLink(
+            directory.resolve("etcdctl"), Product.installation().resolve("bin/tidemarkctl"));
+    ExternalCommand binary =
+        ExternalCommand.of("sh", "-c", "k=$(printf '\\377'); \"$0\" put $k $k$k")
+            .withArgs(etcdctl.toString())
+            .env(env);
+    assertEquals(new Result(0, "OK\n", ""), binary.run(TIMEOUT));
+    assertEquals("\\xff\n\\xff\\xff\n", output(ETCDCTL, "get z --from-key --hex"));
     assertEquals("key\nsaved\n", output(ETCDCTL, "get k --prefix --stream --keepalive-time=10s"));
     assertTrue(run(ETCDCTL, "get key --max-recv-bytes=5").err().contains("exceeds maximum size 5"));
     assertTrue(output(ETCDCTL, "endpoint hashkv -w table").contains("│ HASH REVISION │"));
@@ -219,7 +228,7 @@ class EtcdToolNamesIT {
     assertEquals(
         "compares:\nsuccess requests (get, put, del):\nfailure requests (get, put, del):\nFAILURE\n\nkey\nsaved\n",
         output(ETCDCTL, "txn -i"));
-    input = "secret\n";
+    input = "secret ignored\n";
     output(ETCDCTL, "user add --interactive=false root");
     output(ETCDCTL, "user grant-role root root");
     output(ETCDCTL, "auth enable");

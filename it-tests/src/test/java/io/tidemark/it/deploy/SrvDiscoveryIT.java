@@ -42,6 +42,7 @@ final class SrvDiscoveryIT {
         clustersExtension.register(
             new VirtualNetwork(
                 directory,
+                "--srv-host=_etcd-client._tcp.example.test,localhost,2379",
                 "--srv-host=_etcd-server-a._tcp.example.test,n1.example.test,2380",
                 "--srv-host=_etcd-server-a._tcp.example.test,n2.example.test,2380",
                 "--srv-host=_etcd-server-a._tcp.example.test,n3.example.test,2380",
@@ -86,6 +87,8 @@ final class SrvDiscoveryIT {
             .map(row -> row[2] + " " + row[3])
             .sorted()
             .toList());
+    String health = run(first().command("etcdctl", "-d", "example.test", "endpoint", "health"));
+    assertTrue(health.startsWith("http://localhost:2379 is healthy"), health);
   }
 
   @Test

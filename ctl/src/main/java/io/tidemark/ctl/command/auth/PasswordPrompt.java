@@ -1,18 +1,15 @@
 package io.tidemark.ctl.command.auth;
 
 import io.tidemark.ctl.cli.CommandException;
+import io.tidemark.ctl.client.GlobalOptions;
 import io.tidemark.ctl.command.CliContext;
-import java.io.BufferedReader;
 import java.io.Console;
-import java.io.IOException;
-import java.io.InputStreamReader;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import picocli.CommandLine.Option;
 
 /**
  * Reads a password: twice and without echo from a terminal, otherwise as one line of standard
- * input. A picocli mixin.
+ * input. etcdctl prompts even without a terminal, and with {@code --interactive=false} reads one
+ * word. A picocli mixin.
  */
 final class PasswordPrompt {
   @Option(
@@ -22,36 +19,34 @@ final class PasswordPrompt {
   boolean interactive = true;
 
   String read(CliContext context, String user) {
-    Console console = interactive ? System.console() : null;
-    if (console == null) {
-      return readLine(context);
+    boolean etcdctl = context.options().etcdTool;
+    if (etcdctl && !interactive) {
+      return GlobalOptions.readLine(context.in()).strip().split("\\s", 2)[0];
     }
-    String first = prompt(console, "Password of " + user + ": ");
+    boolean prompts = interactive && (etcdctl || System.console() != null);
+    String first =
+        prompts
+            ? prompt(context, "Password of " + user + ": ")
+            : GlobalOptions.readLine(context.in());
     if (first.isEmpty()) {
       throw CommandException.badArguments("empty password");
     }
-    if (!first.equals(prompt(console, "Type password of " + user + " again for confirmation: "))) {
-      throw CommandException.badArguments("given passwords are different.");
+    if (prompts
+        && !first.equals(
+            prompt(context, "Type password of " + user + " again for confirmation: "))) {
+      throw CommandException.badArguments("given passwords are different");
     }
     return first;
   }
 
-  private static String prompt(Console console, String prompt) {
+  private static String prompt(CliContext context, String prompt) {
+    Console console = System.console();
+    if (console == null) {
+      context.out().print(prompt + "\n");
+      context.out().flush();
+      return GlobalOptions.readLine(context.in());
+    }
     char[] password = console.readPassword("%s", prompt);
     return password == null ? "" : new String(password);
-  }
-
-  private static String readLine(CliContext context) {
-    try {
-      String line =
-          new BufferedReader(new InputStreamReader(context.in(), StandardCharsets.UTF_8))
-              .readLine();
-      if (line == null || line.isEmpty()) {
-        throw CommandException.badArguments("empty password");
-      }
-      return line;
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 }

@@ -38,21 +38,20 @@ public final class UserCommand extends CliCommand {
           boolean noPassword) {
     args.require(1, 1, "user add command requires user name as its argument");
     Printer printer = context().printer();
-    try (ClusterConnection connection = context().connect()) {
-      String name = args.get(0);
-      var request = AuthUserAddRequest.newBuilder().setPassword(password);
-      request.getOptionsBuilder().setNoPassword(noPassword);
-      int colon = name.indexOf(':');
-      if (!noPassword && password.isEmpty()) {
-        request.setPassword(colon < 0 ? prompt.read(context(), name) : name.substring(colon + 1));
-        name = colon < 0 ? name : name.substring(0, colon);
-        if (name.isEmpty()) {
-          throw CommandException.badArguments("empty user name is not allowed");
-        }
+    String name = args.get(0);
+    var request = AuthUserAddRequest.newBuilder().setPassword(password);
+    request.getOptionsBuilder().setNoPassword(noPassword);
+    int colon = name.indexOf(':');
+    if (!noPassword && password.isEmpty()) {
+      request.setPassword(colon < 0 ? prompt.read(context(), name) : name.substring(colon + 1));
+      name = colon < 0 ? name : name.substring(0, colon);
+      if (name.isEmpty()) {
+        throw CommandException.badArguments("empty user name is not allowed");
       }
-      var response = connection.auth().userAdd(request.setName(name).build());
-      printer.authChange(response, response.getHeader(), "User " + name + " created");
     }
+    request.setName(name);
+    var response = context().call(connection -> connection.auth().userAdd(request.build()));
+    printer.authChange(response, response.getHeader(), "User " + name + " created");
   }
 
   @Command(customSynopsis = USAGE + "USER", description = "Delete a user.")
@@ -100,12 +99,11 @@ public final class UserCommand extends CliCommand {
   void passwd(@Mixin AuthArguments args, @Mixin PasswordPrompt prompt) {
     args.require(1, 1, "user passwd command requires user name as its argument");
     Printer printer = context().printer();
-    try (ClusterConnection connection = context().connect()) {
-      var request = AuthUserChangePasswordRequest.newBuilder().setName(args.get(0));
-      request.setPassword(prompt.read(context(), args.get(0)));
-      var response = connection.auth().userChangePassword(request.build());
-      printer.authChange(response, response.getHeader(), "Password updated");
-    }
+    var request = AuthUserChangePasswordRequest.newBuilder().setName(args.get(0));
+    request.setPassword(prompt.read(context(), args.get(0)));
+    var response =
+        context().call(connection -> connection.auth().userChangePassword(request.build()));
+    printer.authChange(response, response.getHeader(), "Password updated");
   }
 
   @Command(

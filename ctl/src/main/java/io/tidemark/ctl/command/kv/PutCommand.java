@@ -2,6 +2,7 @@ package io.tidemark.ctl.command.kv;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.ctl.cli.ArgumentBytes;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.command.CliCommand;
@@ -58,8 +59,8 @@ public final class PutCommand extends CliCommand implements Callable<Integer> {
     }
     PutRequest.Builder request =
         PutRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8(args.get(0)))
-            .setValue(args.size() > 1 ? ByteString.copyFromUtf8(args.get(1)) : input)
+            .setKey(ArgumentBytes.encode(args.get(0)))
+            .setValue(args.size() > 1 ? ArgumentBytes.encode(args.get(1)) : input)
             .setPrevKv(prevKv)
             .setIgnoreValue(ignoreValue)
             .setIgnoreLease(ignoreLease);

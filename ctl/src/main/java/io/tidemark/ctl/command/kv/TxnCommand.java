@@ -1,6 +1,7 @@
 package io.tidemark.ctl.command.kv;
 
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.ctl.cli.ArgumentBytes;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.command.CliCommand;
 import java.io.BufferedReader;
@@ -37,8 +38,12 @@ public final class TxnCommand extends CliCommand implements Callable<Integer> {
     }
     TxnRequest request;
     try (BufferedReader reader =
-        new BufferedReader(new InputStreamReader(context().in(), StandardCharsets.UTF_8))) {
-      request = TxnScriptParser.parse(interactive ? prompt(reader) : reader.lines().toList());
+        new BufferedReader(new InputStreamReader(context().in(), StandardCharsets.ISO_8859_1))) {
+      List<String> lines = interactive ? prompt(reader) : reader.lines().toList();
+      request =
+          TxnScriptParser.parse(
+              lines.stream().map(ArgumentBytes::decodeLatin1).toList(),
+              context().options().etcdTool);
     }
     context().printer().txn(context().call(connection -> connection.kv().txn(request)));
     return 0;

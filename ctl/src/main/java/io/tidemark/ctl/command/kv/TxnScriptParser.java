@@ -4,9 +4,10 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Compare;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.ctl.cli.ArgumentBytes;
 import io.tidemark.ctl.cli.CommandException;
+import io.tidemark.ctl.cli.SurplusArguments;
 import java.io.ByteArrayOutputStream;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -21,9 +22,9 @@ import picocli.CommandLine.ParameterException;
 public final class TxnScriptParser {
   private static final Pattern COMPARE =
       Pattern.compile(
-          "(\\w+)\\((\"(?:[^\"\\\\]|\\\\.)*\")\\)\\s*([<=>!]+)\\s*(\"(?:[^\"\\\\]|\\\\.)*\")");
+          "(\\w+)\\((\"(?:[^\"\\\\]++|\\\\.)*+\")\\)\\s*([<=>!]+)\\s*(\"(?:[^\"\\\\]++|\\\\.)*+\")");
   private static final Pattern TOKEN =
-      Pattern.compile("\"((?:[^\"\\\\]|\\\\.)*)\"|'([^']*)'|(\\S+)");
+      Pattern.compile("\"((?:[^\"\\\\]++|\\\\.)*+)\"|'([^']*)'|(\\S+)");
 
   /** One of Go's escapes for a character, a byte or a code point; else plain text. */
   private static final Pattern LITERAL_PART =
@@ -33,22 +34,20 @@ public final class TxnScriptParser {
 
   private TxnScriptParser() {}
 
-  public static TxnRequest parse(List<String> lines) {
+  /** Parses a script. With {@code lenient}, it ignores {@link SurplusArguments}. */
+  public static TxnRequest parse(List<String> lines, boolean lenient) {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     int section = 0;
     for (String line : lines) {
       String text = line.strip();
-      if (text.indexOf('\uFFFD') >= 0) {
-        throw invalid("invalid txn request: not valid UTF-8: " + text);
-      }
       if (text.isEmpty()) {
         section++;
       } else if (section == 0) {
         txn.addCompare(parseCompare(text));
       } else if (section == 1) {
-        txn.addSuccess(parseRequest(text));
+        txn.addSuccess(parseRequest(text, lenient));
       } else if (section == 2) {
-        txn.addFailure(parseRequest(text));
+        txn.addFailure(parseRequest(text, lenient));
       }
     }
     return txn.build();
@@ -94,7 +93,7 @@ public final class TxnScriptParser {
     }
   }
 
-  private static RequestOp parseRequest(String line) {
+  private static RequestOp parseRequest(String line, boolean lenient) {
     List<String> tokens = tokenize(line);
     if (tokens.size() < 2) {
       throw invalid("invalid txn compare request: " + line);
@@ -103,17 +102,23 @@ public final class TxnScriptParser {
     RequestOp.Builder op = RequestOp.newBuilder();
     switch (tokens.get(0)) {
       case "put" ->
-          op.setRequestPut(parseArgs(new PutCommand(), args).buildRequest(ByteString.EMPTY));
-      case "get" -> op.setRequestRange(parseArgs(new GetCommand(), args).buildRequest());
-      case "del" -> op.setRequestDeleteRange(parseArgs(new DeleteCommand(), args).buildRequest());
+          op.setRequestPut(
+              parseArgs(new PutCommand(), args, lenient).buildRequest(ByteString.EMPTY));
+      case "get" -> op.setRequestRange(parseArgs(new GetCommand(), args, lenient).buildRequest());
+      case "del" ->
+          op.setRequestDeleteRange(parseArgs(new DeleteCommand(), args, lenient).buildRequest());
       default -> throw invalid("invalid txn request: unknown command " + tokens.get(0));
     }
     return op.build();
   }
 
-  private static <C> C parseArgs(C command, String[] args) {
+  private static <C> C parseArgs(C command, String[] args, boolean lenient) {
     try {
-      new CommandLine(command).setExpandAtFiles(false).parseArgs(args);
+      CommandLine parser = new CommandLine(command).setExpandAtFiles(false);
+      parser.parseArgs(args);
+      if (lenient) {
+        SurplusArguments.drop(parser.getCommandName(), parser);
+      }
       return command;
     } catch (ParameterException e) {
       throw invalid("invalid txn request: " + e.getMessage());
@@ -125,11 +130,7 @@ public final class TxnScriptParser {
     Matcher token = TOKEN.matcher(line);
     while (token.find()) {
       if (token.group(1) != null) {
-        ByteString bytes = unquote(token.group());
-        if (!bytes.isValidUtf8()) {
-          throw invalid("invalid txn request: not valid UTF-8: " + line);
-        }
-        tokens.add(bytes.toStringUtf8());
+        tokens.add(ArgumentBytes.decode(unquote(token.group())));
       } else {
         tokens.add(token.group(2) != null ? token.group(2) : token.group(3));
       }
@@ -154,7 +155,7 @@ public final class TxnScriptParser {
             part.group(3) == null
                 ? text
                 : Character.toString(Integer.parseInt(text.substring(2), 16));
-        bytes.writeBytes(text.getBytes(StandardCharsets.UTF_8));
+        bytes.writeBytes(ArgumentBytes.encode(text).toByteArray());
       }
     }
     return ByteString.copyFrom(bytes.toByteArray());

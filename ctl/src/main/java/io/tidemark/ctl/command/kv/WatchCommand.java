@@ -233,10 +233,10 @@ public final class WatchCommand extends CliCommand implements Runnable {
   }
 
   private WatchCreateRequest buildRequest() {
-    if (args.isEmpty() || args.size() > 2) {
+    if (args.isEmpty() || (args.size() > 2 && !context().options().etcdTool)) {
       throw CommandException.badArguments("bad number of arguments");
     }
-    String end = args.size() > 1 ? args.get(1) : "";
+    String end = args.size() == 2 ? args.get(1) : ""; // with more, etcdctl watches only the key
     KeyRange range = KeyRangeArgument.of(args.get(0), end, prefix, fromKey);
     return WatchCreateRequest.newBuilder()
         .setKey(range.key())

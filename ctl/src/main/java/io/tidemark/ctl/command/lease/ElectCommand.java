@@ -71,7 +71,15 @@ public final class ElectCommand extends CliCommand implements Callable<Integer> 
                 RangeRequest.newBuilder()
                     .setKey(ByteString.copyFromUtf8(args.get(0) + "/"))
                     .build());
-    throw connection.callWithRetry(() -> true, () -> printLeaders(connection, printer));
+    Thread exitNormally = new Thread(() -> Runtime.getRuntime().halt(0), "exit");
+    if (context().options().etcdTool) {
+      Runtime.getRuntime().addShutdownHook(exitNormally);
+    }
+    try {
+      throw connection.callWithRetry(() -> true, () -> printLeaders(connection, printer));
+    } finally {
+      Runtime.getRuntime().removeShutdownHook(exitNormally);
+    }
   }
 
   /**

@@ -6,6 +6,7 @@ import io.tidemark.api.etcdserverpb.DowngradeResponse;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.command.CliCommand;
 import java.util.List;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -23,7 +24,16 @@ public final class DowngradeCommand extends CliCommand implements Runnable {
 
   @Override
   public void run() {
-    String subcommand = args.isEmpty() ? "" : args.get(0);
+    String word = args.isEmpty() ? "" : args.get(0);
+    String subcommand =
+        Stream.of("validate", "enable", "cancel")
+            .filter(name -> !word.isEmpty() && name.startsWith(word))
+            .findFirst()
+            .orElse("");
+    if (context().options().etcdTool && subcommand.isEmpty()) {
+      spec().commandLine().usage(out());
+      return;
+    }
     DowngradeAction action =
         switch (subcommand) {
           case "validate" -> DowngradeAction.VALIDATE;

@@ -22,6 +22,9 @@ import io.tidemark.ctl.output.SimplePrinter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -55,7 +58,7 @@ public final class EndpointCommand extends CliCommand {
   @Command(description = "Check the health of each endpoint.")
   void health(@Mixin EndpointSelection selection) {
     Printer printer = context().printer();
-    List<EndpointHealth> results = selection.resolve(context()).stream().map(this::probe).toList();
+    List<EndpointHealth> results = probeAll(selection.resolve(context()));
     printer.endpointHealth(results);
     for (EndpointHealth health : results) {
       if (!health.isHealthy() && printer instanceof SimplePrinter) {
@@ -66,6 +69,20 @@ public final class EndpointCommand extends CliCommand {
     }
     if (!results.stream().allMatch(EndpointHealth::isHealthy)) {
       throw CommandException.failure("unhealthy cluster");
+    }
+  }
+
+  /** Probes in parallel, so that the timeouts of members that are down do not add up. */
+  private List<EndpointHealth> probeAll(List<ClientEndpoint> endpoints) {
+    Executor threads = task -> new Thread(task, "probe").start();
+    var probes =
+        endpoints.stream()
+            .map(endpoint -> CompletableFuture.supplyAsync(() -> probe(endpoint), threads))
+            .toList();
+    try {
+      return probes.stream().map(CompletableFuture::join).toList();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof CommandException cause ? cause : e;
     }
   }
 
