@@ -2,11 +2,15 @@ package io.tidemark.server.http.probes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.grpc.StatusRuntimeException;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.common.flow.Limit;
 import io.tidemark.server.testing.SingleMemberCluster;
 import io.tidemark.server.testing.TestPortAllocator;
 import java.net.URI;
@@ -56,7 +60,19 @@ class MetricsPortTest {
           get(port, "/metrics")
               .body()
               .contains("\ntidemark_client_requests_total{client=\"user:root\"} 1\n"));
+      long rejections = ClientAccount.totalRejections(Limit.WRITE_SIZE) + 1;
+      PutRequest large =
+          PutRequest.newBuilder().setKey(ByteString.copyFrom(new byte[1_600_000])).build();
+      KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(server.asRoot("r"));
+      assertThrows(StatusRuntimeException.class, () -> kv.put(large));
+      assertTrue(
+          get(port, "/metrics")
+              .body()
+              .contains("\ntidemark_client_rejections_total{client=\"user:root\"} 1\n"));
       String onClientPort = get(clientPort, "/metrics").body();
+      assertTrue(
+          onClientPort.contains(
+              "\ntidemark_rejections_total{limit=\"write_size\"} " + rejections + "\n"));
       assertTrue(onClientPort.contains("\netcd_server_has_leader 1\n"));
       assertFalse(onClientPort.contains("tidemark_client_"));
     }
