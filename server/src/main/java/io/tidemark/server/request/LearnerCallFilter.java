@@ -5,7 +5,6 @@ import io.grpc.Metadata;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.RangeRequest;
-import io.tidemark.api.healthpb.HealthGrpc;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
 import io.tidemark.server.rpc.CallFilter;
 import java.util.Set;
@@ -14,8 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Rejects the RPCs that a learner does not serve. A learner serves only serializable ranges,
- * Status, Snapshot, health checks and the console's RPCs. Corresponds to etcd's {@code
- * isRPCSupportedForLearner}.
+ * Status, Snapshot and the console's RPCs. Corresponds to etcd's {@code isRPCSupportedForLearner}.
  *
  * @param isLearner whether this member is currently a learner other than a read replica
  */
@@ -24,8 +22,6 @@ public record LearnerCallFilter(BooleanSupplier isLearner) implements CallFilter
       Set.of(
           MaintenanceGrpc.getStatusMethod().getFullMethodName(),
           MaintenanceGrpc.getSnapshotMethod().getFullMethodName(),
-          HealthGrpc.getCheckMethod().getFullMethodName(),
-          HealthGrpc.getWatchMethod().getFullMethodName(),
           ConsoleGrpc.getMembersMethod().getFullMethodName(),
           ConsoleGrpc.getChildrenMethod().getFullMethodName(),
           ConsoleGrpc.getHistoryMethod().getFullMethodName(),

@@ -38,18 +38,13 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Verifies that a learner serves only the RPCs that etcd's learners serve, health checks and the
- * console.
- */
+/** Verifies that a learner serves only the RPCs that etcd's learners serve, and the console. */
 @Timeout(60)
 final class LearnerCallFilterTest {
   private static final Set<String> SERVED =
       Set.of(
           "etcdserverpb.Maintenance/Status",
           "etcdserverpb.Maintenance/Snapshot",
-          "grpc.health.v1.Health/Check",
-          "grpc.health.v1.Health/Watch",
           "tidemarkpb.Console/Members",
           "tidemarkpb.Console/Children",
           "tidemarkpb.Console/History",
