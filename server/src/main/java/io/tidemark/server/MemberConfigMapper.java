@@ -5,7 +5,6 @@ import io.tidemark.clusterconfig.model.MemberUrls;
 import io.tidemark.clusterconfig.model.TlsInfo;
 import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.clusterconfig.types.Urls;
-import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.config.RaftConfigMapper;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.server.service.auth.AuthenticationManager;
@@ -49,9 +48,7 @@ final class MemberConfigMapper {
             config.keepalive().timeout()),
         TransportConfig.Timeouts.defaults(),
         TransportLimits.forProcess(
-            RaftConfigMapper.memoryBudget(config.limits()),
-            config.limits().maxMessageBytes(),
-            MemoryBudget.Heap.current().proposalQueueBytes(config.limits().maxRequestBytes())),
+            RaftConfigMapper.memoryBudget(config.limits()), config.limits().maxMessageBytes()),
         new HttpAccessPolicy(
             Set.copyOf(config.http().cors()), Set.copyOf(config.http().hostWhitelist())));
   }

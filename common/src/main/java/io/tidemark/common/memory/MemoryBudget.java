@@ -116,8 +116,8 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
   }
 
   /**
-   * Divides the heap. The pool for clients, the caches and queues, and one operation of the largest
-   * size fit into it together. A cache has an upper limit too, because it stays full.
+   * Divides the heap. The shares, with their spare capacity, add up to at most all of it, without
+   * the quotas for stored state. A cache has an upper limit too, because it stays full.
    *
    * @param bytes the heap limit
    * @param threads the thread pools, among which some shares are divided
@@ -130,10 +130,11 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
 
     /**
      * Returns the pool for connections, streams, watchers, and calls with their requests, without
-     * its reserve of a sixteenth. The member needs 32 MiB without any client.
+     * its reserve of a sixteenth. The largest reads and requests also draw on it. It gets what the
+     * other shares leave, and less of a small heap, much of which the member's own objects take.
      */
     public long clientBytes() {
-      return Math.max(bytes / 4, (bytes - 32 * MIB) * 5 / 8);
+      return Math.max(bytes / 4, Math.min((bytes - 64 * MIB) * 2 / 3, bytes * 13 / 24));
     }
 
     /** Returns the limit on what requests grow by when they are decompressed and parsed. */
@@ -154,12 +155,6 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
     /** Returns the limit on the bytes that unfinished TLS handshakes have sent to one port. */
     public long handshakeBytes() {
       return bytes / 16;
-    }
-
-    /** Returns the limit for the commands that wait to be proposed. */
-    public long proposalQueueBytes(int maxRequestBytes) {
-      long useful = Math.max(64 * MIB, 16L * maxRequestBytes);
-      return Math.max(3L * maxRequestBytes, Math.min(bytes / 16, useful));
     }
 
     /** Returns the size of a Raft log segment. Ratis caches the open one and the previous one. */

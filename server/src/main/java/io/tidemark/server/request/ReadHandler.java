@@ -22,6 +22,7 @@ import io.tidemark.server.rpc.CallStage;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.rpc.RpcStatus;
+import io.tidemark.server.transport.limits.Budget;
 import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.lease.LeaseReader;
 import io.tidemark.statemachine.read.KvReader;
@@ -35,6 +36,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -426,7 +428,8 @@ public final class ReadHandler {
       Responder responder,
       Function<ReadView, @Nullable CompositeMessage> reader,
       long maxBytes) {
-    boolean oversize = maxBytes == MAX_OVERSIZE_RESPONSE_BYTES;
+    boolean oversize = maxBytes > MAX_RESPONSE_BYTES;
+    LongConsumer again = limit -> readAndSend(required, responder, reader, limit);
     CompositeMessage response;
     long startNanos = System.nanoTime();
     try {
@@ -434,10 +437,7 @@ public final class ReadHandler {
       response = reader.apply(view);
     } catch (RuntimeException | Error e) {
       if (e instanceof ResponseTooLargeException && !oversize) {
-        submit(
-            oversizeExecutor,
-            responder,
-            () -> readAndSend(required, responder, reader, MAX_OVERSIZE_RESPONSE_BYTES));
+        submitOversize(oversizeExecutor, responder, again);
         return null;
       }
       failureSeconds.observe((System.nanoTime() - startNanos) / 1e9);
@@ -452,9 +452,10 @@ public final class ReadHandler {
     responder.enterStage(CallStage.REPLY);
     // If the network buffers are full, drop the response and repeat the read once they have
     // capacity. Keeping every waiting response would take unbounded memory.
-    Executor executor = oversize ? oversizeExecutor : scanExecutor;
     Runnable retry =
-        () -> submit(executor, responder, () -> readAndSend(required, responder, reader, maxBytes));
+        oversize
+            ? () -> submitOversize(oversizeExecutor, responder, again)
+            : () -> submit(scanExecutor, responder, () -> again.accept(maxBytes));
     return responder.reserve(response.size(), retry) ? response : null;
   }
 
@@ -482,6 +483,35 @@ public final class ReadHandler {
     } catch (RuntimeException e) {
       responder.failInternal(e);
     }
+  }
+
+  /**
+   * Like {@link #submit}, for a read that may build the largest response. It borrows that size from
+   * the pool.
+   *
+   * @param read takes the limit on its response, which is lower if the pool has less room
+   */
+  public static void submitOversize(Executor executor, Responder responder, LongConsumer read) {
+    submit(
+        executor,
+        responder,
+        () -> {
+          Budget.Permit permit =
+              CallAttributes.newRequestLimiter(responder.attributes())
+                  .newShortLivedPermit(responder.flow());
+          long least = MAX_RESPONSE_BYTES + 1;
+          long limit = least + permit.addUpTo(MAX_OVERSIZE_RESPONSE_BYTES - least);
+          try {
+            read.accept(limit);
+          } catch (ResponseTooLargeException e) {
+            if (limit == MAX_OVERSIZE_RESPONSE_BYTES) {
+              throw e;
+            }
+            responder.reject(Limit.CLIENT_MEMORY, RpcStatus.of(EtcdError.TOO_MANY_REQUESTS));
+          } finally {
+            permit.release();
+          }
+        });
   }
 
   /** Queues an action as a task of the call, or fails the call if the executor has stopped. */

@@ -330,6 +330,10 @@ public final class MethodRegistry {
     }
 
     private void handle(RawRequest received, long heapBytes, CallClassifier.Classification caller) {
+      if (!limiter.tryHoldExcess(caller.flow(ByteString.EMPTY))) {
+        responder.reject(Limit.CLIENT_MEMORY, RpcStatus.of(EtcdError.TOO_MANY_REQUESTS));
+        return;
+      }
       try {
         ReqT message = parser.parse(received, prototype);
         responder.startAudit(message);

@@ -15,14 +15,14 @@ record CallKind(int heapBytes, boolean longLived, boolean essential) {
   static final int HTTP_HEAP_BYTES = 8 * 1024;
 
   /** Includes the work that the call queues, and a small request or response. */
-  static final CallKind SHORT = new CallKind(4608, false, false);
+  static final CallKind SHORT = new CallKind(4096, false, false);
 
   static final CallKind ESSENTIAL = new CallKind(SHORT.heapBytes, false, true);
   static final CallKind WATCH = new CallKind(2560, true, false);
   static final CallKind KEEP_ALIVE = new CallKind(2048, true, true);
 
   /** Includes the watch stream on which a lock or an election waits. */
-  static final CallKind BLOCKING = new CallKind(8 * 1024, true, false);
+  static final CallKind BLOCKING = new CallKind(6 * 1024, true, false);
 
   private static final Pattern GATEWAY_VERSION = Pattern.compile("^/v3(alpha|beta)/");
   private static final Pattern PROBE = Pattern.compile("/(livez|readyz|health)(/.*)?");

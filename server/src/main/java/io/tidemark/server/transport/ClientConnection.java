@@ -244,7 +244,7 @@ final class ClientConnection extends ChannelDuplexHandler {
         .set(CallAttributes.HAS_FEW_CALLS, limiters::hasFewCalls)
         .set(
             CallAttributes.REQUEST_LIMITERS,
-            () -> new RequestLimiter(streams, parsed, channel.eventLoop()))
+            () -> new RequestLimiter(calls, streams, parsed, channel.eventLoop()))
         .set(
             CallAttributes.RESPONSE_LIMITERS,
             (flow, headers, watch) ->

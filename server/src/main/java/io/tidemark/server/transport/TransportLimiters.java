@@ -60,6 +60,6 @@ record TransportLimiters(
 
   /** Returns whether so few calls are open that the small responses of a new one need no limit. */
   boolean hasFewCalls() {
-    return pool.usedBytes() <= pool.capacity() / 12;
+    return pool.usedBytes() <= pool.capacity() / 16;
   }
 }

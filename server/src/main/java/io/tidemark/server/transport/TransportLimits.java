@@ -25,25 +25,23 @@ public record TransportLimits(
     long maxResponseBytes,
     long maxWatchResponseBytes,
     int maxConnections) {
+  /** Enough to keep the Raft log busy. More would only wait in the member instead of the client. */
+  private static final long MAX_ADMITTED_MESSAGES = 10;
 
   /**
    * Derives the limits from the memory budget and this process's file descriptor limit.
    *
-   * <p>Partially received requests get only a quarter of the network buffers, because buffers are
-   * larger than their contents, but at least twice the maximum message size, up to half of them.
-   * Admitted requests fill at most a third of the proposal queue.
-   *
-   * @param proposalQueueBytes the capacity of the proposal queue
+   * <p>Buffers are larger than their contents, so requests get only a quarter of the network
+   * buffers, but at least twice the maximum message size, up to half of them.
    */
-  public static TransportLimits forProcess(
-      MemoryBudget memory, int maxMessageBytes, long proposalQueueBytes) {
+  public static TransportLimits forProcess(MemoryBudget memory, int maxMessageBytes) {
     long inbound =
         Math.max(memory.inboundBytes(), Math.min(2 * memory.inboundBytes(), 2L * maxMessageBytes));
 
     return new TransportLimits(
         memory.heap().clientBytes(),
         inbound,
-        Math.min(inbound / 4, proposalQueueBytes / 3),
+        Math.min(inbound / 4, MAX_ADMITTED_MESSAGES * maxMessageBytes),
         memory.responseBytes(),
         memory.watchResponseBytes(),
         (int)

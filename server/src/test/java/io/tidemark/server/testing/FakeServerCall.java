@@ -69,7 +69,7 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
   /** Returns a limiter with ample memory. */
   public static RequestLimiter unlimitedRequests(ScheduledExecutorService loop) {
     Budget.Account account = new Budget(Integer.MAX_VALUE, Usage.INBOUND_BYTES).newAccount(loop);
-    return new RequestLimiter(account, account, loop);
+    return new RequestLimiter(account, account, account, loop);
   }
 
   /** Starts a call, delivers one request and half-closes. */

@@ -208,8 +208,7 @@ final class TestTransportServer implements AutoCloseable {
         TransportLimits.forProcess(
             MemoryBudget.divide(
                 Long.MAX_VALUE, MemoryBudget.Heap.current(), MemoryBudget.maxDirectBytes(), 0),
-            MAX_MESSAGE_BYTES,
-            64 << 20),
+            MAX_MESSAGE_BYTES),
         TransportConfig.Timeouts.defaults());
   }
 

@@ -39,12 +39,13 @@ final class TransportLimitsTest {
     MemoryBudget.Heap heap =
         new MemoryBudget.Heap(512 * MIB, MemoryBudget.Heap.current().threads());
     MemoryBudget memory = new MemoryBudget(2048 * MIB, heap, 256 * MIB, 0);
-    int connections = Math.min(26_713, FileDescriptorLimits.ofProcess().clientConnections());
+    int connections = Math.min(24_694, FileDescriptorLimits.ofProcess().clientConnections());
     assertEquals(
-        new TransportLimits(300 * MIB, 64 * MIB, 32 * MIB / 3, 64 * MIB, 32 * MIB, connections),
-        TransportLimits.forProcess(memory, 2 << 20, heap.proposalQueueBytes(3 << 19)));
-    assertEquals(80 * MIB, TransportLimits.forProcess(memory, 40 << 20, 0).maxInboundBytes());
-    assertEquals(128 * MIB, TransportLimits.forProcess(memory, 100 << 20, 0).maxInboundBytes());
+        new TransportLimits(
+            512 * MIB * 13 / 24, 64 * MIB, 16 * MIB, 64 * MIB, 32 * MIB, connections),
+        TransportLimits.forProcess(memory, 2 << 20));
+    assertEquals(80 * MIB, TransportLimits.forProcess(memory, 40 << 20).maxInboundBytes());
+    assertEquals(128 * MIB, TransportLimits.forProcess(memory, 100 << 20).maxInboundBytes());
 
     assertEquals(32 * MIB, heap.handshakeBytes());
     assertEquals(
@@ -54,7 +55,7 @@ final class TransportLimitsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1000, 5300}) // no room for the call, or for its message
+  @ValueSource(ints = {1000, 4900}) // no room for the call, or for its message
   void rejectedRequestNeverReachesItsHandler(int freeBytes) throws Exception {
     TestTransportServer server =
         TestTransportServer.open(

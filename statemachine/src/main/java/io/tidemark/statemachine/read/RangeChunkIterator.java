@@ -6,7 +6,6 @@ import com.google.protobuf.WireFormat;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RangeQuery;
@@ -78,8 +77,7 @@ public final class RangeChunkIterator {
       throw new NoSuchElementException("no more chunks");
     }
     if (query.target() != SortTarget.KEY) {
-      view.limitResponseBytes(MemoryBudget.Heap.current().largestReadBytes());
-      return view.range(query);
+      return view.range(query); // within the limit that the caller has set on the view
     }
     RangeResult chunk = readChunk();
     if (count < 0) {

@@ -170,8 +170,10 @@ final class ChunkedRangeCall {
   /**
    * Sends one chunk and resubmits itself for the next, so that concurrent scans share the threads
    * fairly.
+   *
+   * @param maxSortedBytes the limit on the single chunk of a range that is not sorted by key
    */
-  private synchronized void sendNextChunk() {
+  private synchronized void sendNextChunk(long maxSortedBytes) {
     RangeChunkIterator source = chunks;
     ReadView pinned = view;
     if (released || source == null || pinned == null) {
@@ -193,6 +195,7 @@ final class ChunkedRangeCall {
       responder.fail(EtcdError.COMPACTED);
       return;
     }
+    pinned.limitResponseBytes(maxSortedBytes);
     RangeResult chunk = source.peek();
     if (step != Step.MEASURE && !responder.reserve(chunk.kvs().size(), this::scheduleNextChunk)) {
       return;
@@ -268,10 +271,13 @@ final class ChunkedRangeCall {
 
   private void scheduleNextChunk() {
     // A stream that is not sorted by key has a single chunk, of up to the largest response size.
-    boolean whole = !KvReader.canReadInChunks(request);
+
     ReadExecutors executors = context.readExecutors();
-    ReadHandler.submit(
-        whole ? executors.oversizeReads() : executors.scans(), responder, this::sendNextChunk);
+    if (KvReader.canReadInChunks(request)) {
+      ReadHandler.submit(executors.scans(), responder, () -> sendNextChunk(0));
+    } else {
+      ReadHandler.submitOversize(executors.oversizeReads(), responder, this::sendNextChunk);
+    }
   }
 
   /**

@@ -253,6 +253,15 @@ public final class Budget {
       }
     }
 
+    /** Adds as many of these bytes as leave a third of what is free, and returns their number. */
+    public long addUpTo(long wanted) {
+      synchronized (Budget.this) {
+        long added = Math.max(0, Math.min(wanted, (capacity - used) * 2 / 3));
+        add(added, 0);
+        return added;
+      }
+    }
+
     /** Sets the held bytes, unless there is no room for an increase. Never waits. */
     public boolean tryResize(long size) {
       synchronized (Budget.this) {

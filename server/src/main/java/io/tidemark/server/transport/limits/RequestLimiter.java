@@ -14,6 +14,7 @@ public final class RequestLimiter {
   /** The bytes that the fixed charge of an open call covers. */
   public static final int UNTRACKED_BYTES = 2 * 1024;
 
+  private final Budget.Account shortLived;
   private final Budget.Account longLived;
   private final Budget.Account parsed;
   private final ScheduledExecutorService eventLoop;
@@ -21,9 +22,13 @@ public final class RequestLimiter {
   private Budget.@Nullable Permit acquired;
 
   public RequestLimiter(
-      Budget.Account longLived, Budget.Account parsed, ScheduledExecutorService eventLoop) {
+      Budget.Account shortLived,
+      Budget.Account longLived,
+      Budget.Account parsed,
+      ScheduledExecutorService eventLoop) {
     this.eventLoop = eventLoop;
     this.longLived = longLived;
+    this.shortLived = shortLived;
     this.parsed = parsed;
   }
 
@@ -57,6 +62,24 @@ public final class RequestLimiter {
       permit = longLived.newPermit(flow);
     }
     return permit.tryResize(bytes);
+  }
+
+  /**
+   * Charges the pool for the {@linkplain #acquire acquired} bytes that exceed their own budget.
+   *
+   * @return false if there is no room
+   */
+  public boolean tryHoldExcess(Flow flow) {
+    if (acquired == null || acquired.bytes() <= acquired.budgetCapacity()) {
+      return true;
+    }
+    permit = newShortLivedPermit(flow);
+    return permit.tryAdd(acquired.bytes() - acquired.budgetCapacity());
+  }
+
+  /** Returns a permit of the pool for the work of a short call. May be called from any thread. */
+  public Budget.Permit newShortLivedPermit(Flow flow) {
+    return shortLived.newPermit(flow);
   }
 
   /** Returns a permit for the watchers of a stream, which any thread may use. */

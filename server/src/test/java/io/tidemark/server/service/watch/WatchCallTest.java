@@ -177,7 +177,11 @@ final class WatchCallTest {
             .set(
                 CallAttributes.REQUEST_LIMITERS,
                 () ->
-                    new RequestLimiter(pool.newLongLivedAccount(loop), pool.newAccount(loop), loop))
+                    new RequestLimiter(
+                        pool.newAccount(loop),
+                        pool.newLongLivedAccount(loop),
+                        pool.newAccount(loop),
+                        loop))
             .set(CallAttributes.HAS_FEW_CALLS, () -> fewCalls)
             .set(
                 CallAttributes.RESPONSE_LIMITERS,
