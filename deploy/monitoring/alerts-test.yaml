@@ -199,10 +199,10 @@ tests:
 
   - interval: 1m
     input_series:
-      - {series: 'tidemark_connections_rejected_total{job="a", instance="1", listener="client"}', values: '0+5x30'}
+      - {series: 'tidemark_connections_rejected_total{job="a", instance="1", listener="client"}', values: '0x13 1x16'}
       - {series: 'tidemark_connections_rejected_total{job="a", instance="1", listener="peer"}', values: '0 5x30'}
     alert_rule_test:
-      - {alertname: TidemarkConnectionsRejected, eval_time: 10m, exp_alerts: []}
+      - {alertname: TidemarkConnectionsRejected, eval_time: 0m, exp_alerts: []}
       - alertname: TidemarkConnectionsRejected
         eval_time: 15m
         exp_alerts:

@@ -116,8 +116,7 @@ groups:
           runbook: docs/operations/monitoring.md#tidemarkrequestsrejected
 
       - alert: TidemarkConnectionsRejected
-        expr: rate(tidemark_connections_rejected_total[5m]) > 0
-        for: 10m
+        expr: increase(tidemark_connections_rejected_total[10m]) > 0
         labels: {severity: warning}
         annotations:
           summary: Member {{ $labels.instance }} rejects {{ $labels.listener }} connections.

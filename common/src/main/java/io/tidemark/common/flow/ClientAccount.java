@@ -39,6 +39,8 @@ public final class ClientAccount {
     PARSED_BYTES,
     /** The bytes of responses in network buffers, other than those of watches. */
     RESPONSE_BYTES,
+    /** The responses to writes that wait for network buffers. Further writes wait for them. */
+    WAITING_RESPONSES,
     /** The bytes of watch responses in network buffers. */
     WATCH_RESPONSE_BYTES,
     /** The lease renewals that are in progress. */

@@ -2,10 +2,8 @@ package io.tidemark.it.kv;
 
 import static io.tidemark.it.kv.Attack.READ_ALL;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.Message;
-import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.it.support.ResourceIntensive;
@@ -23,8 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests that a client that exhausts its share of a small member gets only "too many requests", that
- * the metrics attribute these rejections to it, and that another client gets none.
+ * Tests that a client that sends more than a small member can hold waits, and that another client
+ * is served meanwhile.
  */
 @Tag("long")
 @ResourceIntensive
@@ -56,7 +54,7 @@ final class ClientShareIT {
     try (ProcessCluster cluster = SMALL_MEMBER.start();
         Attack noisy = new Attack(cluster.member(0).spec().clientPort(), 1, null)) {
       run(load, noisy, cluster.client(0));
-      assertTrue(cluster.metrics(0).get(rejections("127.0.0.1")) > 0);
+      assertEquals(0, cluster.metrics(0).get(rejections("127.0.0.1")));
     }
   }
 
@@ -75,7 +73,7 @@ final class ClientShareIT {
         run(load, noisy, cluster.client(0).login("root", "root"));
       }
       MemberMetrics metrics = MemberMetrics.of(metricsUrl);
-      assertTrue(metrics.get(rejections("user:" + Attacker.USER)) > 0);
+      assertEquals(0, metrics.get(rejections("user:" + Attacker.USER)));
       assertEquals(0, metrics.get(rejections("user:root")));
     }
   }
@@ -85,13 +83,13 @@ final class ClientShareIT {
     var method =
         load.request instanceof PutRequest ? KVGrpc.getPutMethod() : KVGrpc.getRangeMethod();
     noisy.keepOpen(load.calls, method, load.request, READ_ALL);
-    Await.until("a rejection", Duration.ofMinutes(2), () -> noisy.progress().failed() > 0);
+    Await.until("responses", Duration.ofMinutes(2), () -> noisy.progress().completed() > 100);
     for (int i = 0; i < 100; i++) {
       quiet.put("quiet", "v" + i).orThrow();
       assertEquals("v" + i, quiet.get("quiet").orThrow().getKvs(0).getValue().toStringUtf8());
       assertEquals(KEYS, quiet.range(Attacker.scan()).orThrow().getCount());
     }
-    assertEquals(Set.of(EtcdError.TOO_MANY_REQUESTS.message()), noisy.errors);
+    assertEquals(Set.of(), noisy.errors);
   }
 
   private static String rejections(String client) {

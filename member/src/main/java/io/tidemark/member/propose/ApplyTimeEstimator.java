@@ -28,7 +28,15 @@ final class ApplyTimeEstimator {
   /** The approximate number of entries after which a measurement is forgotten. */
   private static final int SMOOTHING = 4;
 
+  /** A response is read and then encoded. This also keeps the responses of a batch small. */
+  private static final int NANOS_PER_RESPONSE_BYTE = 2;
+
   private final Map<ClientAccount, Long> scanNanos = new WeakHashMap<>();
+
+  /**
+   * The time for the recent responses of the clients for which it far exceeds that of an operation.
+   */
+  private final Map<ClientAccount, Long> responseNanos = new WeakHashMap<>();
 
   // Decaying sums over the entries without scans.
   private double recentNanos;
@@ -36,7 +44,20 @@ final class ApplyTimeEstimator {
 
   long estimateNanos(PendingProposal proposal) {
     int scans = proposal.work.scans();
-    return operationNanos(proposal) + (scans == 0 ? 0 : scans * scanNanos(proposal.flow.client()));
+    return operationNanos(proposal)
+        + responseNanos.getOrDefault(proposal.flow.client(), 0L)
+        + (scans == 0 ? 0 : scans * scanNanos(proposal.flow.client()));
+  }
+
+  /** Records the size of a response, which its command does not show. */
+  void recordResponse(ClientAccount client, long bytes) {
+    long previous = responseNanos.getOrDefault(client, 0L);
+    long nanos = Math.max(bytes * NANOS_PER_RESPONSE_BYTE, previous - previous / SMOOTHING);
+    if (nanos > 4 * MAX_OPERATION_NANOS) {
+      responseNanos.put(client, nanos);
+    } else if (previous > 0) {
+      responseNanos.remove(client);
+    }
   }
 
   private long operationNanos(PendingProposal proposal) {

@@ -252,6 +252,7 @@ public final class Proposer implements Proposals {
       }
       undeliveredEntries += large ? 1 : 0;
       batchingPolicy.onApplied(batch, endNanos);
+      queue.onResults(batch.proposals, entry.results());
       List<PendingProposal> overBudget = batch.takeOverBudget(entry.results());
       queue.onApplied(
           batch.proposals.stream().filter(proposal -> proposal.batch != null).toList(),
@@ -356,6 +357,7 @@ public final class Proposer implements Proposals {
     long now = System.nanoTime();
     lock.lock();
     try {
+      queue.unpark().forEach(parked -> deadlines.restart(parked, now));
       for (PendingProposal expired : deadlines.expired(now)) {
         boolean timedOut = expired.deadlineNanos - now <= 0;
         expire(expired, completions, timedOut ? EtcdError.TIMEOUT : EtcdError.CANCELED);

@@ -135,6 +135,24 @@ class ProposerTest {
   }
 
   @Test
+  void writesWaitUntilTheirClientHasReadItsResponses() throws Exception {
+    Proposer proposer = start(Duration.ofSeconds(30));
+    Flow slow = new Flow(new ClientAccount("slow"), Priority.NORMAL);
+    slow.client().add(ClientAccount.Usage.WAITING_RESPONSES, 1);
+    var parked = proposer.propose(put("a"), slow, Runnable::run, new CallScope());
+    var other = proposer.propose(put("other"));
+    fakeLeader.next().applyAndRespond(proposer);
+    assertDone(other);
+    assertFalse(parked.isDone());
+    slow.client().add(ClientAccount.Usage.WAITING_RESPONSES, -1);
+    proposer.tick();
+    SentEntry entry = fakeLeader.next();
+    assertEquals(List.of(put("a")), entry.commandBatch.commands());
+    entry.applyAndRespond(proposer);
+    assertDone(parked);
+  }
+
+  @Test
   void dropsQueuedCommandsWhoseCallersHaveCancelled() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
     var unused = proposer.propose(put("first"));
@@ -250,7 +268,12 @@ class ProposerTest {
   void sendsNothingWhileLargeResponsesWaitForTheirExecutor() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
     List<Runnable> tasks = new ArrayList<>();
-    var unused = proposer.propose(put("large"), Flow.INTERNAL, tasks::add, new CallScope());
+    var unused =
+        proposer.propose(
+            put("large"),
+            new Flow(new ClientAccount("other"), Priority.NORMAL),
+            tasks::add,
+            new CallScope());
     CommandResult large = new CommandResult.Success(ByteString.copyFrom(new byte[4 << 20]), 1);
     long now = System.nanoTime();
     proposer.onApplied(

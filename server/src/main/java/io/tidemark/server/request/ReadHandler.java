@@ -497,8 +497,7 @@ public final class ReadHandler {
         responder,
         () -> {
           Budget.Permit permit =
-              CallAttributes.newRequestLimiter(responder.attributes())
-                  .newShortLivedPermit(responder.flow());
+              CallAttributes.newPoolPermit(responder.attributes(), responder.flow());
           long least = MAX_RESPONSE_BYTES + 1;
           long limit = least + permit.addUpTo(MAX_OVERSIZE_RESPONSE_BYTES - least);
           try {

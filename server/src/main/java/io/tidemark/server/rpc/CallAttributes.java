@@ -7,6 +7,7 @@ import io.tidemark.clusterconfig.tls.SubjectNames;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
+import io.tidemark.server.transport.limits.Budget;
 import io.tidemark.server.transport.limits.RequestLimiter;
 import io.tidemark.server.transport.limits.ResponseLimiter;
 import java.security.cert.Certificate;
@@ -66,6 +67,11 @@ public final class CallAttributes {
   public static boolean hasFewCalls(Attributes attributes) {
     BooleanSupplier few = attributes.get(HAS_FEW_CALLS);
     return few == null || few.getAsBoolean();
+  }
+
+  /** Returns a permit of the pool for the work of a short call. May be called from any thread. */
+  public static Budget.Permit newPoolPermit(Attributes attributes, Flow flow) {
+    return newRequestLimiter(attributes).newShortLivedPermit(flow);
   }
 
   public static RequestLimiter newRequestLimiter(Attributes attributes) {

@@ -233,8 +233,8 @@ public final class Responder extends CallStageTimer {
 
   /**
    * Reserves network buffer capacity for the next message (backpressure). A caller that can discard
-   * its response and compute it again later should call this before it sends. Messages sent without
-   * this call may also use up capacity, but are never delayed.
+   * its response and compute it again later should call this before it sends. Without it, a final
+   * message waits on the heap.
    *
    * @param bytes the expected size of the message
    * @param onReserved runs on the event loop when capacity has become available; the next attempt
@@ -277,9 +277,12 @@ public final class Responder extends CallStageTimer {
         return;
       }
       if (message.size() > untrackedBytes) {
-        if (!limiter().acquireNow(message.size())) {
+        if (!limiter().acquireFirst(message.size(), () -> sendAndClose(message))) {
           audit(Status.OK, message);
-          reject(Limit.UNREAD_RESPONSES, RpcStatus.RESPONSE_DISCARDED);
+          if (!limiter()
+              .tryRetain(CallAttributes.newPoolPermit(attributes(), flow), message.size())) {
+            reject(Limit.UNREAD_RESPONSES, RpcStatus.RESPONSE_DISCARDED);
+          }
           return;
         }
         limiter().onUnsent(message.size(), () -> false);

@@ -32,6 +32,7 @@ import io.tidemark.server.transport.limits.SendProgressTracker;
 import io.tidemark.server.transport.limits.StallDetector;
 import java.security.cert.Certificate;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -127,6 +128,9 @@ final class ClientConnection extends ChannelDuplexHandler {
     channel.pipeline().addFirst(connection);
     connection.charge(HEAP_BYTES);
     if (connection.anonymous) {
+      if (!limiters.anonymousConnections().hasRoom()) {
+        var unused = connection.evictAnonymous();
+      }
       limiters.anonymousConnections().add(channel);
     }
     var unused =
@@ -154,19 +158,21 @@ final class ClientConnection extends ChannelDuplexHandler {
   }
 
   /**
-   * Charges heap that the connection already takes. Without room for it, the oldest connection
-   * without a user is closed, or else this one if it has grown.
+   * Charges heap that the connection already takes, or releases it if negative. Without room for
+   * it, the oldest connections without a user are closed, or else this one if it has grown.
    */
-  private void charge(long bytes) {
-    if (!channel.isOpen() || ownBytes.tryAdd(bytes)) {
+  void charge(long bytes) {
+    if (!channel.isOpen() || ownBytes.tryResize(ownBytes.bytes() + bytes)) {
       return;
     }
     boolean grown = ownBytes.bytes() > 0 && !ConnectionLimiter.isOverflow(channel);
-    boolean full = limiters.pool().bytesForConnections() < 0;
+    long room = limiters.pool().bytesForConnections();
     ownBytes.hold(ownBytes.bytes() + bytes);
-    if (anonymous && (full || !anonymousIsWithinShare())) {
-      var unused = evictAnonymous();
-    } else if (grown && full) {
+    if (anonymous && !anonymousIsWithinShare()) {
+      for (long freed = 0; freed < bytes; freed += HEAP_BYTES) {
+        var unused = evictAnonymous();
+      }
+    } else if (grown && room < -limiters.pool().capacity() / 32) {
       client.recordRejection(Limit.CLIENT_MEMORY);
       channel.eventLoop().execute(() -> ConnectionLimiter.closeNow(channel));
     }
@@ -363,8 +369,8 @@ final class ClientConnection extends ChannelDuplexHandler {
    * Starts checking that the client keeps sending an admitted request. The bytes of the whole
    * connection count as its progress, because a client may send its requests one after another.
    */
-  StallDetector.Transfer beginReceiving(Budget.Permit permit) {
-    return stallDetector.begin(permit.bytes(), () -> readBytes, permit::delaysWaiter);
+  StallDetector.Transfer beginReceiving(long bytes, BooleanSupplier mustClose) {
+    return stallDetector.begin(bytes, () -> readBytes, mustClose);
   }
 
   /** Returns whether calls are handled, and not held back until the member has started. */
@@ -426,7 +432,7 @@ final class ClientConnection extends ChannelDuplexHandler {
   }
 
   private void closeStalled() {
-    client.recordRejection(Limit.UNREAD_RESPONSES);
+    client.recordRejection(Limit.STALLED_CLIENT);
     LOG.atWarn()
         .addKeyValue("remote-addr", channel.remoteAddress())
         .log("closing the connection of a stalled client");

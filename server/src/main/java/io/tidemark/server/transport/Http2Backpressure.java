@@ -1,11 +1,14 @@
 package io.tidemark.server.transport;
 
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.util.AsciiString;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -15,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  * <ul>
  *   <li>{@code MAX_CONCURRENT_STREAMS} is the connection's long-lived streams plus an allowance for
  *       short calls, so that the former never block the latter. The allowance doubles while the
- *       client uses it and the pool is not under pressure.
+ *       client uses it.
  *   <li>{@code INITIAL_WINDOW_SIZE} is what a call can send before {@link RequestAdmission} can
  *       pause it. A larger request takes another round trip.
  * </ul>
@@ -31,8 +34,10 @@ final class Http2Backpressure {
   /** The allowance of a new connection, which is the least that RFC 9113 recommends. */
   static final int INITIAL_CALLS = 100;
 
-  static final int MIN_CALLS = 8;
-  static final int MAX_CALLS = 16 * INITIAL_CALLS;
+  private static final int MIN_CALLS = 4;
+
+  /** The allowance that any connection can reach while there is no pressure. */
+  private static final int SPARE_CALLS = 16 * INITIAL_CALLS;
 
   /** About the heap of the call itself, so a smaller window would save little. */
   static final int SMALL_WINDOW_BYTES = 4096;
@@ -57,6 +62,13 @@ final class Http2Backpressure {
   private int window = RequestAdmission.WINDOW_BYTES;
   private long loweredNanos;
   private boolean lifted;
+
+  /**
+   * gRPC's C core, as in Python, fails or hangs when the limit falls. Assumed until the first call.
+   */
+  private boolean keepsStreamLimit = true;
+
+  private boolean identified;
 
   // gRPC sends the first SETTINGS frame.
   private int advertisedStreams;
@@ -90,11 +102,18 @@ final class Http2Backpressure {
     }
   }
 
-  void onStreamOpened(ChannelHandlerContext ctx, boolean grpc, boolean longLived) {
+  void onStreamOpened(
+      ChannelHandlerContext ctx, Http2Headers headers, boolean grpc, boolean longLived) {
+    if (http2.connection().remote().lastStreamCreated() == 1) {
+      // gRPC's C core, as in Python, fails the large calls that it is starting when the limit
+      // falls.
+      keepsStreamLimit = AsciiString.contains(headers.get(HttpHeaderNames.USER_AGENT), "grpc-c/");
+    }
     count(longLived, 1);
     lifted |= !grpc;
-    if (shortCalls > allowance / 2 && allowance < MAX_CALLS && !limiters.isUnderPressure()) {
-      allowance = Math.min(2 * allowance, MAX_CALLS);
+    if (shortCalls > allowance / 2) {
+      int limit = Math.max(fairCalls(), limiters.isUnderPressure() ? 0 : SPARE_CALLS);
+      allowance = Math.max(allowance, Math.min(2 * allowance, limit));
     }
     update(ctx);
   }
@@ -159,9 +178,19 @@ final class Http2Backpressure {
     }
   }
 
+  /**
+   * Returns an equal share of the waiting calls that fill 3/8 of their room. It is generous,
+   * because a new keep-alive stream waits behind the calls that its client has to hold back.
+   */
+  private int fairCalls() {
+    return (int)
+        Math.max(
+            MIN_CALLS,
+            3 * limiters.fairShareBytes() / (CallKind.SHORT.heapBytes() + SMALL_WINDOW_BYTES));
+  }
+
   private void lower() {
-    long calls = limiters.fairShareBytes() / (CallKind.SHORT.heapBytes() + SMALL_WINDOW_BYTES);
-    allowance = (int) Math.max(MIN_CALLS, Math.min(allowance, calls));
+    allowance = Math.min(allowance, fairCalls());
     window = SMALL_WINDOW_BYTES;
     loweredNanos = System.nanoTime();
   }
@@ -171,6 +200,7 @@ final class Http2Backpressure {
     // The second term lets a client open many streams in few round trips.
     int wanted = allowance + longLivedStreams / 16;
     int streams = lifted ? maxStreams : Math.min(maxStreams, longLivedStreams + wanted);
+    streams = keepsStreamLimit ? Math.max(streams, advertisedStreams) : streams;
     int bytes = lifted ? RequestAdmission.WINDOW_BYTES : window;
     int available = advertisedStreams - longLivedStreams;
     boolean similar = !lifted && available > wanted * 2 / 3 && available < 2 * wanted;

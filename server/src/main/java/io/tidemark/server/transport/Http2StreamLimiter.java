@@ -16,6 +16,7 @@ import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.AsciiString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.common.flow.Flow;
+import io.tidemark.common.flow.Limit;
 import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.server.transport.limits.Budget;
 import java.util.Map;
@@ -141,6 +142,7 @@ final class Http2StreamLimiter extends Http2FrameListenerDecorator {
     if (call != null) { // trailers
       boolean admitted = call.permit.tryAdd(headerBytes(headers));
       if (!admitted) {
+        call.flow.client().recordRejection(Limit.CLIENT_MEMORY);
         reset(ctx, streamId, Http2Error.ENHANCE_YOUR_CALM);
       }
       return admitted;
@@ -159,7 +161,7 @@ final class Http2StreamLimiter extends Http2FrameListenerDecorator {
       return false;
     }
     stream.setProperty(callKey, new Call(flow, path, kind.longLived(), permit));
-    backpressure.onStreamOpened(ctx, grpc, kind.longLived());
+    backpressure.onStreamOpened(ctx, headers, grpc, kind.longLived());
     return true;
   }
 

@@ -9,6 +9,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
@@ -25,9 +26,11 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.concurrent.PromiseNotifier;
 import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.flow.Flow;
+import io.tidemark.common.flow.Limit;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.http.HttpRequestContext;
 import io.tidemark.server.http.ServerHttpRequest;
@@ -85,6 +88,8 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
 
   /** The memory of the request currently being handled. */
   private Budget.@Nullable Permit currentPermit;
+
+  private @Nullable ResponseLimiter currentResponse;
 
   /** The context of the request currently being handled. */
   private HttpRequestContext currentContext = HttpRequestContext.detached();
@@ -271,6 +276,9 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     scope.close();
     discardPending();
     release(currentPermit);
+    if (currentResponse != null) {
+      currentResponse.release();
+    }
     currentContext.markDisconnected();
     currentContext.markDone();
     ctx.fireChannelInactive();
@@ -415,11 +423,23 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     ResponseLimiter limiter =
         CallAttributes.newResponseLimiter(
             request.context().attributes(), requestLimiter.flow(), new Metadata(), false);
-    if (!limiter.acquireNow(bytes)) {
+    ChannelPromise written = ctx.newPromise();
+    Runnable send =
+        () -> {
+          limiter.onUnsent(bytes, () -> false);
+          var unused =
+              write(ctx, request, response, keepAlive).addListener(new PromiseNotifier<>(written));
+        };
+    Flow flow = requestLimiter.flow();
+    currentResponse = limiter;
+    if (limiter.acquireFirst(bytes, send)) {
+      send.run();
+    } else if (!limiter.tryRetain(
+        CallAttributes.newPoolPermit(request.context().attributes(), flow), bytes)) {
+      flow.client().recordRejection(Limit.UNREAD_RESPONSES);
       return write(ctx, request, HttpErrorResponses.tooManyRequests(), keepAlive);
     }
-    limiter.onUnsent(bytes, () -> false);
-    return write(ctx, request, response, keepAlive).addListener(written -> limiter.release());
+    return written.addListener(done -> limiter.release());
   }
 
   private static ChannelFuture write(

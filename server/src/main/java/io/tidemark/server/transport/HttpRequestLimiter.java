@@ -135,6 +135,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
           int before = ClientConnection.fieldOverheadBytes(headerFields++);
           int bytes = ClientConnection.fieldOverheadBytes(headerFields) - before;
           if (bytes > 0 && !rejected && !codecBytes.tryAdd(bytes, Priority.LOW)) {
+            admission.countRejection();
             throw new TooLongHttpHeaderException();
           }
         });

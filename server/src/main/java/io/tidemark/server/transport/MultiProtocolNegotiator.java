@@ -159,6 +159,7 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
     // The handler must be in the pipeline before handleProtocolNegotiationCompleted is called.
     pipeline.addAfter(ctx.name(), null, grpc);
     pipeline.addAfter(ctx.name(), null, new OutOfMemoryHandler());
+    pipeline.addAfter(ctx.name(), null, IncompleteFrameBuffer.forHttp2(connection::charge));
     if (ssl == null) { // SslHandler already coalesces writes
       pipeline.addAfter(ctx.name(), null, new WriteCoalescingHandler());
     }
@@ -219,6 +220,10 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
             ctx.name(),
             null,
             tlsOptional ? new OptionalTlsHandler(acceptor) : sslHandler(ctx, acceptor));
+        pipeline.addAfter(
+            ctx.name(),
+            null,
+            IncompleteFrameBuffer.forTls(ClientConnection.of(ctx.channel())::charge));
       }
       pipeline.remove(this);
     }

@@ -65,6 +65,7 @@ final class RequestAdmission {
 
   private long receivedBytes;
   private long admissionBytes;
+  private boolean retainsBuffers;
   private boolean waiting;
   private boolean paused;
   private @Nullable Future<?> expiry;
@@ -114,11 +115,17 @@ final class RequestAdmission {
   }
 
   /**
-   * Returns whether a chunk may stay in its network buffer. Any other must be {@linkplain
-   * #copyToHeap copied}, because the pool is much larger than the network buffers.
+   * Returns whether a chunk may stay in its network buffer, as those of a very large admitted
+   * request do. Any other must be {@linkplain #copyToHeap copied}, because the pool is much larger
+   * than the network buffers.
    */
   boolean mayRetain(ByteBuf chunk) {
-    return transfer != null && chunk.readableBytes() >= Http2Backpressure.SMALL_WINDOW_BYTES;
+    boolean retained =
+        transfer != null
+            && admissionBytes > 4L * WINDOW_BYTES
+            && chunk.readableBytes() >= Http2Backpressure.SMALL_WINDOW_BYTES;
+    retainsBuffers |= retained;
+    return retained;
   }
 
   static ByteBuf copyToHeap(ByteBuf chunk) {
@@ -168,9 +175,19 @@ final class RequestAdmission {
     if (permit != declared || !waiting) {
       return; // the request has ended meanwhile
     }
-    transfer = connection.beginReceiving(permit);
+    transfer =
+        connection.beginReceiving(permit.bytes(), () -> permit.delaysWaiter() && !tryRevoke());
+    retainsBuffers = false;
     stopWaiting();
     reader.onAdmitted();
+  }
+
+  /** Lets others go first while the client is not sending, unless it holds network buffers. */
+  private boolean tryRevoke() {
+    if (!retainsBuffers) {
+      endAdmission();
+    }
+    return !retainsBuffers;
   }
 
   private void stopWaiting() {

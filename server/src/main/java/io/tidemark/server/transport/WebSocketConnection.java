@@ -22,6 +22,7 @@ import io.netty.handler.codec.http.websocketx.WebSocketFrame;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
+import io.tidemark.common.flow.Limit;
 import io.tidemark.server.http.WebSocket;
 import io.tidemark.server.transport.limits.Budget;
 import io.tidemark.server.transport.limits.ConnectionLimiter;
@@ -240,6 +241,9 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
 
   private void close(WebSocketCloseStatus status) {
     if (!closed) {
+      if (status.equals(WebSocketCloseStatus.TRY_AGAIN_LATER)) {
+        completeBytes.client().recordRejection(Limit.CLIENT_MEMORY);
+      }
       close(new CloseWebSocketFrame(status));
     }
   }

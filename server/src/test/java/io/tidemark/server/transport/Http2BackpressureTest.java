@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.BytesValue;
+import com.google.protobuf.Int64Value;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -14,6 +15,7 @@ import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.util.concurrent.GlobalEventExecutor;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
@@ -21,14 +23,18 @@ import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.healthpb.HealthGrpc;
 import io.tidemark.api.v3electionpb.ElectionGrpc;
 import io.tidemark.api.v3lockpb.LockGrpc;
+import io.tidemark.common.flow.Flow;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.transport.limits.Budget;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
@@ -124,6 +130,45 @@ final class Http2BackpressureTest {
     }
   }
 
+  /** Like the responses to writes, these exist before the network buffers have room for them. */
+  @Test
+  void responsesWaitInThePool() throws Exception {
+    ManagedChannel channel = connect();
+    var calls =
+        Stream.generate(
+                () ->
+                    ClientCalls.futureUnaryCall(
+                        channel.newCall(TestTransportServer.BIG, CallOptions.DEFAULT),
+                        Int64Value.of(500_000)))
+            .limit(12)
+            .toList();
+    for (Future<BytesValue> call : calls) {
+      assertEquals(bytes(500_000), call.get());
+    }
+  }
+
+  @Test
+  void responsesOfAClientThatDoesNotReadAreBounded() throws Exception {
+    try (Http2FrameClient client = Http2FrameClient.connect(server)) {
+      for (int stream = 1; stream < 40; stream += 2) {
+        client.openStream(
+            stream,
+            new DefaultHttp2Headers()
+                .method("POST")
+                .scheme("http")
+                .path("/" + TestTransportServer.NEVER.getFullMethodName())
+                .add("content-type", "application/grpc"));
+        client.write(Http2FrameClient.DATA, Http2FrameClient.END_STREAM, stream, new byte[5]);
+        server.pendingReplies.take().sendAndClose(bytes(1_000_000));
+      }
+      client.decodeHeaders(client.read(Http2FrameClient.HEADERS));
+      // One response is in the network buffers, and seven are in the pool.
+      Http2FrameClient.Frame discarded = client.read(Http2FrameClient.HEADERS);
+      assertEquals(17, discarded.stream());
+      assertEquals("2", client.decodeHeaders(discarded).get("grpc-status").toString());
+    }
+  }
+
   @Test
   void burstOfHttpRequestsWaits() throws Exception {
     HttpClient http = server.http(HttpClient.Version.HTTP_1_1);
@@ -207,6 +252,39 @@ final class Http2BackpressureTest {
       client.openStream(1, new DefaultHttp2Headers().method("GET").scheme("http").path("/hello"));
       assertEquals(
           ByteString.fromHex("00037fffffff"), client.read(Http2FrameClient.SETTINGS).payload());
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"grpc-go/1.75.0, 4", "grpc-python/1.76.0 grpc-c/51.0.0 (linux; chttp2), 100"})
+  void streamLimitFallsExceptForTheCCore(String agent, int limit) throws Exception {
+    Budget.Permit others =
+        pool.newLongLivedAccount(GlobalEventExecutor.INSTANCE).newPermit(Flow.INTERNAL);
+    others.hold(POOL_BYTES / 8 * 7);
+    for (int i = 0; i < 10; i++) {
+      connect();
+    }
+    try (Http2FrameClient client = Http2FrameClient.connect(server)) {
+      client.openStream(
+          1,
+          new DefaultHttp2Headers()
+              .method("POST")
+              .scheme("http")
+              .path("/" + TestTransportServer.NEVER.getFullMethodName())
+              .add("content-type", "application/grpc")
+              .add("user-agent", agent));
+      client.ping(1);
+      Map<Integer, Integer> settings = new HashMap<>();
+      for (var frame = client.read(); !frame.isPingAck(); frame = client.read()) {
+        ByteBuffer payload = frame.payload().asReadOnlyByteBuffer();
+        while (frame.type() == Http2FrameClient.SETTINGS && payload.hasRemaining()) {
+          settings.put((int) payload.getShort(), payload.getInt());
+        }
+      }
+      assertEquals(limit, settings.get(3)); // MAX_CONCURRENT_STREAMS
+      assertEquals(4096, settings.get(4)); // INITIAL_WINDOW_SIZE
+    } finally {
+      others.release();
     }
   }
 

@@ -23,8 +23,6 @@ import io.tidemark.server.testing.SingleMemberCluster;
 import io.tidemark.server.transport.limits.Budget;
 import io.tidemark.statemachine.read.KvReader;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.BiFunction;
@@ -110,7 +108,8 @@ final class UnreadResponsesTest {
             .build();
     assertEquals(Status.OK, services.call(KVGrpc.getPutMethod(), put).closed.join());
     FakeServerCall unread = services.call(KVGrpc.getPutMethod(), put);
-    assertEquals(unread.messages.take().size(), responses.usedBytes());
+    assertTrue(unread.messages.take().size() > LARGE_BYTES);
+    assertEquals(LARGE_BYTES * 2 / 3, responses.usedBytes());
 
     FakeServerCall stream =
         services.call(KVGrpc.getRangeStreamMethod(), RangeRequest.newBuilder().setKey(key).build());
@@ -122,34 +121,6 @@ final class UnreadResponsesTest {
     assertTrue(stream.messages.take().size() > LARGE_BYTES);
     assertEquals(LARGE_BYTES * 2 / 3, responses.usedBytes());
     stream.listener.onComplete();
-    assertEquals(0, responses.usedBytes());
-  }
-
-  @Test
-  void writeResponsesOfAClientThatDoesNotReadAreBounded() throws Exception {
-    Budget responses = limitResponses();
-    serveKv(LARGE_BYTES);
-    PutRequest put =
-        PutRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8("k"))
-            .setValue(ByteString.copyFrom(new byte[LARGE_BYTES]))
-            .setPrevKv(true)
-            .build();
-    List<FakeServerCall> calls = new ArrayList<>();
-    List<Status.Code> outcomes = new ArrayList<>();
-    for (int i = 0; i < 5; i++) {
-      calls.add(services.call(KVGrpc.getPutMethod(), put));
-      outcomes.add(calls.get(i).closed.join().getCode());
-    }
-    assertEquals(
-        List.of(
-            Status.Code.OK,
-            Status.Code.OK,
-            Status.Code.OK,
-            Status.Code.UNKNOWN,
-            Status.Code.UNKNOWN),
-        outcomes);
-    calls.forEach(call -> call.listener.onCancel());
     assertEquals(0, responses.usedBytes());
   }
 

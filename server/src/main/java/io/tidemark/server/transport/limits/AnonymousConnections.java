@@ -25,10 +25,12 @@ public final class AnonymousConnections {
 
   /** Adds a new connection, which must be {@linkplain #remove removed} when it closes. */
   public synchronized void add(Channel connection) {
-    if (!Priority.LOW.isWithinShare(oldestFirst.size(), freeConnections.getAsInt())) {
-      var unused = evictOldest();
-    }
     oldestFirst.add(connection);
+  }
+
+  /** Returns whether one more connection would be within the share. */
+  public synchronized boolean hasRoom() {
+    return Priority.LOW.isWithinShare(oldestFirst.size(), freeConnections.getAsInt());
   }
 
   /** Closes the oldest connection, and returns whether there was one. */

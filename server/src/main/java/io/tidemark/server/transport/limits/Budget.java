@@ -1,6 +1,7 @@
 package io.tidemark.server.transport.limits;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
@@ -65,14 +66,6 @@ public final class Budget {
   /** The number of accounts that hold bytes. */
   @GuardedBy("this")
   private int holders;
-
-  /** The bytes that {@link Permit#tryOverdraw} has added beyond the capacity. */
-  @GuardedBy("this")
-  private long overdraft;
-
-  /** Whether the overdraft has had no room for a client that held little, and is still high. */
-  @GuardedBy("this")
-  private boolean overdraftExhausted;
 
   private record Holder(Flow flow, Account account) {}
 
@@ -140,7 +133,7 @@ public final class Budget {
 
   /** Returns the bytes that all permits hold, including those of the reserve. */
   public synchronized long usedBytes() {
-    return used + usedReserve + overdraft;
+    return used + usedReserve;
   }
 
   /** Returns the number of waiting permits. */
@@ -216,9 +209,6 @@ public final class Budget {
 
     /** The part of {@link #bytes} that is from the reserve. */
     private long reserveBytes;
-
-    /** The part of {@link #bytes} that is in the overdraft. */
-    private long overdraftBytes;
 
     private long awaitedBytes;
 
@@ -343,12 +333,10 @@ public final class Budget {
       synchronized (Budget.this) {
         dequeue();
         onGranted = null;
-        used += overdraftBytes;
-        overdraft -= overdraftBytes;
-        overdraftBytes = 0;
+
         long freedReserve = Math.max(0, Math.min(reserveBytes, bytes - size));
         add(size - bytes, -freedReserve);
-        overdraftExhausted &= used + overdraft > 2 * capacity;
+
         grantWaiters(null);
         // What a connection returns to the reserve goes to its own next waiter.
         Set<Permit> queue = freedReserve == 0 || waiters.isEmpty() ? null : waiters.get(holder());
@@ -383,6 +371,12 @@ public final class Budget {
       }
     }
 
+    public ClientAccount client() {
+      synchronized (Budget.this) {
+        return flow.client();
+      }
+    }
+
     public long budgetCapacity() {
       return capacity;
     }
@@ -395,45 +389,14 @@ public final class Budget {
 
     /**
      * Returns whether a permit is waiting whose client or connection holds no more than this one's,
-     * and this connection holds at least half as much as the average one. A permit in the overdraft
-     * also delays others once they have found no room there.
+     * and this connection holds at least half as much as the average one.
      */
     public boolean delaysWaiter() {
       synchronized (Budget.this) {
-        if (overdraftExhausted && overdraftBytes > 0) {
-          return true;
-        }
         Permit next = nextWaiter();
         return next != null
             && !next.holdsMoreThan(this)
             && 2 * account.bytes * holders >= usedBytes();
-      }
-    }
-
-    /**
-     * Adds bytes that cannot wait. They leave a third of the capacity to other clients; the rest
-     * goes into an overdraft.
-     *
-     * @return false if twice the capacity is in use, and this client holds a considerable part of
-     *     it, or the total would exceed four times the capacity
-     */
-    public boolean tryOverdraw(long additional) {
-      synchronized (Budget.this) {
-        if (used + overdraft > 2 * capacity) {
-          if (clientBytes() > capacity / 8) {
-            return false;
-          }
-          if (used + overdraft + additional > 4 * capacity) {
-            overdraftExhausted = true;
-            return false;
-          }
-        }
-        long excess = Math.max(0, Math.min(additional, used + additional - capacity * 2 / 3));
-        add(additional, 0);
-        used -= excess;
-        overdraft += excess;
-        overdraftBytes += excess;
-        return true;
       }
     }
 

@@ -1,6 +1,7 @@
 package io.tidemark.server.transport.limits;
 
 import io.grpc.Metadata;
+import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.Flow;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -20,6 +21,7 @@ public final class ResponseLimiter {
   private final LongSupplier progress;
   private LongUnaryOperator overhead = bytes -> 0;
   private StallDetector.@Nullable Transfer transfer;
+  private Budget.@Nullable Permit retained;
 
   /** Whether the permit may hold or await bytes. Calls with small responses never take a lock. */
   private boolean inUse;
@@ -56,14 +58,36 @@ public final class ResponseLimiter {
         Math.min(charge(bytes), Math.max(1, permit.budgetCapacity() * 2 / 3)), onGranted);
   }
 
+  /** Like {@link #acquire}, but overtakes waiting reads, which hold no response meanwhile. */
+  public boolean acquireFirst(long bytes, Runnable onGranted) {
+    inUse = true;
+    return permit.bytes() > 0 || permit.tryAdd(charge(bytes)) || acquire(bytes, onGranted);
+  }
+
   /**
-   * Acquires the bytes of a response that cannot wait, even beyond the budget.
+   * Keeps a response that cannot be computed again on the heap, while it waits in {@link
+   * #acquireFirst}.
    *
+   * @param pool a new permit of the pool
    * @return false if the client has left so much unread that the response must be discarded
    */
-  public boolean acquireNow(long bytes) {
-    inUse = true;
-    return permit.bytes() > 0 || permit.tryAdd(charge(bytes)) || permit.tryOverdraw(charge(bytes));
+  public boolean tryRetain(Budget.Permit pool, long bytes) {
+    releaseRetained();
+    retained = pool;
+    pool.client().add(Usage.WAITING_RESPONSES, 1);
+    if (pool.tryAdd(bytes)) {
+      return true;
+    }
+    release();
+    return false;
+  }
+
+  private void releaseRetained() {
+    if (retained != null) {
+      retained.client().add(Usage.WAITING_RESPONSES, -1);
+      retained.release();
+      retained = null;
+    }
   }
 
   /**
@@ -72,6 +96,7 @@ public final class ResponseLimiter {
    * @param delaysOthers whether the call holds other memory for which others are waiting
    */
   public void onUnsent(long bytes, BooleanSupplier delaysOthers) {
+    releaseRetained();
     if (transfer == null) {
       inUse = true;
       if (permit.bytes() == 0) {
@@ -94,6 +119,7 @@ public final class ResponseLimiter {
 
   /** Stops waiting, and releases the bytes of a response that has been sent or discarded. */
   public void release() {
+    releaseRetained();
     if (transfer != null) {
       transfer.end();
       transfer = null;

@@ -197,34 +197,6 @@ final class BudgetTest {
   }
 
   @Test
-  void overdraftIsBoundedAndLeavesRoomForOthers() {
-    Flow flow = client(Priority.NORMAL);
-    List<Budget.Permit> unread =
-        Stream.generate(() -> connection().newPermit(flow)).limit(4).toList();
-    assertEquals(
-        List.of(true, true, true, false),
-        unread.stream().map(permit -> permit.tryOverdraw(90)).toList());
-    Budget.Permit other = acquire("other", 30);
-    assertEquals(List.of("other"), granted);
-    unread.forEach(this::release);
-    release(other);
-    assertEquals(0, budget.usedBytes());
-  }
-
-  @Test
-  void overdraftIsBoundedForAnyNumberOfClients() {
-    List<Budget.Permit> unread =
-        Stream.generate(() -> connection().newPermit(client(Priority.NORMAL))).limit(5).toList();
-    unread.subList(0, 4).forEach(permit -> assertTrue(permit.tryOverdraw(90)));
-    assertFalse(unread.get(3).delaysWaiter());
-    assertFalse(unread.get(4).tryOverdraw(90));
-    assertTrue(unread.get(3).delaysWaiter());
-    unread.subList(0, 2).forEach(this::release);
-    assertFalse(unread.get(3).delaysWaiter());
-    assertTrue(unread.get(4).tryOverdraw(90));
-  }
-
-  @Test
   void grantDoesNotCoverAMuchLargerMessage() {
     budget = new Budget(1 << 20, Usage.CALL_BYTES);
     acquire("other", 900_000);
