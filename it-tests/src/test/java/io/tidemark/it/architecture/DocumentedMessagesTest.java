@@ -30,7 +30,8 @@ final class DocumentedMessagesTest {
           "mvcc",
           "raft-core",
           "server",
-          "statemachine");
+          "statemachine",
+          "watch");
   private static final Pattern CODE_SPAN = Pattern.compile("`([^`]+)`");
   private static final Pattern LOGGED = Pattern.compile("\\blogs?\\s(?:for )?`([^`]+)`");
   private static final Pattern CONCATENATION = Pattern.compile("\"\\s*\\+\\s*\"");

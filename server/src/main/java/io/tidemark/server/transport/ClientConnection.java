@@ -205,11 +205,13 @@ final class ClientConnection extends ChannelDuplexHandler {
 
   /** Charges the TLS session. A parsed certificate takes about four times its encoded size. */
   void useTls(SslHandler ssl) {
-    charge(TLS_BYTES);
+    charge(2 * TLS_BYTES); // its handshake takes as much again
+
     var unused =
         ssl.handshakeFuture()
             .addListener(
                 finished -> {
+                  charge(-TLS_BYTES);
                   try {
                     for (Certificate certificate :
                         ssl.engine().getSession().getPeerCertificates()) {

@@ -104,9 +104,11 @@ final class Http2Backpressure {
 
   void onStreamOpened(
       ChannelHandlerContext ctx, Http2Headers headers, boolean grpc, boolean longLived) {
-    if (http2.connection().remote().lastStreamCreated() == 1) {
-      // gRPC's C core, as in Python, fails the large calls that it is starting when the limit
-      // falls.
+    if (!identified) {
+      identified = true;
+      // An idle connection keeps its allowance while more connect, so it starts far below its
+      // share.
+      allowance = Math.min(allowance, Math.max(2 * MIN_CALLS, fairCalls() / 8));
       keepsStreamLimit = AsciiString.contains(headers.get(HttpHeaderNames.USER_AGENT), "grpc-c/");
     }
     count(longLived, 1);
