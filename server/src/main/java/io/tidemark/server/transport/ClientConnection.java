@@ -11,7 +11,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.EventLoop;
-import io.netty.channel.MaxMessagesRecvByteBufAllocator;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
@@ -32,6 +31,7 @@ import io.tidemark.server.transport.limits.SendProgressTracker;
 import io.tidemark.server.transport.limits.StallDetector;
 import java.security.cert.Certificate;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -92,6 +92,8 @@ final class ClientConnection extends ChannelDuplexHandler {
   private boolean anonymous;
   private int peakStreams;
   private long decoderBytes;
+  private long unwrittenBytes;
+  private boolean recheckScheduled;
   private long readBytes;
   private long submittedBytes;
 
@@ -119,12 +121,7 @@ final class ClientConnection extends ChannelDuplexHandler {
   static void install(Channel channel, TransportLimiters limiters, MethodRegistry methodRegistry) {
     ClientConnection connection = new ClientConnection(channel, limiters, methodRegistry);
     channel.attr(KEY).set(connection);
-    // One read can hold thousands of calls, so the connections of an event loop take turns after
-    // each.
-    channel
-        .config()
-        .<MaxMessagesRecvByteBufAllocator>getRecvByteBufAllocator()
-        .maxMessagesPerRead(1);
+    channel.config().setRecvByteBufAllocator(new LimitedRecvAllocator(connection::maxReadBytes));
     channel.pipeline().addFirst(connection);
     connection.charge(HEAP_BYTES);
     if (connection.anonymous) {
@@ -349,6 +346,12 @@ final class ClientConnection extends ChannelDuplexHandler {
     return admitted.newPermit(flow);
   }
 
+  /** HTTP/1.1 has no flow control, so the size of a read takes the place of the window. */
+  private int maxReadBytes() {
+    int bytes = http2 == null && admitted.bytes() == 0 ? httpWindow() : Integer.MAX_VALUE;
+    return anonymous ? Math.min(bytes, limiters.anonymousConnections().maxReadBytes()) : bytes;
+  }
+
   /** Returns the size above which the body of a new HTTP request needs admission. */
   int httpWindow() {
     return limiters.isUnderPressure()
@@ -397,6 +400,34 @@ final class ClientConnection extends ChannelDuplexHandler {
           HeaderTable.heapBytes(http2)
               - INCLUDED_TABLE_BYTES
               + (long) peakStreams * STREAM_SLOT_BYTES);
+    }
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext ctx) {
+    ctx.fireChannelReadComplete();
+    chargeUnwritten();
+  }
+
+  /** Charges what waits for the socket besides large responses, such as acknowledgements. */
+  private void chargeUnwritten() {
+    long bytes =
+        hasUnwritten()
+            ? Math.max(
+                0, submittedBytes - writtenBytes() - responses.bytes() - watchResponses.bytes())
+            : 0;
+    if (bytes != unwrittenBytes) {
+      charge(bytes - unwrittenBytes);
+      unwrittenBytes = bytes;
+    }
+    if (bytes > 0 && !recheckScheduled) {
+      recheckScheduled = true;
+      Runnable recheck =
+          () -> {
+            recheckScheduled = false;
+            chargeUnwritten();
+          };
+      var unused = channel.eventLoop().schedule(recheck, 1, TimeUnit.SECONDS);
     }
   }
 

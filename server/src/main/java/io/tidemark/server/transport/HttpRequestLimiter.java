@@ -448,8 +448,9 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
         int size = (int) Math.min(buffer.readableBytes(), limit);
         undecodedBytes += remainingBody > 0 ? 0 : size;
         longLine |= undecodedBytes > MAX_RETAINED_LINE_BYTES;
-        connection.onDecoderBytes(2L * Math.min(undecodedBytes, MAX_RETAINED_LINE_BYTES));
+
         ctx.fireChannelRead(buffer.readRetainedSlice(size));
+        connection.onDecoderBytes(2L * Math.min(undecodedBytes, MAX_RETAINED_LINE_BYTES));
       }
       buffer.release();
       ChannelHandlerContext limiterContext = handlerContext;

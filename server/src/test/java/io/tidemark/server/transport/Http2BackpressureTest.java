@@ -1,6 +1,7 @@
 package io.tidemark.server.transport;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -27,6 +28,8 @@ import io.tidemark.common.flow.Flow;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.transport.limits.Budget;
+import java.io.IOException;
+import java.net.Socket;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -178,7 +181,7 @@ final class Http2BackpressureTest {
             .build();
     var responses =
         Stream.generate(() -> http.sendAsync(request, HttpResponse.BodyHandlers.ofString()))
-            .limit(60)
+            .limit(200)
             .toList();
     await(
         () ->
@@ -283,6 +286,27 @@ final class Http2BackpressureTest {
       }
       assertEquals(limit, settings.get(3)); // MAX_CONCURRENT_STREAMS
       assertEquals(4096, settings.get(4)); // INITIAL_WINDOW_SIZE
+    } finally {
+      others.release();
+    }
+  }
+
+  @Test
+  void clientThatDoesNotReadItsAcknowledgementsIsDisconnected() throws Exception {
+    Budget.Permit others =
+        pool.newLongLivedAccount(GlobalEventExecutor.INSTANCE).newPermit(Flow.INTERNAL);
+    others.hold(POOL_BYTES / 8 * 7);
+    byte[] settings = ByteString.fromHex("000000040000000000".repeat(1000)).toByteArray();
+    Socket socket = server.connect("h2");
+    try (Http2FrameClient client = Http2FrameClient.connect(socket)) {
+      client.read(Http2FrameClient.SETTINGS);
+      assertThrows(
+          IOException.class,
+          () -> {
+            while (true) {
+              socket.getOutputStream().write(settings);
+            }
+          });
     } finally {
       others.release();
     }

@@ -33,6 +33,11 @@ public final class AnonymousConnections {
     return Priority.LOW.isWithinShare(oldestFirst.size(), freeConnections.getAsInt());
   }
 
+  /** Returns what each may read in one turn, so that together they delay the users only briefly. */
+  public synchronized int maxReadBytes() {
+    return Math.max(512, (512 << 10) / Math.max(1, oldestFirst.size()));
+  }
+
   /** Closes the oldest connection, and returns whether there was one. */
   public synchronized boolean evictOldest() {
     if (oldestFirst.isEmpty()) {
