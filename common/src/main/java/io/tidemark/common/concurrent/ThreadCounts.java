@@ -43,7 +43,7 @@ public record ThreadCounts(int processors) {
 
   /** Returns the number of threads that hash passwords. */
   public int passwordThreads() {
-    return Math.max(1, processors / 2);
+    return processors;
   }
 
   /**

@@ -2,14 +2,22 @@ package io.tidemark.it.clients;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.tidemark.it.support.ResourceIntensive;
+import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Await;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.SocketException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -74,6 +82,40 @@ final class ManyClientsIT {
       }
       client.getKVClient().put(KEY, KEY).join();
       Await.until("an event for each watcher", TIMEOUT, () -> notified.size() == WATCHERS);
+    }
+  }
+
+  /** Each connection fills its header table, or leaves a header block or a frame unfinished. */
+  @ParameterizedTest
+  @CsvSource({
+    "000258010400000001, 4001610162, 120",
+    "003e80010000000001, 90, 16000",
+    "004000630000000000, 00, 16383"
+  })
+  void memberSurvivesConnectionsThatGrow(String frameHeader, String unit, int count)
+      throws Exception {
+    ByteString frames =
+        ByteString.copyFromUtf8("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
+            .concat(ByteString.fromHex("000000040000000000" + frameHeader + unit.repeat(count)));
+    List<Socket> sockets = new ArrayList<>();
+    try (ProcessCluster cluster = ClusterSpec.of(1).flags("--memory-bytes=536870912").start()) {
+      MemberClient client = cluster.client(0).withTimeout(TIMEOUT);
+      client.put("key", "before").orThrow();
+      for (int i = 0; i < 9000; i++) {
+        sockets.add(
+            new Socket(InetAddress.getLoopbackAddress(), cluster.member(0).spec().clientPort()));
+        try {
+          sockets.get(i).getOutputStream().write(frames.toByteArray());
+        } catch (SocketException rejected) {
+          sockets.get(i).close();
+        }
+      }
+      client.put("key", "after").orThrow();
+      assertTrue(cluster.member(0).liveHeapBytes() < 128 << 20);
+    } finally {
+      for (Socket socket : sockets) {
+        socket.close();
+      }
     }
   }
 

@@ -135,7 +135,6 @@ final class ClientConnection extends ChannelDuplexHandler {
             .closeFuture()
             .addListener(
                 closed -> {
-                  connection.ownBytes.release();
                   methodRegistry.clients().close(connection.client);
                   connection.leaveAnonymous();
                 });
@@ -163,16 +162,20 @@ final class ClientConnection extends ChannelDuplexHandler {
       return;
     }
     boolean grown = ownBytes.bytes() > 0 && !ConnectionLimiter.isOverflow(channel);
-    long room = limiters.pool().bytesForConnections();
+
     ownBytes.hold(ownBytes.bytes() + bytes);
     if (anonymous && !anonymousIsWithinShare()) {
       for (long freed = 0; freed < bytes; freed += HEAP_BYTES) {
         var unused = evictAnonymous();
       }
-    } else if (grown && room < -limiters.pool().capacity() / 32) {
+    } else if (grown && isOverdrawn()) {
       client.recordRejection(Limit.CLIENT_MEMORY);
       channel.eventLoop().execute(() -> ConnectionLimiter.closeNow(channel));
     }
+  }
+
+  private boolean isOverdrawn() {
+    return limiters.pool().bytesForConnections() < -limiters.pool().capacity() / 32;
   }
 
   private ClientAccount anonymousClient() {
@@ -346,8 +349,14 @@ final class ClientConnection extends ChannelDuplexHandler {
     return admitted.newPermit(flow);
   }
 
-  /** HTTP/1.1 has no flow control, so the size of a read takes the place of the window. */
   private int maxReadBytes() {
+    if (isOverdrawn()) {
+      // Thousands of connections could grow in this turn, before those that are closed free
+      // anything.
+      return 16;
+    }
+    // HTTP/1.1 has no flow control, so the size of a read takes the place of the window.
+
     int bytes = http2 == null && admitted.bytes() == 0 ? httpWindow() : Integer.MAX_VALUE;
     return anonymous ? Math.min(bytes, limiters.anonymousConnections().maxReadBytes()) : bytes;
   }
@@ -401,6 +410,11 @@ final class ClientConnection extends ChannelDuplexHandler {
               - INCLUDED_TABLE_BYTES
               + (long) peakStreams * STREAM_SLOT_BYTES);
     }
+  }
+
+  @Override
+  public void handlerRemoved(ChannelHandlerContext ctx) {
+    ownBytes.release();
   }
 
   @Override

@@ -103,7 +103,11 @@ public final class TransportServer implements AutoCloseable {
     this.limiters = TransportLimiters.of(config.limits(), connections::size);
     String listener = config.listenUrls().isEmpty() ? "metrics" : "client";
     this.quota = new ConnectionQuota(listener, config.limits().maxConnections());
-    this.limiter = new ConnectionLimiter(quota, limiters.pool());
+    this.limiter =
+        new ConnectionLimiter(
+            quota,
+            () ->
+                Math.floorDiv(limiters.pool().bytesForConnections(), ClientConnection.HEAP_BYTES));
   }
 
   /**

@@ -362,7 +362,7 @@ final class CallAndConnectionLimitsTest {
     server.close();
     server =
         TestTransportServer.open(
-            TestTransportServer.limits(1 << 20, 1 << 20, 9), TransportConfig.Timeouts.defaults());
+            TestTransportServer.limits(1 << 20, 1 << 20, 19), TransportConfig.Timeouts.defaults());
     server.authEnabled = true;
     List<Socket> sockets = new ArrayList<>();
     try (Socket early = connect()) {
@@ -370,10 +370,10 @@ final class CallAndConnectionLimitsTest {
       for (int i = 0; i < 30; i++) {
         sockets.add(connect());
         get(sockets.get(i), "");
-        if (i >= 6) {
-          assertEquals(-1, sockets.get(i - 6).getInputStream().read());
+        if (i >= 16) {
+          assertEquals(-1, sockets.get(i - 16).getInputStream().read());
         }
-        while (server.transport.connectionCount() > 7) {
+        while (server.transport.connectionCount() > 17) {
           Thread.onSpinWait();
         }
       }

@@ -325,7 +325,7 @@ final class Http2BackpressureTest {
       client.read(Http2FrameClient.RST_STREAM);
       await(() -> pool.shortLivedBytes() == 0);
       assertEquals(
-          ClientConnection.HEAP_BYTES + 100 * (34 + 56) - 1536, (double) pool.usedBytes(), 32);
+          ClientConnection.HEAP_BYTES + 100 * 34 + 140 * 72 - 1536, (double) pool.usedBytes(), 32);
     }
   }
 

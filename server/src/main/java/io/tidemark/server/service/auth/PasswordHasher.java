@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Hashes and verifies passwords with bcrypt. bcrypt takes tens of milliseconds of CPU by design, so
- * it must run only on this class's threads. The pool uses at most half of the processors, so that
- * logins do not starve other work.
+ * it must run only on this class's threads. As in etcd, it may use all processors: etcd's Go client
+ * logs in for each stream, so a client that reconnects cannot renew its lease before that.
  *
  * <p>A stored hash can have any cost, and at cost 31 one login attempt takes more than a day. Such
  * hashes are valid in etcd, so they are not rejected. They are verified on one separate thread,

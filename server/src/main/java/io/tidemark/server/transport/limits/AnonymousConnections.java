@@ -9,9 +9,9 @@ import java.util.function.IntSupplier;
 
 /**
  * The connections that were opened while authentication was enabled, and on which no user has made
- * a call. Together they get the share of a low priority client of the limit on connections. Beyond
- * it, each new one replaces the oldest, so that clients without credentials cannot lock out those
- * that have some. Thread-safe.
+ * a call. Together they get the share of one client of the limit on connections. Beyond it, each
+ * new one replaces the oldest, so that clients without credentials cannot lock out those that have
+ * some. Thread-safe.
  */
 public final class AnonymousConnections {
   private final IntSupplier freeConnections;
@@ -30,7 +30,7 @@ public final class AnonymousConnections {
 
   /** Returns whether one more connection would be within the share. */
   public synchronized boolean hasRoom() {
-    return Priority.LOW.isWithinShare(oldestFirst.size(), freeConnections.getAsInt());
+    return Priority.NORMAL.isWithinShare(oldestFirst.size(), freeConnections.getAsInt());
   }
 
   /** Returns what each may read in one turn, so that together they delay the users only briefly. */

@@ -11,6 +11,8 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 
 /**
  * Enforces the connection quota on the listeners of one transport server. A full pool counts as an
@@ -46,7 +48,11 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
       AttributeKey.valueOf(ConnectionLimiter.class, "SERVED");
 
   private final ConnectionQuota quota;
-  private final Budget pool;
+  private final LongSupplier freeConnections;
+
+  /** The accepted connections that their event loops have yet to charge to the pool. */
+  private final AtomicInteger uncharged = new AtomicInteger();
+
   private final Semaphore overflowPermits = new Semaphore(MAX_OVERFLOW_CONNECTIONS);
 
   /**
@@ -55,8 +61,13 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
    */
   private final Queue<Channel> unserved = new ConcurrentLinkedQueue<>();
 
-  public ConnectionLimiter(ConnectionQuota quota, Budget pool) {
-    this.pool = pool;
+  /**
+   * Creates the limiter.
+   *
+   * @param freeConnections how many more connections fit into the pool; negative if it is full
+   */
+  public ConnectionLimiter(ConnectionQuota quota, LongSupplier freeConnections) {
+    this.freeConnections = freeConnections;
     this.quota = quota;
   }
 
@@ -76,9 +87,11 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object accepted) {
     Channel connection = (Channel) accepted;
-    if (pool.bytesForConnections() >= 0 && quota.tryAcquire()) {
+    if (freeConnections.getAsLong() >= uncharged.get() && quota.tryAcquire()) {
       var unused = connection.closeFuture().addListener(closed -> quota.release());
       ctx.fireChannelRead(connection);
+      uncharged.incrementAndGet();
+      connection.eventLoop().execute(uncharged::decrementAndGet);
     } else if (overflowPermits.tryAcquire()) {
       acceptOverflow(ctx, connection);
     } else {

@@ -16,9 +16,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HeaderTable {
   /** The objects of an entry, beyond the 32 bytes that the table's size includes. */
-  private static final int ENTRY_BYTES = 56;
+  private static final int ENTRY_BYTES = 72;
 
-  private static final int FULL_BYTES = 4096 + 128 * ENTRY_BYTES;
+  /** What a client's deadlines fill a table with. They share one name; more entries may not. */
+  private static final int USUAL_ENTRIES = 80;
+
+  private static final long FULL_BYTES = heapBytes(4096, 128);
 
   private record Accessors(Field frameReader, Field hpackDecoder, Method length, Method size) {}
 
@@ -39,6 +42,10 @@ public final class HeaderTable {
     }
   }
 
+  private static long heapBytes(long size, long entries) {
+    return size + (entries + 2 * Math.max(0, entries - USUAL_ENTRIES)) * ENTRY_BYTES;
+  }
+
   /** Returns the heap of a connection's table. Must be called on its event loop. */
   public static long heapBytes(Http2ConnectionHandler http2) {
     if (ACCESSORS == null) {
@@ -48,7 +55,7 @@ public final class HeaderTable {
       Http2FrameReader reader = (Http2FrameReader) ACCESSORS.frameReader.get(http2.decoder());
       Object hpack = ACCESSORS.hpackDecoder.get(reader.configuration().headersConfiguration());
       long entries = (Integer) ACCESSORS.length.invoke(hpack);
-      return (Long) ACCESSORS.size.invoke(hpack) + entries * ENTRY_BYTES;
+      return heapBytes((Long) ACCESSORS.size.invoke(hpack), entries);
     } catch (ReflectiveOperationException | RuntimeException otherVersion) {
       return FULL_BYTES;
     }
