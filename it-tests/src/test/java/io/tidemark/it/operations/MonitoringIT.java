@@ -92,8 +92,12 @@ class MonitoringIT {
   void everyAlertHasTestCasesAndARunbookEntry() throws IOException {
     List<String> alerts = matches("- alert: (\\w+)", read("alerts.yaml"));
     String tests = read("alerts-test.yaml");
-    assertEquals(alerts, matches("alertname: (\\w+), .* exp_alerts: \\[]", tests));
-    assertEquals(alerts, matches("alertname: (\\w+)\n.*\n.*\n *- exp_labels", tests));
+    assertEquals(
+        alerts,
+        matches("alertname: (\\w+), .* exp_alerts: \\[]", tests).stream().distinct().toList());
+    assertEquals(
+        alerts,
+        matches("alertname: (\\w+)\n.*\n.*\n *- exp_labels", tests).stream().distinct().toList());
     assertEquals(alerts, matches("### (\\w+)", read("../../docs/operations/monitoring.md")));
   }
 
