@@ -122,7 +122,6 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
     }
     if (completed) {
       admission.onRequestComplete();
-      inboundStream.admitted = false;
     }
     if (!endOfStream) {
       inboundStream.admit(
@@ -155,7 +154,6 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
     private int prefixBytes;
     private long length;
     private long remaining;
-    private boolean admitted;
 
     /** The sizes of the chunks that gRPC holds of a stream of requests; null if there are none. */
     private @Nullable Queue<Integer> chunks;
@@ -260,8 +258,8 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
     private void updateWindow() {
 
       if (stream.state().remoteSideOpen()) {
-        backpressure.setWindow(
-            ctx, stream, admission.isPaused() ? 0 : window + (admitted ? (int) remaining : 0));
+        int admitted = admission.isAdmitted() ? (int) remaining : 0;
+        backpressure.setWindow(ctx, stream, admission.isPaused() ? 0 : window + admitted);
       }
     }
 
@@ -276,7 +274,7 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
 
     @Override
     public void onAdmitted() {
-      admitted = true;
+
       updateWindow();
       backpressure.onRequestAdmitted(ctx, (int) remaining);
       flushLater();

@@ -132,6 +132,11 @@ final class RequestAdmission {
     return Unpooled.wrappedBuffer(ByteBufUtil.getBytes(chunk));
   }
 
+  /** Returns whether the request that is arriving has its memory. */
+  boolean isAdmitted() {
+    return transfer != null;
+  }
+
   boolean isPaused() {
     return paused;
   }
