@@ -2,6 +2,7 @@ package io.tidemark.watch;
 
 import io.tidemark.common.flow.FairQueue;
 import io.tidemark.common.flow.Priority;
+import io.tidemark.mvcc.model.KeyRange;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -14,6 +15,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -98,9 +100,13 @@ final class UnsyncedWatcherGroup {
     return found;
   }
 
-  /** Returns at most {@code max} watchers with the lowest {@code minRev}, in ascending order. */
-  List<SlowWatcherInfo> slowest(int max) {
-    return all.stream().limit(max).map(SlowWatcherInfo::of).toList();
+  /** Visits the watchers whose ranges overlap {@code range}, which must not be empty. */
+  void forEach(KeyRange range, Consumer<Watcher> visitor) {
+    for (Watcher watcher : all) {
+      if (watcher.spec.range().intersects(range)) {
+        visitor.accept(watcher);
+      }
+    }
   }
 
   /** Returns the watcher whose turn is next, or null if none is waiting for a catch-up task. */

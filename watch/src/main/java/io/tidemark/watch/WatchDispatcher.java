@@ -6,28 +6,22 @@ import io.tidemark.watch.history.RevisionRing;
 import io.tidemark.watch.history.WatchHistory;
 import io.tidemark.watch.model.WatchStreamRequest;
 import io.tidemark.watch.runtime.WorkerLoop;
-import java.util.List;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The event loop that owns the watchers of one shard. Each iteration handles stream requests,
  * collects completed catch-up tasks, notifies synced watchers, calls {@code syncWatchers} and sends
  * due progress notifications. Each step is bounded, so that none starves the others.
  *
- * <p>Confined to the dispatcher thread, except for {@link #schedule}, {@link #slowestWatchers},
- * {@link #onCompaction}, {@link #permissionsChanged} and {@link #restore}, which other threads
- * call.
+ * <p>Confined to the dispatcher thread, except for {@link #schedule}, {@link #lister}, {@link
+ * #onCompaction}, {@link #permissionsChanged} and {@link #restore}, which other threads call.
  */
 final class WatchDispatcher implements WorkerLoop.Worker {
   private static final int MAX_STREAMS_PER_ITERATION = 256;
   private static final int MAX_REQUESTS_PER_ITERATION = 1_024;
   private static final int MAX_REQUESTS_PER_STREAM = 64;
-  static final int MAX_SLOW_WATCHERS_REPORTED = 20;
 
   private final RevisionRing ring;
   private final WatchHistory watchHistory;
@@ -45,9 +39,7 @@ final class WatchDispatcher implements WorkerLoop.Worker {
   /** Streams with pending work, charged by requests. Each is in at most one of the two queues. */
   private final FairQueue<WatchStream> readyStreams = new FairQueue<>();
 
-  /** The pending request for the slowest watchers. Concurrent callers share its result. */
-  private final AtomicReference<@Nullable CompletableFuture<List<SlowWatcherInfo>>>
-      slowWatchersRequest = new AtomicReference<>();
+  final WatcherLister lister = new WatcherLister();
 
   private volatile long compactRevision;
   private volatile long restoresRequested;
@@ -79,14 +71,6 @@ final class WatchDispatcher implements WorkerLoop.Worker {
    */
   void schedule(WatchStream stream) {
     scheduledStreams.add(stream);
-  }
-
-  /** Returns a future that the dispatcher thread completes in its next iteration. */
-  CompletableFuture<List<SlowWatcherInfo>> slowestWatchers() {
-    CompletableFuture<List<SlowWatcherInfo>> created = new CompletableFuture<>();
-    CompletableFuture<List<SlowWatcherInfo>> pending =
-        slowWatchersRequest.compareAndExchange(null, created);
-    return pending == null ? created : pending;
   }
 
   /** Records a new compact revision. Called on the apply thread. */
@@ -137,17 +121,8 @@ final class WatchDispatcher implements WorkerLoop.Worker {
     registry.unsynced().releaseDeferred(now);
     work += syncer.syncWatchers();
     work += progressNotifier.runDueTicks(now);
-    work += reportSlowWatchers();
+    work += lister.runNext(registry);
     return work;
-  }
-
-  private int reportSlowWatchers() {
-    CompletableFuture<List<SlowWatcherInfo>> pending = slowWatchersRequest.getAndSet(null);
-    if (pending == null) {
-      return 0;
-    }
-    pending.complete(registry.unsynced().slowest(MAX_SLOW_WATCHERS_REPORTED));
-    return 1;
   }
 
   private int handleRestore() {

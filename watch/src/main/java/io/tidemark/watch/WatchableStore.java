@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.common.concurrent.ThreadCounts;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.memory.MemoryBudget;
+import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.HistorySource;
 import io.tidemark.watch.history.MvccWatchHistory;
@@ -17,13 +18,11 @@ import io.tidemark.watch.model.WatchStats;
 import io.tidemark.watch.queue.SendQueueBudget;
 import io.tidemark.watch.queue.WatchSendQueue;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -196,7 +195,7 @@ public final class WatchableStore implements AutoCloseable {
   /**
    * Opens a stream for a client.
    *
-   * @param owner identifies the client in {@link #slowestWatchers}
+   * @param owner identifies the client in {@link #listWatchers}
    * @param authorizer decides which ranges the client may watch
    * @param onOutbound called on any thread when {@link WatchStream#poll} may have a message, after
    *     it returned null or before its first call; must not block or throw
@@ -229,15 +228,15 @@ public final class WatchableStore implements AutoCloseable {
   }
 
   /**
-   * Returns the up to 20 watchers that are furthest behind, slowest first. The future completes on
-   * a dispatcher thread, so dependent actions must not block. It never completes after {@link
-   * #close}. Thread-safe.
+   * Lists the watchers whose ranges overlap {@code range}. The future completes on a dispatcher
+   * thread, so dependent actions must not block. It fails if too many listings are pending, and may
+   * never complete after {@link #close}. Thread-safe.
    */
-  public CompletableFuture<List<SlowWatcherInfo>> slowestWatchers() {
-    CompletableFuture<List<SlowWatcherInfo>> result =
+  public CompletableFuture<WatcherListing> listWatchers(KeyRange range) {
+    CompletableFuture<WatcherListing> result =
         Arrays.stream(shards)
-            .map(shard -> shard.dispatcher().slowestWatchers())
-            .reduce((first, second) -> first.thenCombine(second, WatchableStore::mergeSlowest))
+            .map(shard -> shard.dispatcher().lister.request(range))
+            .reduce((first, second) -> first.thenCombine(second, WatcherListing::merge))
             .orElseThrow();
     Arrays.stream(shards).forEach(WatchShard::signal);
     return result;
@@ -314,13 +313,5 @@ public final class WatchableStore implements AutoCloseable {
       request.accept(shard.dispatcher());
       shard.signal();
     }
-  }
-
-  private static List<SlowWatcherInfo> mergeSlowest(
-      List<SlowWatcherInfo> first, List<SlowWatcherInfo> second) {
-    return Stream.concat(first.stream(), second.stream())
-        .sorted(Comparator.comparingLong(SlowWatcherInfo::minRev))
-        .limit(WatchDispatcher.MAX_SLOW_WATCHERS_REPORTED)
-        .toList();
   }
 }

@@ -1,9 +1,9 @@
 package io.tidemark.watch;
 
 /** The state of a watcher, which determines how it receives events. */
-enum WatcherState {
+public enum WatcherState {
   /**
-   * Has been sent every revision dispatched so far; receives new events from {@link
+   * Has been sent every revision dispatched so far; receives new events from {@code
    * SyncedWatcherNotifier}.
    */
   SYNCED,

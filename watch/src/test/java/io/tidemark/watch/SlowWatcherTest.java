@@ -2,7 +2,6 @@ package io.tidemark.watch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.concurrent.ThreadCounts;
@@ -131,29 +130,6 @@ final class SlowWatcherTest {
     assertEquals(200, stream.watcher(0).events.size());
     assertEquals(0, harness.store.stats().revisionsReadFromDisk());
     assertEquals(1, harness.store.stats().synced());
-  }
-
-  @Test
-  void reportsSlowestWatchersOldestFirst() {
-    WatchTestHarness harness = new WatchTestHarness(limits(1_024, 4_096, 1 << 20));
-    VerifyingWatchClient stream = harness.newClient();
-    stream.create(WatchTestHarness.watch(A, 0));
-    stream.create(WatchTestHarness.watch(B, 0));
-    harness.runAndRead();
-    harness.putRepeatedly("a", 200);
-    harness.runUntilIdle(); // The client does not read, so the send queue fills up.
-    var first = harness.store.slowestWatchers();
-    var second = harness.store.slowestWatchers();
-    harness.stepDispatcher();
-    assertSame(first, second, "concurrent requests share one future");
-    SlowWatcherInfo victim = first.join().get(0);
-    assertEquals(1, first.join().size());
-    assertEquals(new SlowWatcherInfo(0, "test", A, true, victim.minRev()), victim);
-    assertTrue(victim.minRev() > 1 && victim.minRev() < 202, victim::toString);
-    harness.runAndRead();
-    var empty = harness.store.slowestWatchers();
-    harness.stepDispatcher();
-    assertEquals(List.of(), empty.join());
   }
 
   @Test

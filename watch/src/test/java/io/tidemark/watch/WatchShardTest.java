@@ -1,13 +1,10 @@
 package io.tidemark.watch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.model.WatchLimits;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests the state that the shards of one store share. */
@@ -32,24 +29,6 @@ final class WatchShardTest {
     assertEquals(10, harness.store.stats().ringRevisions());
     harness.runUntilIdle();
     assertEquals(11, harness.store.notifiedRevision());
-  }
-
-  @Test
-  void slowestWatchersAreMergedOverShards() {
-    WatchTestHarness harness = twoShards(WatchTestHarness.SMALL_LIMITS);
-    harness.putRepeatedly("a", 100);
-    harness.runUntilIdle();
-    List<VerifyingWatchClient> clients = List.of(harness.newClient(), harness.newClient());
-    for (int start = 1; start <= 30; start++) {
-      clients.get(start % 2).create(WatchTestHarness.watch(A, start));
-    }
-    var slowest = harness.store.slowestWatchers();
-    harness.store.shards().get(0).stepDispatcher();
-    assertFalse(slowest.isDone());
-    harness.store.shards().get(1).stepDispatcher();
-    assertEquals(
-        LongStream.rangeClosed(1, 20).boxed().toList(),
-        slowest.join().stream().map(SlowWatcherInfo::minRev).toList());
   }
 
   @Test

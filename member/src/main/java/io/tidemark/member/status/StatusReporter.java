@@ -13,12 +13,14 @@ import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.membership.MembershipManager;
 import io.tidemark.member.peer.MemberRpc;
 import io.tidemark.member.store.LocalReplica;
+import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.ratis.replication.LeaderCommitTracker;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.statemachine.feature.SupportedLevels;
-import io.tidemark.watch.SlowWatcherInfo;
 import io.tidemark.watch.WatchableStore;
+import io.tidemark.watch.WatcherListing;
+import io.tidemark.watch.WatcherState;
 import io.tidemark.watch.model.WatchStats;
 import java.util.List;
 import java.util.Map;
@@ -208,13 +210,14 @@ public final class StatusReporter {
    */
   public CompletableFuture<MemberStatus> localStats() {
     return watchableStore
-        .slowestWatchers()
-        .copy() // other callers may share the future
+        .listWatchers(KeyRange.ALL)
+        .thenApply(WatcherListing::slowest)
+        .exceptionally(rejected -> List.of())
         .completeOnTimeout(List.of(), SLOW_WATCHERS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
         .thenApplyAsync(this::localStats, completionExecutor);
   }
 
-  private MemberStatus localStats(List<SlowWatcherInfo> slowest) {
+  private MemberStatus localStats(List<WatcherListing.Entry> slowest) {
     RaftStatus status = status();
     MemberStatus.Builder builder = MemberStatus.newBuilder();
     backupStatus.get().ifPresent(builder::setBackup);
@@ -240,7 +243,7 @@ public final class StatusReporter {
         .build();
   }
 
-  private WatcherStats watcherStats(RaftStatus status, List<SlowWatcherInfo> slowest) {
+  private WatcherStats watcherStats(RaftStatus status, List<WatcherListing.Entry> slowest) {
     WatchStats gauges = watchableStore.stats();
     return WatcherStats.newBuilder()
         .setStreams(gauges.streams())
@@ -251,18 +254,22 @@ public final class StatusReporter {
         .setPendingEvents(gauges.pendingEvents())
         .setEvents(gauges.events())
         .setDispatchedRevision(status.dispatchedRevision())
-        .addAllSlowest(slowest.stream().map(StatusReporter::toProto).toList())
+        .addAllSlowest(
+            slowest.stream()
+                .filter(slow -> slow.state() != WatcherState.SYNCED)
+                .map(StatusReporter::toProto)
+                .toList())
         .build();
   }
 
-  private static io.tidemark.api.tidemarkpb.SlowWatcher toProto(SlowWatcherInfo slow) {
+  private static io.tidemark.api.tidemarkpb.SlowWatcher toProto(WatcherListing.Entry slow) {
     return io.tidemark.api.tidemarkpb.SlowWatcher.newBuilder()
         .setWatchId(slow.watchId())
         .setOwner(slow.owner())
         .setKey(slow.range().key())
         .setRangeEnd(slow.range().rangeEnd())
-        .setVictim(slow.victim())
-        .setNextRevision(slow.minRev())
+        .setVictim(slow.state() == WatcherState.VICTIM)
+        .setNextRevision(slow.nextRevision())
         .build();
   }
 

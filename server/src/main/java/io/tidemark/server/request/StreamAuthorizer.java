@@ -73,6 +73,12 @@ public final class StreamAuthorizer implements WatchAuthorizer {
     return readPermission(range).check(permissionChecker) == null ? null : PERMISSION_DENIED_REASON;
   }
 
+  @Override
+  public String user() {
+    String knownUser = user;
+    return knownUser == null ? "" : knownUser;
+  }
+
   private static RequiredPermission readPermission(KeyRange range) {
     return permissionChecker -> permissionChecker.checkRead(range.key(), range.rangeEnd());
   }

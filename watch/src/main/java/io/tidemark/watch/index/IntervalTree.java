@@ -5,6 +5,7 @@ import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.KeyRange;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,16 +51,17 @@ final class IntervalTree<M> {
     stab(root, key, found);
   }
 
-  /** Adds all nodes to {@code nodes}, in order. */
-  void collectAll(List<IntervalNode<M>> nodes) {
-    collectAll(root, nodes);
+  /** Visits all nodes in order. */
+  void forEach(Consumer<IntervalNode<M>> visitor) {
+    forEach(root, visitor);
   }
 
-  private static <M> void collectAll(@Nullable IntervalNode<M> node, List<IntervalNode<M>> nodes) {
+  private static <M> void forEach(
+      @Nullable IntervalNode<M> node, Consumer<IntervalNode<M>> visitor) {
     if (node != null) {
-      collectAll(node.left, nodes);
-      nodes.add(node);
-      collectAll(node.right, nodes);
+      forEach(node.left, visitor);
+      visitor.accept(node);
+      forEach(node.right, visitor);
     }
   }
 

@@ -7,9 +7,11 @@ import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.model.WatchSpec;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -158,23 +160,40 @@ public final class WatcherGroup<M> implements EventFilter {
   /** Returns the watchers of all sets. */
   public List<M> watchers() {
     List<M> watchers = new ArrayList<>();
-    chains().forEach(chain -> addWatchers(chain, watchers));
+    forEach(KeyRange.ALL, watchers::add);
     return watchers;
+  }
+
+  /**
+   * Visits the watchers whose ranges overlap {@code range}, which must not be empty. The visitor
+   * must not modify this group.
+   */
+  public void forEach(KeyRange range, Consumer<M> visitor) {
+    Map<ByteString, WatcherSet<M>> keys =
+        range.isUnbounded()
+            ? keyWatchers.tailMap(range.key())
+            : keyWatchers.subMap(range.key(), range.exclusiveEnd());
+    keys.values().forEach(chain -> visitChain(chain, visitor));
+    ranges.forEach(
+        node -> {
+          WatcherSet<M> chain = Objects.requireNonNull(node.sets);
+          if (chain.range.intersects(range)) {
+            visitChain(chain, visitor);
+          }
+        });
   }
 
   /** Returns, for each watched key and range, the head of its linked list of watcher sets. */
   private List<WatcherSet<M>> chains() {
     List<WatcherSet<M>> chains = new ArrayList<>(keyWatchers.values());
-    List<IntervalNode<M>> nodes = new ArrayList<>();
-    ranges.collectAll(nodes);
-    nodes.forEach(node -> chains.add(Objects.requireNonNull(node.sets)));
+    ranges.forEach(node -> chains.add(Objects.requireNonNull(node.sets)));
     return chains;
   }
 
-  private static <M> void addWatchers(WatcherSet<M> chain, List<M> watchers) {
+  private static <M> void visitChain(WatcherSet<M> chain, Consumer<M> visitor) {
     for (WatcherSet<M> set = chain; set != null; set = set.next) {
       for (int i = 0; i < set.size(); i++) {
-        watchers.add(set.get(i));
+        visitor.accept(set.get(i));
       }
     }
   }

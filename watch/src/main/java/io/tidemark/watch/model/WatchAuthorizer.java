@@ -21,4 +21,9 @@ public interface WatchAuthorizer {
    * @return the cancel reason for the client, or null if the range may be read
    */
   @Nullable String denialReason(KeyRange range);
+
+  /** Returns the name of the authenticated user, or an empty string if there is none. */
+  default String user() {
+    return "";
+  }
 }

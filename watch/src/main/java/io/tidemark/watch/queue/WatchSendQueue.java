@@ -300,6 +300,21 @@ public final class WatchSendQueue {
     return lane.bytes() > 0 && budget.delaysWaiter(lane.client);
   }
 
+  /** Returns the revision of a watcher's first queued event, or the maximum if it has none. */
+  public synchronized long firstEventRevision(WatcherQueue queue) {
+    for (WatcherQueue.Item item = queue.head; item != null; item = item.next) {
+      if (item.events > 0 && item.message instanceof WatchMessage.Events batch) {
+        return batch.events().get(0).revision();
+      }
+    }
+    return Long.MAX_VALUE;
+  }
+
+  /** Returns the number of a watcher's queued events. */
+  public synchronized int events(WatcherQueue queue) {
+    return queue.events;
+  }
+
   public synchronized int controlMessageCount() {
     return control.size();
   }

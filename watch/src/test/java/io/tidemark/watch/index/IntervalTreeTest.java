@@ -98,7 +98,7 @@ final class IntervalTreeTest {
     assertEquals(new HashSet<>(expected), new HashSet<>(found));
     assertEquals(expected.size(), found.size());
     List<IntervalNode<String>> all = new ArrayList<>();
-    tree.collectAll(all);
+    tree.forEach(all::add);
     assertEquals(new HashSet<>(nodes.values()), new HashSet<>(all));
   }
 }
