@@ -2,7 +2,9 @@ package io.tidemark.it.differential;
 
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toList;
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.tidemark.api.errors.EtcdError;
@@ -30,8 +32,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Sends the same random requests to a real etcd and to a Tidemark cluster. Each pair of responses
- * must be byte-identical after normalization, or match a {@link KnownDifference}. Use {@code
- * -Dit.seed=N} to reproduce a run.
+ * must be byte-identical after normalization, or match a {@link KnownDifference}. The {@link
+ * WatchResponseScenario} follows on the same clusters. Use {@code -Dit.seed=N} to reproduce a run.
  */
 @RequiresEtcd37
 class DifferentialIT {
@@ -103,7 +105,19 @@ class DifferentialIT {
     }
     assertEquals("", String.join("\n", run.differences()), "seed " + seed);
     assertSameEvents(watches, run.revision(), seed);
+    assertAll(
+        () -> assertSameWatchResponses(etcd, tidemark),
+        () -> WatchResponseScenario.assertProgressCoversPuts(etcd.client(0)),
+        () -> tidemark.clients().forEach(WatchResponseScenario::assertProgressCoversPuts));
     return run;
+  }
+
+  /** Asserts that every member divides a prompt reader's events into the same responses as etcd. */
+  private static void assertSameWatchResponses(ProcessCluster etcd, ProcessCluster tidemark) {
+    var expected = WatchResponseScenario.deliveries(etcd.clients()).get(0);
+    for (var actual : WatchResponseScenario.deliveries(tidemark.clients())) {
+      assertIterableEquals(expected, actual, "watch responses");
+    }
   }
 
   private List<RawGrpcClient> connections(ProcessCluster cluster) {
