@@ -152,6 +152,7 @@ public final class RaftMember implements AutoCloseable {
             new WatchableStore(
                 config.name(), replica, config.watchLimits(), fatal("serving watchers")));
     replica.authStore().setChangeListener(watchableStore::permissionsChanged);
+    replica.setCompactionHandler(watchableStore::onCompaction);
     this.appliedIndex = new AppliedIndexTracker(replica.applied().index(), executors.completion);
 
     TimelineHeader timelineHeader =

@@ -26,6 +26,7 @@ import io.tidemark.mvcc.txn.TxnBatchWriter;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
@@ -85,6 +86,7 @@ public final class MvccStore implements AutoCloseable {
   private long defaultMaxSupersededBytes = 16L << 20;
   private long deletionBatchBytes = DELETION_BATCH_BYTES;
   private Runnable onDeletionBatch = () -> {};
+  private ObjLongConsumer<ReadView> compactionHandler = (view, revision) -> {};
 
   private MvccStore(
       Path directory,
@@ -237,6 +239,15 @@ public final class MvccStore implements AutoCloseable {
 
   void onDeletionProgress() {
     deletionProgress.incrementAndGet();
+  }
+
+  /**
+   * Sets what the apply thread calls when it has committed a compaction. The handler gets the new
+   * compact revision, and borrows a view of the new state in which the compacted history is still
+   * readable.
+   */
+  public void setCompactionHandler(ObjLongConsumer<ReadView> handler) {
+    compactionHandler = handler;
   }
 
   /** Returns the number of open views. */
@@ -491,9 +502,13 @@ public final class MvccStore implements AutoCloseable {
       throw new IllegalStateException("another write transaction is in progress");
     }
     activeTxn = null;
-    boolean compacted = next.compactRevision() != state.compactRevision();
+    long previousCompactRevision = state.compactRevision();
     write(next, writer, commands, hasDeferredDeletions);
-    if (compacted) {
+    if (next.compactRevision() != previousCompactRevision) {
+      try (ReadView uncompacted =
+          new ReadView(SharedSnapshot.create(backend, previousCompactRevision), openViews)) {
+        compactionHandler.accept(uncompacted, next.compactRevision());
+      }
       compactor.schedule(next.compactRevision());
     }
   }

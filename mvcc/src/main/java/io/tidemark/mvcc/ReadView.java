@@ -67,6 +67,11 @@ public final class ReadView implements AutoCloseable {
     return reader.state().compactRevision();
   }
 
+  /** Opens another view of the same state, which the caller must close. Does not block. */
+  public ReadView duplicate() {
+    return new ReadView(snapshot.share(), openViews);
+  }
+
   public AppliedPosition applied() {
     return reader.state().applied();
   }

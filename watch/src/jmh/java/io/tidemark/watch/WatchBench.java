@@ -14,6 +14,8 @@ import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchSpec;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -54,6 +56,7 @@ public class WatchBench {
   private final WatchableStore watch;
   private final WatchShard shard;
   private final List<WatchStream> streams;
+  private final ScheduledExecutorService unusedLoop = Executors.newScheduledThreadPool(0);
   private long index;
 
   public WatchBench() {
@@ -69,7 +72,7 @@ public class WatchBench {
             1,
             System::nanoTime,
             error -> {});
-    shard = watch.shards().get(0);
+    shard = watch.shard(unusedLoop);
     for (int i = 0; i < HISTORY_REVISIONS / MATCH_INTERVAL; i++) {
       write(UNWATCHED_KEY, MATCH_INTERVAL - 1);
       write(REPLAYED_KEY, 1);
@@ -77,7 +80,8 @@ public class WatchBench {
     store.flush();
     streams =
         IntStream.range(0, STREAMS)
-            .mapToObj(i -> watch.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {}))
+            .mapToObj(
+                i -> watch.newWatchStream(unusedLoop, "", WatchAuthorizer.ALLOW_ALL, () -> {}))
             .toList();
     streams.forEach(stream -> stream.create(WatchSpec.of(KeyRange.prefix(bytes("/live/")), 0)));
     for (int i = 0; i < IDLE_WATCHERS; i++) {
@@ -112,7 +116,8 @@ public class WatchBench {
   @Benchmark
   @OperationsPerInvocation(HISTORY_REVISIONS)
   public void replay() {
-    try (WatchStream stream = watch.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {})) {
+    try (WatchStream stream =
+        watch.newWatchStream(unusedLoop, "", WatchAuthorizer.ALLOW_ALL, () -> {})) {
       stream.create(WatchSpec.of(KeyRange.prefix(bytes("/past/wanted/")), 1));
       expect(HISTORY_REVISIONS / MATCH_INTERVAL, deliver(List.of(stream)));
     }
@@ -131,7 +136,8 @@ public class WatchBench {
   /** Runs until idle and returns the number of events that the readers received. */
   private int deliver(List<WatchStream> readers) {
     int events = 0;
-    while (shard.stepDispatcher() + shard.stepCatchUpWorker() > 0) {
+    for (boolean more = true; more; ) {
+      more = shard.stepDispatcher() + shard.stepCatchUpWorker() > 0;
       for (WatchStream stream : readers) {
         for (WatchMessage message = stream.poll(); message != null; message = stream.poll()) {
           events += message instanceof WatchMessage.Events list ? list.events().size() : 0;

@@ -3,6 +3,7 @@ package io.tidemark.watch;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.mvcc.history.RevisionFragment;
 import io.tidemark.mvcc.model.RevisionBatch;
+import io.tidemark.watch.history.RetainedHistory;
 import io.tidemark.watch.history.RevisionRing;
 import io.tidemark.watch.history.WatchHistory;
 import io.tidemark.watch.index.EventBatch;
@@ -39,6 +40,7 @@ final class CatchUpTask {
 
   private final RevisionRing ring;
   private final WatchHistory watchHistory;
+  private final RetainedHistory retained;
   private final WatchLimits limits;
   private final WatchCounters counters;
   private final long maxScanBytes;
@@ -56,11 +58,15 @@ final class CatchUpTask {
   private long scannedBytes;
   private long matches;
   private long lastRevision;
-  private long compactRevision;
+
   private long oversizedRevision;
   private @Nullable RuntimeException failure;
 
-  CatchUpTask(List<Watcher> watchers, UnsyncedWatcherSyncer.Dependencies dependencies) {
+  CatchUpTask(
+      List<Watcher> watchers,
+      RetainedHistory retained,
+      UnsyncedWatcherSyncer.Dependencies dependencies) {
+    this.retained = retained;
     this.watchers = watchers;
     this.ring = dependencies.ring();
     this.watchHistory = dependencies.watchHistory();
@@ -100,13 +106,6 @@ final class CatchUpTask {
    */
   int nextSub() {
     return nextSub;
-  }
-
-  /**
-   * Returns the compact revision if some watcher's {@code minRev} was below it, and otherwise 0.
-   */
-  long compactRevision() {
-    return compactRevision;
   }
 
   /**
@@ -202,7 +201,7 @@ final class CatchUpTask {
   }
 
   private void readRing(long from) {
-    long compactRevision = watchHistory.compactRevision();
+    long compactRevision = retained.oldestRevision();
     RevisionBatch batch = ring.get(from);
     // As on disk and in etcd, events at the compact revision have no prev_kv.
     while (batch != null
@@ -216,17 +215,14 @@ final class CatchUpTask {
    * Scans the store. The compact revision is read from the snapshot, so that a concurrent
    * compaction cannot invalidate the check.
    */
-  private void readStore(long from) {
-    try (WatchHistory.Snapshot snapshot = watchHistory.openSnapshot()) {
-      long first = from;
-      if (from < snapshot.compactRevision()) {
-        compactRevision = snapshot.compactRevision();
-        first = lowestMinRevAtOrAbove(compactRevision);
-      }
-      if (first > snapshot.revision()) {
+  private void readStore(long first) {
+    try (WatchHistory.Snapshot snapshot =
+        Objects.requireNonNullElseGet(retained.open(first), watchHistory::openSnapshot)) {
+      // After a concurrent compaction, the watchers are either canceled or get another task.
+      if (first < snapshot.compactRevision() || first > snapshot.revision()) {
         return;
       }
-      lastRevision = first - 1;
+
       if (nextSub != Watcher.NOT_STREAMING) {
         RevisionFragment fragment =
             snapshot.readFragment(first, nextSub, group, limits.fragmentBytes());
@@ -252,14 +248,6 @@ final class CatchUpTask {
         counters.revisionsReadFromDisk.add(lastRevision - first + 1);
       }
     }
-  }
-
-  private long lowestMinRevAtOrAbove(long bound) {
-    long lowest = Long.MAX_VALUE;
-    for (long minRev : minRevs) {
-      lowest = minRev >= bound ? Math.min(lowest, minRev) : lowest;
-    }
-    return lowest;
   }
 
   /**

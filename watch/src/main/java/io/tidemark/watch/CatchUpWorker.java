@@ -1,22 +1,21 @@
 package io.tidemark.watch;
 
-import io.tidemark.watch.runtime.WorkerLoop;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the {@link CatchUpTask}s of one dispatcher, one per loop iteration. The dispatcher never has
- * more than {@link #THREADS} tasks in flight, so neither queue can overflow.
+ * Runs the {@link CatchUpTask}s of one dispatcher. The dispatcher never has more than {@link
+ * #MAX_TASKS} tasks in flight, so neither queue can overflow.
  *
  * <p>Thread-safe. The dispatcher calls {@link #submit} and {@link #pollCompleted}; the catch-up
  * threads call {@link #doWork}.
  */
-final class CatchUpWorker implements WorkerLoop.Worker {
-  static final int THREADS = 2;
+final class CatchUpWorker {
+  static final int MAX_TASKS = 2;
 
-  private final Queue<CatchUpTask> submitted = new ArrayBlockingQueue<>(THREADS);
-  private final Queue<CatchUpTask> completed = new ArrayBlockingQueue<>(THREADS);
+  private final Queue<CatchUpTask> submitted = new ArrayBlockingQueue<>(MAX_TASKS);
+  private final Queue<CatchUpTask> completed = new ArrayBlockingQueue<>(MAX_TASKS);
   private final Runnable onTaskSubmitted;
   private final Runnable onTaskCompleted;
 
@@ -34,8 +33,7 @@ final class CatchUpWorker implements WorkerLoop.Worker {
     return completed.poll();
   }
 
-  @Override
-  public int doWork() {
+  int doWork() {
     CatchUpTask task = submitted.poll();
     if (task == null) {
       return 0;
@@ -44,10 +42,5 @@ final class CatchUpWorker implements WorkerLoop.Worker {
     completed.add(task);
     onTaskCompleted.run();
     return 1;
-  }
-
-  @Override
-  public long idleNanos() {
-    return Long.MAX_VALUE;
   }
 }

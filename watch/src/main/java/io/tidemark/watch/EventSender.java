@@ -1,9 +1,9 @@
 package io.tidemark.watch;
 
 import io.tidemark.watch.model.EncodedEvent;
+import io.tidemark.watch.model.WatchInvariants;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchMessage;
-import io.tidemark.watch.runtime.WatchInvariants;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -12,6 +12,9 @@ import java.util.List;
  * requested. Confined to the dispatcher thread. Compare etcd's {@code sendFragments}.
  */
 final class EventSender {
+  /** The most that a response takes besides its events. */
+  private static final int HEADER_BYTES = 64;
+
   private final WatchLimits limits;
   private final WatchCounters counters;
 
@@ -35,8 +38,20 @@ final class EventSender {
         events.get(0).revision(), watcher.minRev(), "event revision is below the watcher's minRev");
     WatchInvariants.checkAtLeast(
         headerRevision, last.revision(), "header revision is below the last event's revision");
-    boolean queued =
-        offer(watcher, toFragments(watcher, events, headerRevision, publishedNanos), events.size());
+    // Coalesced events do not form whole revisions.
+    boolean perRevision =
+        watcher.state == WatcherState.SYNCED
+            || (watcher.wasSynced && !watcher.spec.options().coalesce());
+    WatchMessage.Events batch =
+        new WatchMessage.Events(
+            watcher.id, headerRevision, events, false, publishedNanos, perRevision);
+    List<WatchMessage.Events> messages =
+        watcher.spec.fragment() && totalBytes(events) >= limits.fragmentBytes()
+            ? batch.responses().stream()
+                .flatMap(response -> toFragments(response).stream())
+                .toList()
+            : List.of(batch);
+    boolean queued = offer(watcher, messages, events.size());
     if (queued && watcher.spec.options().coalesce()) {
       watcher.stream.sendQueue().coalesceBacklog(watcher.queue(), limits);
     }
@@ -69,35 +84,36 @@ final class EventSender {
    * Splits a batch into fragments. Each fragment copies its part of the list, so that a queued
    * fragment does not pin events that were already sent.
    */
-  private List<WatchMessage.Events> toFragments(
-      Watcher watcher, List<EncodedEvent> events, long headerRevision, long publishedNanos) {
-    long fragmentBytes = limits.fragmentBytes();
-    if (!watcher.spec.fragment() || events.size() == 1 || totalBytes(events) < fragmentBytes) {
-      return List.of(
-          new WatchMessage.Events(watcher.id, headerRevision, events, false, publishedNanos));
-    }
+  private List<WatchMessage.Events> toFragments(WatchMessage.Events response) {
+    List<EncodedEvent> events = response.events();
     List<WatchMessage.Events> fragments = new ArrayList<>();
     int first = 0;
-    long bytes = 0;
+    long bytes = HEADER_BYTES;
     for (int i = 0; i < events.size(); i++) {
       long size = events.get(i).size();
-      if (i > first && bytes + size >= fragmentBytes) {
-        List<EncodedEvent> fragment = List.copyOf(events.subList(first, i));
-        fragments.add(
-            new WatchMessage.Events(watcher.id, headerRevision, fragment, true, publishedNanos));
+      if (i > first && bytes + size >= limits.fragmentBytes()) {
+        fragments.add(fragment(response, first, i));
         first = i;
-        bytes = 0;
+        bytes = HEADER_BYTES;
       }
       bytes += size;
     }
-    List<EncodedEvent> lastFragment = List.copyOf(events.subList(first, events.size()));
-    fragments.add(
-        new WatchMessage.Events(watcher.id, headerRevision, lastFragment, false, publishedNanos));
+    fragments.add(fragment(response, first, events.size()));
     return fragments;
   }
 
+  private static WatchMessage.Events fragment(WatchMessage.Events response, int first, int end) {
+    return new WatchMessage.Events(
+        response.watchId(),
+        response.revision(),
+        List.copyOf(response.events().subList(first, end)),
+        end < response.events().size(),
+        response.publishedNanos(),
+        false);
+  }
+
   private static long totalBytes(List<EncodedEvent> events) {
-    long sum = 0;
+    long sum = HEADER_BYTES;
     for (EncodedEvent event : events) {
       sum += event.size();
     }

@@ -1,13 +1,18 @@
 package io.tidemark.watch;
 
+import io.tidemark.watch.queue.WatchSendQueue;
+import java.util.ArrayDeque;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 
 /**
- * Sends periodic progress notifications to idle, synced watchers that set {@code progress_notify}.
- * Each stream has its own timer. As in etcd, the interval has up to 10% jitter, so that streams
- * opened together are not notified together.
+ * Answers progress requests, and sends periodic progress notifications to idle, synced watchers
+ * that set {@code progress_notify}. Each stream has its own timer. As in etcd, the interval has up
+ * to 10% jitter, so that streams opened together are not notified together.
  *
  * <p>Confined to the dispatcher thread.
  *
@@ -15,6 +20,25 @@ import java.util.TreeSet;
  */
 final class ProgressNotifier {
   private static final int JITTER_DIVISOR = 10;
+
+  /** The minimum interval between two rounds of per-watcher progress responses on one stream. */
+  private static final long MIN_PER_WATCHER_INTERVAL_NANOS = 100_000_000;
+
+  /**
+   * A progress request.
+   *
+   * @param revision the store's revision when it arrived
+   * @param streamWide whether etcd would answer it
+   */
+  private record Request(WatchStream stream, long revision, boolean streamWide) {}
+
+  /** The requests whose revision has yet to be notified. The transport bounds their number. */
+  private final Queue<Request> requests = new ArrayDeque<>();
+
+  /** The number of responses that each stream gets as soon as all its watchers are synced. */
+  private final Map<WatchStream, Integer> deferred = new LinkedHashMap<>();
+
+  private final WatchCounters counters;
 
   private final TreeSet<Tick> ticks =
       new TreeSet<>(
@@ -28,7 +52,9 @@ final class ProgressNotifier {
   private final SplittableRandom random;
   private long nextSequence;
 
-  ProgressNotifier(WatcherRegistry registry, long intervalNanos, long seed) {
+  ProgressNotifier(
+      WatcherRegistry registry, WatchCounters counters, long intervalNanos, long seed) {
+    this.counters = counters;
     this.registry = registry;
     this.intervalNanos = intervalNanos;
     this.random = new SplittableRandom(seed);
@@ -40,6 +66,68 @@ final class ProgressNotifier {
   void add(WatchStream stream, long nowNanos) {
     if (stream.progressTick == null) {
       schedule(stream, nowNanos);
+    }
+  }
+
+  /** Handles a progress request that has arrived while the store was at {@code revision}. */
+  void request(WatchStream stream, long revision, long nowNanos) {
+    boolean streamWide = stream.watchers.answersProgressRequest(revision);
+    (streamWide ? counters.progressAllSent : counters.progressAllSkipped).increment();
+    stream.pendingProgressRequests++;
+    requests.add(new Request(stream, revision, streamWide));
+    answerRequests(nowNanos);
+  }
+
+  /** Sends a number of stream-wide notifications once they are valid for the whole stream. */
+  void defer(WatchStream stream, int count) {
+    deferred.put(
+        stream,
+        Math.min(WatchSendQueue.MAX_UNSENT_REPLIES, deferred.getOrDefault(stream, 0) + count));
+  }
+
+  /** Queues the notifications that are due. */
+  void run(long nowNanos) {
+    if (registry.notifications.isEmpty()) {
+      answerRequests(nowNanos);
+      deferred.entrySet().removeIf(entry -> tryProgressAll(entry.getKey(), entry.getValue()));
+      runDueTicks(nowNanos);
+    }
+  }
+
+  private void answerRequests(long nowNanos) {
+    while (!requests.isEmpty()
+        && requests.element().revision <= registry.notifiedRevision()
+        && registry.notifications.isEmpty()) {
+      Request request = requests.remove();
+      WatchStream stream = request.stream;
+      stream.pendingProgressRequests--;
+      stream.sendQueue().wakeConsumer(); // which may be waiting to read the next request
+      if (!request.streamWide) {
+        progressEach(stream, nowNanos);
+      } else if (!tryProgressAll(stream, 1)) {
+        defer(stream, 1);
+      }
+    }
+  }
+
+  private boolean tryProgressAll(WatchStream stream, int count) {
+    boolean valid = stream.watchers.canReportProgress(registry.notifiedRevision());
+    if (valid) {
+      stream.sendQueue().enqueueProgressAll(registry.notifiedRevision(), count);
+    }
+    return valid;
+  }
+
+  /** Notifies the synced watchers of a stream that gets no stream-wide notification. */
+  private void progressEach(WatchStream stream, long nowNanos) {
+    long notifiedRevision = registry.notifiedRevision();
+    if (stream.watchers.tryAcquirePerWatcherProgress(nowNanos, MIN_PER_WATCHER_INTERVAL_NANOS)) {
+      stream.watchers.forEach(
+          watcher -> {
+            if (watcher.canReportProgress(notifiedRevision)) {
+              stream.sendQueue().enqueueProgress(watcher.queue(), notifiedRevision);
+            }
+          });
     }
   }
 
@@ -58,8 +146,7 @@ final class ProgressNotifier {
     return ticks.isEmpty() ? Long.MAX_VALUE : Math.max(0, ticks.first().deadlineNanos - nowNanos);
   }
 
-  int runDueTicks(long nowNanos) {
-    int work = 0;
+  private void runDueTicks(long nowNanos) {
     while (!ticks.isEmpty() && ticks.first().deadlineNanos - nowNanos <= 0) {
       WatchStream stream = ticks.first().stream;
       remove(stream);
@@ -67,9 +154,7 @@ final class ProgressNotifier {
         progress(stream);
         schedule(stream, nowNanos);
       }
-      work++;
     }
-    return work;
   }
 
   private void progress(WatchStream stream) {

@@ -1,8 +1,8 @@
 package io.tidemark.watch;
 
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -19,23 +19,22 @@ final class StreamWatchers {
 
   private final WatcherIdMap byId;
   private final Set<Watcher> progressNotifyWatchers = new LinkedHashSet<>(2);
-  private final Set<Watcher> victims = new LinkedHashSet<>(2);
+  private Set<Watcher> victims = new LinkedHashSet<>(2);
 
   private long nextId;
   private long bytes;
   private int activeCount;
   private int syncedCount;
 
-  /** The highest header revision of any created response on this stream. */
-  private long createdRevision;
+  /** The active watchers that started at an earlier revision and have not been synced yet. */
+  private int replayingCount;
 
-  /**
-   * The lowest revision that a stream-wide progress notification may report: the maximum of the
-   * active watchers' own minimums. May be too high while {@link #minProgressRevisionStale} is set.
-   */
+  /** The highest revision that a response has reported ahead of the notified revision. */
   private long minProgressRevision;
 
-  private boolean minProgressRevisionStale;
+  /** The number of active watchers for each start revision that was in the future. */
+  private final TreeMap<Long, Integer> futureStarts = new TreeMap<>();
+
   private boolean perWatcherProgressSent;
   private long lastPerWatcherProgressNanos;
   private boolean hasResumed;
@@ -65,16 +64,22 @@ final class StreamWatchers {
   void add(Watcher watcher, long revision) {
     byId.put(watcher);
     bytes += watcher.bytes();
-    recordCreatedRevision(revision);
+    raiseMinProgressRevision(revision);
     if (watcher.spec.progressNotify()) {
       progressNotifyWatchers.add(watcher);
     }
-    updateMinProgressRevision(watcher);
+    watcher.startsInFuture = watcher.spec.startRevision() > revision;
+    countFutureStart(watcher, 1);
   }
 
-  /** Records the revision of a created response. No later progress notification may be below it. */
-  void recordCreatedRevision(long revision) {
-    createdRevision = Math.max(createdRevision, revision);
+  private void countFutureStart(Watcher watcher, int delta) {
+    if (watcher.startsInFuture) {
+      futureStarts.merge(watcher.spec.startRevision(), delta, (a, b) -> a + b == 0 ? null : a + b);
+    }
+  }
+
+  void raiseMinProgressRevision(long revision) {
+    minProgressRevision = Math.max(minProgressRevision, revision);
   }
 
   @Nullable Watcher remove(long id) {
@@ -83,14 +88,13 @@ final class StreamWatchers {
     return removed;
   }
 
-  void updateMinProgressRevision(Watcher watcher) {
-    minProgressRevision = Math.max(minProgressRevision, watcher.minProgressRevision());
-  }
-
   /** Updates the counts and sets for a watcher's state transition. */
   void onStateChange(Watcher watcher, WatcherState from, WatcherState to) {
     activeCount += toInt(to != WatcherState.ENDED) - toInt(from != WatcherState.ENDED);
     syncedCount += toInt(to == WatcherState.SYNCED) - toInt(from == WatcherState.SYNCED);
+    if (!watcher.wasSynced) {
+      replayingCount += toInt(isBehind(to)) - toInt(isBehind(from));
+    }
     if (from == WatcherState.VICTIM) {
       victims.remove(watcher);
     }
@@ -99,7 +103,7 @@ final class StreamWatchers {
     }
     if (to == WatcherState.ENDED) {
       progressNotifyWatchers.remove(watcher);
-      minProgressRevisionStale |= watcher.minProgressRevision() >= minProgressRevision;
+      countFutureStart(watcher, -1);
     }
   }
 
@@ -112,25 +116,16 @@ final class StreamWatchers {
     return activeCount;
   }
 
-  /**
-   * Returns whether a stream-wide progress notification at {@code notifiedRevision} is valid for
-   * every watcher.
-   */
+  /** Returns whether etcd would answer a progress request that arrives at this revision. */
+  boolean answersProgressRequest(long revision) {
+    return activeCount > 0 && replayingCount == 0 && futureStarts.higherKey(revision) == null;
+  }
+
+  /** Returns whether a stream-wide progress notification is valid for every watcher. */
   boolean canReportProgress(long notifiedRevision) {
-    if (syncedCount != activeCount || notifiedRevision < createdRevision) {
-      return false;
-    }
-    if (notifiedRevision < minProgressRevision && minProgressRevisionStale) {
-      minProgressRevision = 0;
-      minProgressRevisionStale = false;
-      byId.forEach(
-          watcher -> {
-            if (watcher.isActive()) {
-              updateMinProgressRevision(watcher);
-            }
-          });
-    }
-    return notifiedRevision >= minProgressRevision;
+    return syncedCount == activeCount
+        && notifiedRevision >= minProgressRevision
+        && futureStarts.higherKey(notifiedRevision) == null;
   }
 
   /**
@@ -155,9 +150,15 @@ final class StreamWatchers {
     return progressNotifyWatchers;
   }
 
-  /** Returns a copy of the victims, so that the caller can change their state while iterating. */
-  List<Watcher> victims() {
-    return List.copyOf(victims);
+  /** Returns the victims that no earlier call has returned since their last transition. */
+  Set<Watcher> takeVictims() {
+    Set<Watcher> taken = victims;
+    victims = new LinkedHashSet<>(2);
+    return taken;
+  }
+
+  private static boolean isBehind(WatcherState state) {
+    return state == WatcherState.UNSYNCED || state == WatcherState.VICTIM;
   }
 
   private static int toInt(boolean condition) {

@@ -10,14 +10,15 @@ import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchLimits;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 
 /**
  * Delivers new revisions to the synced watchers in order; the counterpart of etcd's {@code notify}.
  * It first matches the revisions that arrived since the last iteration and then queues one event
- * batch per watcher. Under load, a watcher thus costs one response per iteration instead of one per
- * revision. If a revision is too large for the in-memory {@link RevisionRing} or has too many
- * matches for one iteration, the affected watchers become unsynced.
+ * batch per watcher. The transport divides a batch into one response per revision. If a revision is
+ * too large for the in-memory {@link RevisionRing} or has too many matches for one iteration, the
+ * affected watchers become unsynced.
  *
  * <p>Confined to the dispatcher thread.
  *
@@ -49,14 +50,19 @@ final class SyncedWatcherNotifier {
 
   /**
    * Queues the events of a bounded number of new revisions for the synced watchers, and returns the
-   * number of revisions processed.
+   * work done.
    */
   int notifySynced() {
-    long from = registry.notifiedRevision() + 1;
-    long newest = ring.newestRevision();
+    int revisions = registry.notifications.isEmpty() ? matchNewRevisions() : 0;
     // Check even without new revisions, so that an idle watcher that lost permission is canceled
     // immediately.
     permissionChecker.checkIfRequested();
+    return revisions + registry.notifications.runSome();
+  }
+
+  private int matchNewRevisions() {
+    long from = registry.notifiedRevision() + 1;
+    long newest = ring.newestRevision();
     if (from > newest) {
       return 0;
     }
@@ -73,7 +79,9 @@ final class SyncedWatcherNotifier {
       return 1;
     }
     for (WatcherSet<Watcher> set : matchedSets) {
-      send(set, lastRevision);
+      EventBatch batch = Objects.requireNonNull(set.eventBatch);
+      set.eventBatch = null;
+      registry.notifications.add(set.toList(), watcher -> send(watcher, batch, lastRevision));
     }
     matchedSets.clear();
     registry.advanceNotifiedRevision(lastRevision);
@@ -124,27 +132,18 @@ final class SyncedWatcherNotifier {
     }
   }
 
-  private void send(WatcherSet<Watcher> set, long lastRevision) {
-    EventBatch eventBatch = set.eventBatch;
-    set.eventBatch = null;
-    if (eventBatch == null) {
+  private void send(Watcher watcher, EventBatch batch, long lastRevision) {
+    List<EncodedEvent> events = batch.eventsFrom(watcher.minRev());
+    if (events.isEmpty() || !watcher.isActive()) {
       return;
     }
-    // Iterate backwards, because a watcher that leaves the set is replaced by the last one.
-    for (int i = set.size() - 1; i >= 0; i--) {
-      Watcher watcher = set.get(i);
-      List<EncodedEvent> events = eventBatch.eventsFrom(watcher.minRev());
-      if (events.isEmpty()) {
-        continue;
-      }
-      long firstRevision = events.get(0).revision();
-      if (sender.trySend(watcher, events, lastRevision, ring.publishedNanos(firstRevision))) {
-        watcher.advanceMinRev(lastRevision + 1);
-      } else {
-        // The send queue is full. The watcher becomes a victim and later resumes at its first
-        // undelivered event.
-        registry.markVictim(watcher, firstRevision);
-      }
+    long firstRevision = events.get(0).revision();
+    if (sender.trySend(watcher, events, lastRevision, ring.publishedNanos(firstRevision))) {
+      watcher.advanceMinRev(lastRevision + 1);
+    } else {
+      // The send queue is full. The watcher becomes a victim and later resumes at its first
+      // undelivered event.
+      registry.markVictim(watcher, firstRevision);
     }
   }
 }

@@ -88,6 +88,11 @@ final class UnsyncedWatcherGroup {
     }
   }
 
+  /** Returns the lowest {@code minRev}, or the maximum if the group is empty. */
+  long minRev() {
+    return all.isEmpty() ? Long.MAX_VALUE : all.first().minRev();
+  }
+
   /** Returns the watchers whose {@code minRev} is below {@code revision}. */
   List<Watcher> watchersBelow(long revision) {
     List<Watcher> found = new ArrayList<>();

@@ -115,7 +115,8 @@ final class UnsyncedWatcherSyncer {
     int started = 0;
     for (Priority priority : PRIORITIES) {
       List<Watcher> watchers =
-          unsynced.choose(priority, inlineFrom, Long.MAX_VALUE, MAX_WATCHERS_PER_SYNC, true);
+          unsynced.choose(
+              priority, inlineFrom, Long.MAX_VALUE, WatcherTasks.MAX_PER_ITERATION, true);
       if (!watchers.isEmpty()) {
         CatchUpTask task = newTask(watchers);
         task.runFromRing();
@@ -128,7 +129,7 @@ final class UnsyncedWatcherSyncer {
 
   private int submitBackgroundTasks(UnsyncedWatcherGroup unsynced) {
     int started = 0;
-    while (tasksInFlight < CatchUpWorker.THREADS) {
+    while (tasksInFlight < CatchUpWorker.MAX_TASKS) {
       Watcher next = unsynced.peekReady();
       // Wait for the other watchers of a partly delivered task, which can share the next scan too.
       if (next == null
@@ -191,7 +192,7 @@ final class UnsyncedWatcherSyncer {
   }
 
   private CatchUpTask newTask(List<Watcher> watchers) {
-    CatchUpTask task = new CatchUpTask(watchers, dependencies);
+    CatchUpTask task = new CatchUpTask(watchers, registry.retained(), dependencies);
     for (Watcher watcher : watchers) {
       watcher.catchUpTask = task;
     }
@@ -205,11 +206,11 @@ final class UnsyncedWatcherSyncer {
       throw failure;
     }
     permissionChecker.checkIfRequested();
-    registry.compact(task.compactRevision());
+
     oversizedRevision = Math.max(oversizedRevision, task.oversizedRevision());
     List<Watcher> half =
         task.watchersToSplitOff().stream().filter(watcher -> watcher.catchUpTask == task).toList();
-    if (!half.isEmpty() && tasksInFlight < CatchUpWorker.THREADS) {
+    if (!half.isEmpty() && tasksInFlight < CatchUpWorker.MAX_TASKS) {
       // Retry half of the watchers in their own task now. If they were requeued, they would be
       // grouped with the other half and exceed the limits again.
       submit(newTask(half));
@@ -281,7 +282,7 @@ final class UnsyncedWatcherSyncer {
       return;
     }
     watcher.raiseMinProgressRevision(lastRevision);
-    watcher.stream.watchers.updateMinProgressRevision(watcher);
+    watcher.stream.watchers.raiseMinProgressRevision(lastRevision);
     registry.placeWatcher(watcher, next);
   }
 }

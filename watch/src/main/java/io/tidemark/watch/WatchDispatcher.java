@@ -1,27 +1,23 @@
 package io.tidemark.watch;
 
-import io.tidemark.common.flow.FairQueue;
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.watch.history.RetainedHistory;
 import io.tidemark.watch.history.RevisionRing;
 import io.tidemark.watch.history.WatchHistory;
-import io.tidemark.watch.model.WatchStreamRequest;
-import io.tidemark.watch.runtime.WorkerLoop;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 
 /**
- * The event loop that owns the watchers of one shard. Each iteration handles stream requests,
- * collects completed catch-up tasks, notifies synced watchers, calls {@code syncWatchers} and sends
- * due progress notifications. Each step is bounded, so that none starves the others.
+ * Owns the watchers of one shard. Each iteration moves victims, collects completed catch-up tasks,
+ * notifies synced watchers, calls {@code syncWatchers} and sends due progress notifications. Each
+ * step is bounded, so that none starves the others or the other calls of the event loop.
  *
- * <p>Confined to the dispatcher thread, except for {@link #schedule}, {@link #lister}, {@link
- * #onCompaction}, {@link #permissionsChanged} and {@link #restore}, which other threads call.
+ * <p>Confined to the shard's event loop, which this package calls the dispatcher thread, except
+ * where a method says otherwise.
  */
-final class WatchDispatcher implements WorkerLoop.Worker {
-  private static final int MAX_STREAMS_PER_ITERATION = 256;
-  private static final int MAX_REQUESTS_PER_ITERATION = 1_024;
-  private static final int MAX_REQUESTS_PER_STREAM = 64;
+final class WatchDispatcher {
 
   private final RevisionRing ring;
   private final WatchHistory watchHistory;
@@ -29,30 +25,30 @@ final class WatchDispatcher implements WorkerLoop.Worker {
   private final WatchPermissionChecker permissionChecker;
   private final SyncedWatcherNotifier notifier;
   private final UnsyncedWatcherSyncer syncer;
-  private final WatchRequestHandler requestHandler;
+
   private final ProgressNotifier progressNotifier;
   private final LongSupplier nanoClock;
 
-  /** Passes streams from other threads to {@link #readyStreams}. */
-  private final Queue<WatchStream> scheduledStreams = new ConcurrentLinkedQueue<>();
+  /** The streams whose victims may resume. Each is added once for each time that it was full. */
+  private final Queue<WatchStream> drainedStreams = new ConcurrentLinkedQueue<>();
 
-  /** Streams with pending work, charged by requests. Each is in at most one of the two queues. */
-  private final FairQueue<WatchStream> readyStreams = new FairQueue<>();
+  final WatchRequestHandler requestHandler;
 
   final WatcherLister lister = new WatcherLister();
 
-  private volatile long compactRevision;
+  private final AtomicInteger streams = new AtomicInteger();
   private volatile long restoresRequested;
   private volatile long restoresHandled;
 
   WatchDispatcher(
       UnsyncedWatcherSyncer.Dependencies dependencies,
       LongSupplier nanoClock,
-      CatchUpWorker catchUpWorker) {
+      CatchUpWorker catchUpWorker,
+      RetainedHistory retained) {
     this.ring = dependencies.ring();
     this.watchHistory = dependencies.watchHistory();
     this.nanoClock = nanoClock;
-    this.registry = new WatcherRegistry(dependencies);
+    this.registry = new WatcherRegistry(dependencies, retained, nanoClock.getAsLong());
     EventSender sender = new EventSender(dependencies.limits(), dependencies.counters());
     this.permissionChecker = new WatchPermissionChecker(registry);
     this.notifier = new SyncedWatcherNotifier(registry, sender, permissionChecker, dependencies);
@@ -60,22 +56,40 @@ final class WatchDispatcher implements WorkerLoop.Worker {
         new UnsyncedWatcherSyncer(registry, sender, permissionChecker, dependencies, catchUpWorker);
     long seed = nanoClock.getAsLong();
     this.progressNotifier =
-        new ProgressNotifier(registry, dependencies.limits().progressInterval().toNanos(), seed);
+        new ProgressNotifier(
+            registry,
+            dependencies.counters(),
+            dependencies.limits().progressInterval().toNanos(),
+            seed);
     this.requestHandler =
-        new WatchRequestHandler(registry, dependencies, progressNotifier, permissionChecker);
+        new WatchRequestHandler(
+            registry, dependencies, progressNotifier, permissionChecker, nanoClock);
   }
 
-  /**
-   * Queues a stream for processing because it has new requests, its send queue has drained, or it
-   * was closed.
-   */
-  void schedule(WatchStream stream) {
-    scheduledStreams.add(stream);
+  void onStreamOpened() {
+    if (streams.getAndIncrement() == 0) {
+      // A shard without streams is not signaled for new revisions.
+      registry.advanceNotifiedRevision(ring.newestRevision());
+    }
   }
 
-  /** Records a new compact revision. Called on the apply thread. */
-  void onCompaction(long revision) {
-    compactRevision = Math.max(compactRevision, revision);
+  void onStreamClosed() {
+    streams.decrementAndGet();
+  }
+
+  /** Thread-safe. */
+  boolean hasStreams() {
+    return streams.get() > 0;
+  }
+
+  /** Has the next iteration move the victims of a stream. Thread-safe. */
+  void onDrained(WatchStream stream) {
+    drainedStreams.add(stream);
+  }
+
+  /** Thread-safe. */
+  RetainedHistory retained() {
+    return registry.retained();
   }
 
   /** Requests a permission check of all watchers. Called on the apply thread. */
@@ -89,6 +103,7 @@ final class WatchDispatcher implements WorkerLoop.Worker {
    */
   @SuppressWarnings("NonAtomicVolatileUpdate") // Only the apply thread writes.
   void restore() {
+    retained().reset(watchHistory.compactRevision());
     restoresRequested++;
   }
 
@@ -100,87 +115,47 @@ final class WatchDispatcher implements WorkerLoop.Worker {
     return restoresRequested != restoresHandled;
   }
 
+  /** Thread-safe. */
   long notifiedRevision() {
     return registry.notifiedRevision();
   }
 
-  @Override
-  public long idleNanos() {
+  /** Returns the time until the next timed work, or the maximum if there is none. */
+  long idleNanos() {
     long now = nanoClock.getAsLong();
-    return Math.min(progressNotifier.idleNanos(now), registry.unsynced().nanosUntilRelease(now));
+    return Math.min(
+        progressNotifier.idleNanos(now),
+        Math.min(registry.unsynced().nanosUntilRelease(now), registry.nanosUntilStallCheck(now)));
   }
 
-  @Override
-  public int doWork() {
+  /** Runs one iteration and returns the amount of work done, or 0 if there was none. */
+  int doWork() {
     long now = nanoClock.getAsLong();
+    registry.compact(now);
     int work = handleRestore();
-    registry.compact(compactRevision);
-    work += processStreams(now);
+    for (WatchStream stream = drainedStreams.poll();
+        stream != null;
+        stream = drainedStreams.poll()) {
+      registry.moveVictims(stream);
+    }
+    work += registry.transitions.runSome();
     work += syncer.processCompletedTasks();
     work += notifier.notifySynced();
     registry.unsynced().releaseDeferred(now);
     work += syncer.syncWatchers();
-    work += progressNotifier.runDueTicks(now);
+    progressNotifier.run(now);
     work += lister.runNext(registry);
     return work;
   }
 
   private int handleRestore() {
     long count = restoresRequested;
-    if (count == restoresHandled) {
+    if (count == restoresHandled || !registry.notifications.isEmpty()) {
       return 0;
     }
-    registry.compact(watchHistory.compactRevision());
+
     registry.markUnsynced(ring.newestRevision(), KeyRange.ALL);
     restoresHandled = count;
     return 1;
-  }
-
-  private int processStreams(long now) {
-    int processed = 0;
-    int requests = 0;
-    while (processed < MAX_STREAMS_PER_ITERATION && requests < MAX_REQUESTS_PER_ITERATION) {
-      takeScheduledStreams();
-      WatchStream stream = readyStreams.poll();
-      if (stream == null) {
-        break;
-      }
-      processed++;
-      stream.clearScheduled();
-      int handled = processStream(stream, now);
-      requests += handled;
-      takeScheduledStreams(); // A flow is charged only while it is queued.
-      readyStreams.charge(stream.flow(), handled);
-    }
-    return processed;
-  }
-
-  private void takeScheduledStreams() {
-    for (WatchStream stream = scheduledStreams.poll();
-        stream != null;
-        stream = scheduledStreams.poll()) {
-      readyStreams.add(stream.flow(), stream, 1);
-    }
-  }
-
-  /** Returns the number of requests handled. */
-  private int processStream(WatchStream stream, long now) {
-    if (stream.isClosed()) {
-      requestHandler.closeStream(stream);
-      return 0;
-    }
-    if (stream.getAndClearDrained()) {
-      registry.moveVictims(stream.watchers);
-    }
-    for (int i = 0; i < MAX_REQUESTS_PER_STREAM; i++) {
-      WatchStreamRequest request = stream.pollRequest();
-      if (request == null) {
-        stream.checkFinished();
-        return i;
-      }
-      requestHandler.handle(stream, request, now);
-    }
-    stream.rescheduleIfRequestsPending();
-    return MAX_REQUESTS_PER_STREAM;
   }
 }

@@ -1,85 +1,118 @@
 package io.tidemark.watch;
 
-import io.tidemark.watch.runtime.WorkerLoop;
-import java.util.ArrayList;
-import java.util.List;
+import io.tidemark.watch.history.RetainedHistory;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * One dispatcher with its thread and its catch-up threads. A stream belongs to one shard for its
- * whole life, so its requests, events and progress notifications are ordered by a single thread.
+ * Runs one {@link WatchDispatcher} on an event loop. The streams of that loop's connections belong
+ * to it, so their requests and responses never change threads.
  *
- * <p>Thread-safe, except for the methods that run an iteration in place of a thread.
+ * <p>Confined to the event loop, except for {@link #signal}.
  */
-final class WatchShard implements AutoCloseable {
+final class WatchShard {
+  private final ScheduledExecutorService eventLoop;
   private final WatchDispatcher dispatcher;
-  private final WorkerLoop dispatcherLoop;
   private final CatchUpWorker catchUpWorker;
-  private final List<WorkerLoop> catchUpLoops = new ArrayList<>();
+  private final BooleanSupplier isRunning;
+  private final Consumer<Throwable> onFatalError;
+  private final Runnable iteration = this::runIteration;
 
-  /** Set before the dispatcher thread starts, and confined to that thread afterwards. */
-  private boolean startCatchUpThreads;
+  /** The signals that no idle iteration has followed. An iteration is scheduled unless it is 0. */
+  private final AtomicLong signals = new AtomicLong();
+
+  private @Nullable ScheduledFuture<?> timer;
 
   /**
    * Creates a shard at the ring's newest revision.
    *
-   * @param name the prefix of its thread names
+   * @param catchUpThreads runs what may block on disk I/O
+   * @param isRunning whether to schedule work; tests step the shard instead
    */
   WatchShard(
-      String name,
+      ScheduledExecutorService eventLoop,
+      Executor catchUpThreads,
       UnsyncedWatcherSyncer.Dependencies dependencies,
       LongSupplier nanoClock,
+      BooleanSupplier isRunning,
       Consumer<Throwable> onFatalError) {
-    this.catchUpWorker = new CatchUpWorker(this::signalCatchUpThreads, this::signal);
-    this.dispatcher = new WatchDispatcher(dependencies, nanoClock, catchUpWorker);
-    this.dispatcherLoop = new WorkerLoop(name + "-dispatch", dispatcher, onFatalError);
-    for (int i = 0; i < CatchUpWorker.THREADS; i++) {
-      catchUpLoops.add(new WorkerLoop(name + "-catch-up-" + i, catchUpWorker, onFatalError));
-    }
-  }
-
-  /** Starts the dispatcher thread. The catch-up threads start with their first task. */
-  void start() {
-    startCatchUpThreads = true;
-    dispatcherLoop.start();
+    this.eventLoop = eventLoop;
+    this.isRunning = isRunning;
+    this.onFatalError = onFatalError;
+    this.catchUpWorker =
+        new CatchUpWorker(
+            () -> {
+              if (isRunning.getAsBoolean()) {
+                catchUpThreads.execute(this::stepCatchUpWorker);
+              }
+            },
+            this::signal);
+    this.dispatcher =
+        new WatchDispatcher(
+            dependencies,
+            nanoClock,
+            catchUpWorker,
+            new RetainedHistory(dependencies.watchHistory().compactRevision(), catchUpThreads));
   }
 
   WatchDispatcher dispatcher() {
     return dispatcher;
   }
 
-  /** Wakes the dispatcher thread. */
+  /** Schedules an iteration of the dispatcher. May be called from any thread; does not block. */
   void signal() {
-    dispatcherLoop.signal();
+    if (isRunning.getAsBoolean() && signals.getAndIncrement() == 0) {
+      try {
+        eventLoop.execute(iteration);
+      } catch (RejectedExecutionException stopped) {
+        // The event loop has closed its connections.
+      }
+    }
   }
 
-  void schedule(WatchStream stream) {
-    dispatcher.schedule(stream);
-    signal();
-  }
-
-  /** Runs one iteration of the dispatcher, for tests that do not start the threads. */
+  /** Runs one iteration of the dispatcher, and returns the work done. */
   int stepDispatcher() {
     return dispatcher.doWork();
   }
 
-  /** Runs at most one catch-up task, for tests that do not start the threads. */
+  /** Runs at most one catch-up task, and returns their number. */
   int stepCatchUpWorker() {
     return catchUpWorker.doWork();
   }
 
-  @Override
-  public void close() {
-    dispatcherLoop.close();
-    catchUpLoops.forEach(WorkerLoop::close);
+  private void runIteration() {
+    if (!isRunning.getAsBoolean()) {
+      return;
+    }
+    try {
+      long handled = signals.get();
+      if (stepDispatcher() > 0 || !signals.compareAndSet(handled, 0)) {
+        // Unlike a task, a timer lets the event loop serve its connections first.
+        var unused = eventLoop.schedule(iteration, 0, TimeUnit.NANOSECONDS);
+      } else {
+        signalAfter(dispatcher.idleNanos());
+      }
+    } catch (RejectedExecutionException stopped) {
+      // The event loop has closed its connections.
+    } catch (RuntimeException | Error failure) {
+      onFatalError.accept(failure);
+    }
   }
 
-  private void signalCatchUpThreads() {
-    if (startCatchUpThreads) {
-      startCatchUpThreads = false;
-      catchUpLoops.forEach(WorkerLoop::start);
+  private void signalAfter(long nanos) {
+    if (timer != null && timer.getDelay(TimeUnit.NANOSECONDS) > nanos) {
+      timer.cancel(false);
     }
-    catchUpLoops.forEach(WorkerLoop::signal);
+    if (nanos != Long.MAX_VALUE && (timer == null || timer.isDone())) {
+      timer = eventLoop.schedule(this::signal, nanos, TimeUnit.NANOSECONDS);
+    }
   }
 }

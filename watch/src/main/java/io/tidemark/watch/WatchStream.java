@@ -1,6 +1,5 @@
 package io.tidemark.watch;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.Flow;
@@ -8,74 +7,53 @@ import io.tidemark.common.flow.Priority;
 import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchSpec;
-import io.tidemark.watch.model.WatchStreamRequest;
 import io.tidemark.watch.queue.WatchSendQueue;
-import java.util.ArrayDeque;
-import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One client stream with any number of watchers; the counterpart of etcd's {@code WatchStream}.
  *
- * <p>The dispatcher handles requests in order, and {@link #poll()} returns their responses and all
- * events. Created responses are in request order and precede the events of their watcher. No method
- * blocks.
+ * <p>Each request is handled at once, and {@link #poll()} returns their responses and all events.
+ * Created responses are in request order and precede the events of their watcher. No method blocks.
  *
  * <p>Queued events are bounded in bytes. A watcher whose events do not fit becomes a victim and
  * later reads them again from history. The transport must bound the requests: it must stop reading
  * them while {@link #acceptsRequests()} is false, and check again after each poll.
  *
- * <p>Any thread may call these methods, but the transport must serialize its request calls, and
- * likewise its calls of {@link #poll()}.
+ * <p>Confined to the event loop for which it was opened.
  */
 public final class WatchStream implements AutoCloseable {
-  private static final int MAX_PENDING_REQUESTS = 1024;
 
-  /** The heap of a queued request without its keys, or of its response. */
+  /** The heap of a request that awaits its response, or of that response. */
   private static final int REQUEST_BYTES = 256;
 
   private final String owner;
   private final WatchSendQueue sendQueue;
   private final WatchCounters counters;
-  private final Runnable onOutbound;
-  private final Consumer<WatchStream> dispatcher;
+  private final WatchShard shard;
+  private final WatchRequestHandler handler;
 
-  /** Confined to the dispatcher thread. */
   final StreamWatchers watchers;
 
   final WatchAuthorizer authorizer;
 
-  volatile boolean unrequestedFragmentsAllowed;
-  volatile WatcherMemory memory = WatcherMemory.UNLIMITED;
-  private volatile boolean halfClosed;
-  private volatile boolean finished;
+  boolean unrequestedFragmentsAllowed;
+  WatcherMemory memory = WatcherMemory.UNLIMITED;
+  private boolean halfClosed;
+  private boolean closed;
 
   /** The client, and the highest priority of the watchers that the stream has requested. */
-  private volatile Flow flow;
+  private Flow flow;
 
-  /** Whether a watcher has been requested. Accessed by the transport's request calls. */
+  /** Whether a watcher has been requested. */
   private boolean hasWatchers;
 
-  /** The next scheduled progress notification, or null. Confined to the dispatcher thread. */
+  /** The next scheduled progress notification, or null. */
   ProgressNotifier.@Nullable Tick progressTick;
 
-  @GuardedBy("this")
-  private final ArrayDeque<WatchStreamRequest> requestQueue = new ArrayDeque<>(2);
-
-  /** Whether the stream is already queued for the dispatcher, so that it is not queued twice. */
-  @GuardedBy("this")
-  private boolean scheduled;
-
-  /** The keys of the queued create requests. */
-  @GuardedBy("this")
-  private long queuedKeyBytes;
-
-  @GuardedBy("this")
-  private boolean drained;
-
-  @GuardedBy("this")
-  private boolean closed;
+  /** The progress requests whose revision has yet to be notified. */
+  int pendingProgressRequests;
 
   WatchStream(
       String owner,
@@ -84,15 +62,17 @@ public final class WatchStream implements AutoCloseable {
       WatchCounters counters,
       long hashSeed,
       Runnable onOutbound,
-      Consumer<WatchStream> dispatcher) {
+      WatchShard shard) {
     this.owner = owner;
     this.authorizer = authorizer;
     this.watchers = new StreamWatchers(hashSeed);
     this.counters = counters;
-    this.onOutbound = onOutbound;
+
     this.flow = new Flow(limits.defaultClient(), Priority.NORMAL);
-    this.dispatcher = dispatcher;
+    this.shard = shard;
+    this.handler = shard.dispatcher().requestHandler;
     this.sendQueue = new WatchSendQueue(limits, onOutbound, this::onDrained);
+    shard.dispatcher().onStreamOpened();
     counters.streams.incrementAndGet();
     flow.client().add(Usage.WATCH_STREAMS, 1);
   }
@@ -101,7 +81,7 @@ public final class WatchStream implements AutoCloseable {
    * Sets the client that is charged for this stream, and the priority of its requests. Must be
    * called before the first request. The streams without this call count as one client.
    */
-  public synchronized void setFlow(Flow replacement) {
+  public void setFlow(Flow replacement) {
     if (!closed) {
       flow.client().add(Usage.WATCH_STREAMS, -1);
       flow = replacement;
@@ -140,7 +120,9 @@ public final class WatchStream implements AutoCloseable {
       flow = new Flow(current.client(), priority);
     }
     hasWatchers = true;
-    enqueueRequest(new WatchStreamRequest.Create(spec));
+    if (!closed && handler.create(this, spec)) {
+      shard.signal();
+    }
   }
 
   /**
@@ -148,27 +130,32 @@ public final class WatchStream implements AutoCloseable {
    * rejected, for example for lack of permission.
    */
   public void reject(String cancelReason) {
-    enqueueRequest(new WatchStreamRequest.Reject(cancelReason));
+    handler.reject(this, cancelReason);
   }
 
   /** Cancels a watcher. An unknown ID gets no response. */
   public void cancel(long watchId) {
-    enqueueRequest(new WatchStreamRequest.Cancel(watchId));
+    if (!closed && handler.cancel(this, watchId)) {
+      shard.signal();
+    }
   }
 
   /**
-   * Requests a progress notification; the counterpart of etcd's {@code RequestProgressAll}. If all
-   * watchers are synced, one stream-wide notification is queued. Otherwise only the synced watchers
-   * get one each, at most every 100 ms. The request is never deferred.
+   * Requests a progress notification; the counterpart of etcd's {@code RequestProgressAll}. Each
+   * request gets one stream-wide notification, after the events up to the store's current revision.
+   * As in etcd, there is none if a watcher has yet to catch up from its start revision, or if that
+   * is in the future. The synced watchers then get one each, at most every 100 ms.
    */
   public void requestProgressAll() {
-    enqueueRequest(new WatchStreamRequest.Progress());
+    if (!closed) {
+      handler.progressAll(this);
+    }
   }
 
   /** Declares that the client will send no more requests. Its watchers continue. */
   public void halfClose() {
     halfClosed = true;
-    schedule();
+    sendQueue.wakeConsumer();
   }
 
   /**
@@ -176,48 +163,17 @@ public final class WatchStream implements AutoCloseable {
    * watchers have ended. The {@code onOutbound} callback signals that.
    */
   public boolean isFinished() {
-    return finished;
-  }
-
-  /** Called by the dispatcher, which may have yet to queue the watcher's last message. */
-  void onWatcherEnded() {
-    if (halfClosed && watchers.activeCount() == 0 && !isClosed()) {
-      schedule();
-    }
-  }
-
-  /** Called by the dispatcher between requests. */
-  void checkFinished() {
-    synchronized (this) {
-      if (!halfClosed || !requestQueue.isEmpty() || watchers.activeCount() > 0) {
-        return;
-      }
-    }
-    finished = true;
-    onOutbound.run();
+    return halfClosed && watchers.activeCount() == 0;
   }
 
   /** Returns whether the transport may submit another request now. */
   public boolean acceptsRequests() {
-    int responses = sendQueue.controlMessageCount();
-    synchronized (this) {
-      return requestQueue.size() + responses < MAX_PENDING_REQUESTS
-          && queuedKeyBytes < MAX_PENDING_REQUESTS * REQUEST_BYTES;
-    }
+    return pendingRequestBytes() < WatchSendQueue.MAX_UNSENT_REPLIES * REQUEST_BYTES;
   }
 
-  /** Returns the heap of the queued requests, and of their responses that have not been polled. */
+  /** Returns the heap of the requests whose responses have not been polled. */
   public long pendingRequestBytes() {
-    long responses = sendQueue.controlMessageCount();
-    synchronized (this) {
-      return queuedKeyBytes + (requestQueue.size() + responses) * REQUEST_BYTES;
-    }
-  }
-
-  private static int keyBytes(@Nullable WatchStreamRequest request) {
-    return request instanceof WatchStreamRequest.Create create
-        ? create.spec().range().key().size() + create.spec().range().rangeEnd().size()
-        : 0;
+    return (long) (pendingProgressRequests + sendQueue.controlMessageCount()) * REQUEST_BYTES;
   }
 
   /**
@@ -234,17 +190,12 @@ public final class WatchStream implements AutoCloseable {
    * batch.
    *
    * @param hasCapacity tests the size in bytes of the next batch; if batches can be coalesced, it
-   *     is first called with the maximum coalesced size. It runs under a lock and must not block.
-   *     If it rejects the batch, the batch stays queued, this method returns null, and the caller
-   *     must poll again without waiting for a callback
+   *     is first called with the maximum coalesced size. If it rejects the batch, the batch stays
+   *     queued, this method returns null, and the caller must poll again without waiting for a
+   *     callback
    */
   public @Nullable WatchMessage poll(LongPredicate hasCapacity) {
     return sendQueue.poll(hasCapacity);
-  }
-
-  /** Returns whether events are waiting to be polled. */
-  public boolean hasQueuedEvents() {
-    return sendQueue.bytes() > 0;
   }
 
   /** Returns whether the queued events take memory for which other streams are waiting. */
@@ -255,17 +206,21 @@ public final class WatchStream implements AutoCloseable {
   /** Closes the stream, cancels all its watchers and immediately frees the queued messages. */
   @Override
   public void close() {
-    sendQueue.close();
-    synchronized (this) {
-      if (closed) {
-        return;
-      }
-      closed = true;
-      requestQueue.clear();
+    if (closed) {
+      return;
     }
+    closed = true;
+    sendQueue.close();
     counters.streams.decrementAndGet();
     client().add(Usage.WATCH_STREAMS, -1);
-    schedule();
+    handler.closeStream(this, shard.dispatcher()::onStreamClosed);
+    shard.signal();
+  }
+
+  /** Also called by other event loops, when they free the memory that all streams share. */
+  private void onDrained() {
+    shard.dispatcher().onDrained(this);
+    shard.signal();
   }
 
   ClientAccount client() {
@@ -278,66 +233,5 @@ public final class WatchStream implements AutoCloseable {
 
   WatchSendQueue sendQueue() {
     return sendQueue;
-  }
-
-  private void enqueueRequest(WatchStreamRequest request) {
-    synchronized (this) {
-      if (closed) {
-        return;
-      }
-      requestQueue.add(request);
-      queuedKeyBytes += keyBytes(request);
-    }
-    schedule();
-  }
-
-  private void onDrained() {
-    synchronized (this) {
-      drained = true;
-    }
-    schedule();
-  }
-
-  private void schedule() {
-    synchronized (this) {
-      if (scheduled) {
-        return;
-      }
-      scheduled = true;
-    }
-    dispatcher.accept(this);
-  }
-
-  /**
-   * Called when the dispatcher starts processing this stream, so that later activity schedules it
-   * again.
-   */
-  synchronized void clearScheduled() {
-    scheduled = false;
-  }
-
-  synchronized @Nullable WatchStreamRequest pollRequest() {
-    queuedKeyBytes -= keyBytes(requestQueue.peek());
-    return requestQueue.poll();
-  }
-
-  synchronized boolean getAndClearDrained() {
-    boolean wasDrained = drained;
-    drained = false;
-    return wasDrained;
-  }
-
-  synchronized boolean isClosed() {
-    return closed;
-  }
-
-  /** Schedules the stream again if the dispatcher left requests unprocessed. */
-  void rescheduleIfRequestsPending() {
-    synchronized (this) {
-      if (requestQueue.isEmpty() && !halfClosed) {
-        return;
-      }
-    }
-    schedule();
   }
 }

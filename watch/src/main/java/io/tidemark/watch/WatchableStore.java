@@ -1,28 +1,36 @@
 package io.tidemark.watch;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.concurrent.ThreadCounts;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.memory.MemoryBudget;
+import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.HistorySource;
 import io.tidemark.watch.history.MvccWatchHistory;
 import io.tidemark.watch.history.RevisionRing;
 import io.tidemark.watch.history.WatchHistory;
-import io.tidemark.watch.index.RevisionEvents;
 import io.tidemark.watch.index.RevisionEventsCache;
 import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchStats;
 import io.tidemark.watch.queue.SendQueueBudget;
 import io.tidemark.watch.queue.WatchSendQueue;
-import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.IntFunction;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,12 +38,12 @@ import org.slf4j.LoggerFactory;
  * Delivers the changes of a store to any number of watchers; the counterpart of etcd's {@code
  * watchableStore}.
  *
- * <p>Streams are assigned in turn to shards, each of which has its own dispatcher thread. All
- * shards read one ring of revisions and share the memory limits.
+ * <p>The streams of each event loop form a shard, whose dispatcher runs on that loop. All shards
+ * read one ring of revisions and share the memory limits.
  *
  * <p>The apply thread calls {@link #notify}, {@link #onCompaction}, {@link #permissionsChanged} and
- * {@link #restore}. These methods do not block or take locks, and their cost does not depend on the
- * number of watchers. Nothing is delivered before {@link #start()}.
+ * {@link #restore}. These methods do not block, and their cost does not depend on the number of
+ * watchers. Nothing is delivered before {@link #start()}.
  */
 public final class WatchableStore implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(WatchableStore.class);
@@ -52,21 +60,16 @@ public final class WatchableStore implements AutoCloseable {
   private final SendQueueBudget queueBudget;
   private final WatchCounters counters = new WatchCounters();
   private final ClientAccount defaultClient = new ClientAccount("internal");
-  private final IntFunction<WatchShard> shardFactory;
-  private final int maxShards;
+  private final Function<ScheduledExecutorService, WatchShard> shardFactory;
+  private final ThreadPoolExecutor catchUpThreads;
   private final LongSupplier nanoClock;
 
-  /**
-   * The shards created so far. All but the first are created with their first stream, so that a
-   * write wakes no thread that has never been needed. Replaced under the lock of this object.
-   */
-  private volatile WatchShard[] shards;
+  /** The shards, each of which is created with its first stream. */
+  private final List<WatchShard> shards = new CopyOnWriteArrayList<>();
 
-  @GuardedBy("this")
-  private int nextShard;
+  private final Map<ScheduledExecutorService, WatchShard> shardsByLoop = new ConcurrentHashMap<>();
 
-  @GuardedBy("this")
-  private boolean running;
+  private volatile boolean running;
 
   /**
    * The seed of the watch ID hash tables. It comes from the clock, so that simulations are
@@ -87,20 +90,11 @@ public final class WatchableStore implements AutoCloseable {
       HistorySource source,
       WatchLimits limits,
       Consumer<Throwable> onFatalError) {
-    this(memberName, source, limits, ThreadCounts.current().watchDispatchers(), onFatalError);
-  }
-
-  private WatchableStore(
-      String memberName,
-      HistorySource source,
-      WatchLimits limits,
-      int maxShards,
-      Consumer<Throwable> onFatalError) {
     this(
         memberName,
-        MvccWatchHistory.forReaders(source, maxShards * CatchUpWorker.THREADS),
+        MvccWatchHistory.forReaders(source, ThreadCounts.current().watchCatchUpThreads()),
         limits,
-        maxShards,
+        ThreadCounts.current().clientEventLoops(),
         System::nanoTime,
         onFatalError);
   }
@@ -114,7 +108,7 @@ public final class WatchableStore implements AutoCloseable {
       Consumer<Throwable> onFatalError) {
     this.watchHistory = watchHistory;
     this.limits = limits;
-    this.maxShards = maxShards;
+
     this.nanoClock = nanoClock;
     this.hashSeed = nanoClock.getAsLong();
     this.ring =
@@ -126,25 +120,59 @@ public final class WatchableStore implements AutoCloseable {
             watchHistory,
             limits,
             counters,
-            maxShards == 1 ? RevisionEvents::new : new RevisionEventsCache()::get,
+            new RevisionEventsCache()::get,
             MAX_SCAN_BYTES / maxShards);
     Consumer<Throwable> loggingHandler =
         cause -> {
           LOG.error("watch dispatcher failed", cause);
           onFatalError.accept(cause);
         };
-    String prefix = "tidemark-" + memberName + "-watch-";
+    this.catchUpThreads = newCatchUpThreads(memberName);
+    Executor blocking = task -> runBlocking(task, loggingHandler);
     this.shardFactory =
-        index -> new WatchShard(prefix + index, dependencies, nanoClock, loggingHandler);
-    this.shards = new WatchShard[] {shardFactory.apply(0)};
+        eventLoop -> {
+          WatchShard shard =
+              new WatchShard(
+                  eventLoop, blocking, dependencies, nanoClock, () -> running, loggingHandler);
+          // The shard may miss a concurrent signal from the apply thread, which is harmless: it has
+          // no watchers yet.
+          shards.add(shard);
+          return shard;
+        };
+  }
+
+  /** Each shard bounds the tasks that it queues. Those that follow a shutdown run in the caller. */
+  private static ThreadPoolExecutor newCatchUpThreads(String memberName) {
+    int threads = ThreadCounts.current().watchCatchUpThreads();
+    return new ThreadPoolExecutor(
+        threads,
+        threads,
+        0,
+        TimeUnit.SECONDS,
+        new LinkedBlockingQueue<>(),
+        DaemonThreads.numberedFactory("tidemark-" + memberName + "-watch-catch-up-"),
+        (task, stopped) -> task.run());
+  }
+
+  private void runBlocking(Runnable task, Consumer<Throwable> onFatalError) {
+    if (!running) {
+      task.run();
+      return;
+    }
+    catchUpThreads.execute(
+        () -> {
+          try {
+            task.run();
+          } catch (RuntimeException | Error failure) {
+            onFatalError.accept(failure);
+          }
+        });
   }
 
   /** Starts delivering events. Must be called only once. */
-  public synchronized void start() {
+  public void start() {
     running = true;
-    for (WatchShard shard : shards) {
-      shard.start();
-    }
+    shards.forEach(WatchShard::signal);
   }
 
   /**
@@ -161,16 +189,33 @@ public final class WatchableStore implements AutoCloseable {
       ring.append(batch, nowNanos);
     }
     for (WatchShard shard : shards) {
-      shard.signal();
+      if (shard.dispatcher().hasStreams()) {
+        shard.signal();
+      }
     }
   }
 
   /**
-   * Signals a compaction, which cancels the unsynced and victim watchers that need a compacted
-   * revision. Called on the apply thread; takes constant time.
+   * Signals a compaction. Existing watchers still receive the compacted events, unless their client
+   * has stopped reading or takes longer than {@link RetainedHistory} allows. Called on the apply
+   * thread for every compaction; takes constant time per shard.
+   *
+   * @param uncompacted a view of the current revision that can still read the compacted history;
+   *     the caller closes it
    */
-  public void onCompaction(long compactRevision) {
-    signalDispatchers(dispatcher -> dispatcher.onCompaction(compactRevision));
+  public void onCompaction(ReadView uncompacted, long compactRevision) {
+    retain(() -> watchHistory.openSnapshot(uncompacted), compactRevision);
+  }
+
+  void retain(Supplier<WatchHistory.Snapshot> uncompacted, long compactRevision) {
+    signalDispatchers(
+        dispatcher -> {
+          if (dispatcher.hasStreams()) {
+            dispatcher.retained().add(compactRevision, uncompacted.get(), nanoClock.getAsLong());
+          } else {
+            dispatcher.retained().reset(compactRevision);
+          }
+        });
   }
 
   /**
@@ -195,12 +240,17 @@ public final class WatchableStore implements AutoCloseable {
   /**
    * Opens a stream for a client.
    *
+   * @param eventLoop the calling thread, to which the stream is confined
    * @param owner identifies the client in {@link #listWatchers}
    * @param authorizer decides which ranges the client may watch
-   * @param onOutbound called on any thread when {@link WatchStream#poll} may have a message, after
-   *     it returned null or before its first call; must not block or throw
+   * @param onOutbound called on the event loop when {@link WatchStream#poll} may have a message,
+   *     after it returned null or before its first call; must not block, throw or call the stream
    */
-  public WatchStream newWatchStream(String owner, WatchAuthorizer authorizer, Runnable onOutbound) {
+  public WatchStream newWatchStream(
+      ScheduledExecutorService eventLoop,
+      String owner,
+      WatchAuthorizer authorizer,
+      Runnable onOutbound) {
     return new WatchStream(
         owner,
         authorizer,
@@ -209,20 +259,23 @@ public final class WatchableStore implements AutoCloseable {
             limits.maxBatchBytes(),
             queueBudget,
             watchHistory::compactRevision,
-            defaultClient),
+            defaultClient,
+            nanoClock),
         counters,
         hashSeed,
         onOutbound,
-        assignShard()::schedule);
+        shard(eventLoop));
   }
 
   /**
-   * Returns the revision up to which events have been queued for all synced watchers. Thread-safe.
+   * Returns the revision up to which events have been matched to all synced watchers. Thread-safe.
    */
   public long notifiedRevision() {
-    long lowest = Long.MAX_VALUE;
+    long lowest = ring.newestRevision();
     for (WatchShard shard : shards) {
-      lowest = Math.min(lowest, shard.dispatcher().notifiedRevision());
+      if (shard.dispatcher().hasStreams()) {
+        lowest = Math.min(lowest, shard.dispatcher().notifiedRevision());
+      }
     }
     return lowest;
   }
@@ -234,11 +287,11 @@ public final class WatchableStore implements AutoCloseable {
    */
   public CompletableFuture<WatcherListing> listWatchers(KeyRange range) {
     CompletableFuture<WatcherListing> result =
-        Arrays.stream(shards)
+        shards.stream()
             .map(shard -> shard.dispatcher().lister.request(range))
             .reduce((first, second) -> first.thenCombine(second, WatcherListing::merge))
-            .orElseThrow();
-    Arrays.stream(shards).forEach(WatchShard::signal);
+            .orElse(CompletableFuture.completedFuture(new WatcherListing(0, List.of())));
+    shards.forEach(WatchShard::signal);
     return result;
   }
 
@@ -248,7 +301,7 @@ public final class WatchableStore implements AutoCloseable {
     int unsynced = counters.unsynced();
     int victims = counters.victims();
     boolean restorePending =
-        Arrays.stream(shards).anyMatch(shard -> shard.dispatcher().isRestorePending());
+        shards.stream().anyMatch(shard -> shard.dispatcher().isRestorePending());
     int pendingUnsynced = restorePending ? synced : 0;
     return new WatchStats(
         counters.streams.get(),
@@ -274,38 +327,23 @@ public final class WatchableStore implements AutoCloseable {
    */
   @Override
   public void close() {
-    synchronized (this) {
-      running = false;
-    }
-    for (WatchShard shard : shards) {
-      shard.close();
+    running = false;
+    shards.forEach(shard -> shard.dispatcher().retained().reset(watchHistory.compactRevision()));
+    catchUpThreads.shutdown();
+    try {
+      catchUpThreads.awaitTermination(5, TimeUnit.SECONDS);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
     }
   }
 
   /** Visible for tests that step the shards instead of starting the threads. */
   List<WatchShard> shards() {
-    return List.of(shards);
+    return List.copyOf(shards);
   }
 
-  /**
-   * Returns the shard for a new stream. A new shard may miss a concurrent signal from the apply
-   * thread, which is harmless: it has no watchers yet, and reads the ring, the compact revision and
-   * the permissions itself.
-   */
-  private synchronized WatchShard assignShard() {
-    int index = nextShard;
-    if (index == shards.length) {
-      WatchShard[] grown = Arrays.copyOf(shards, index + 1);
-      grown[index] = shardFactory.apply(index);
-      if (running) {
-        grown[index].start();
-      }
-      shards = grown;
-      // A revision that arrived before the assignment above did not wake the new shard.
-      grown[index].signal();
-    }
-    nextShard = (index + 1) % maxShards;
-    return shards[index];
+  WatchShard shard(ScheduledExecutorService eventLoop) {
+    return shardsByLoop.computeIfAbsent(eventLoop, shardFactory);
   }
 
   private void signalDispatchers(Consumer<WatchDispatcher> request) {

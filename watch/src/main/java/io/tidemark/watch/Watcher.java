@@ -4,17 +4,16 @@ import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.index.WatcherSet;
+import io.tidemark.watch.model.WatchInvariants;
 import io.tidemark.watch.model.WatchSpec;
 import io.tidemark.watch.queue.WatcherQueue;
-import io.tidemark.watch.runtime.WatchInvariants;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The state of one watcher; the counterpart of etcd's {@code watcher}. Reusing a watch ID creates a
  * new instance, so the old watcher's messages cannot reach the new one.
  *
- * <p>Confined to the dispatcher thread, except that the contents of {@link #queue()} are guarded by
- * the stream's send queue.
+ * <p>Confined to the dispatcher thread.
  */
 final class Watcher {
   /**
@@ -60,6 +59,15 @@ final class Watcher {
   WatcherState state = WatcherState.ENDED;
 
   private boolean registered;
+
+  /**
+   * Whether the watcher has caught up once. From then on it is treated like a synced watcher of
+   * etcd, even while a memory limit makes it read its events from history.
+   */
+  boolean wasSynced;
+
+  /** Whether its start revision did not exist when it was created. */
+  boolean startsInFuture;
 
   /** The catch-up task that is reading for this watcher, or null. */
   @Nullable CatchUpTask catchUpTask;
@@ -128,10 +136,6 @@ final class Watcher {
   void advanceMinRev(long revision) {
     WatchInvariants.checkAtLeast(revision, minRev, "minRev decreased");
     minRev = revision;
-  }
-
-  long minProgressRevision() {
-    return minProgressRevision;
   }
 
   void raiseMinProgressRevision(long revision) {

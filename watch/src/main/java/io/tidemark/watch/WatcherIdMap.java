@@ -1,6 +1,6 @@
 package io.tidemark.watch;
 
-import io.tidemark.watch.runtime.WatchInvariants;
+import io.tidemark.watch.model.WatchInvariants;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

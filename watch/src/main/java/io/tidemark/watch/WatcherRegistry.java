@@ -1,11 +1,13 @@
 package io.tidemark.watch;
 
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.watch.history.RetainedHistory;
 import io.tidemark.watch.history.WatchHistory;
 import io.tidemark.watch.index.WatcherGroup;
 import io.tidemark.watch.index.WatcherSet;
+import io.tidemark.watch.model.WatchInvariants;
 import io.tidemark.watch.model.WatchMessage;
-import io.tidemark.watch.runtime.WatchInvariants;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Holds the synced and unsynced watcher groups and performs all watcher state transitions. No other
@@ -19,19 +21,35 @@ import io.tidemark.watch.runtime.WatchInvariants;
 final class WatcherRegistry {
   static final String RESPONSE_TOO_LARGE = "etcdserver: response is too large";
 
+  private static final long STALL_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private final WatchHistory watchHistory;
+  private final RetainedHistory retained;
   private final WatchCounters counters;
   private final WatcherGroup<Watcher> synced = new WatcherGroup<>();
   private final UnsyncedWatcherGroup unsynced = new UnsyncedWatcherGroup();
 
-  private volatile long notifiedRevision;
-  private long compactRevision;
+  /** What remains to be done for the synced watchers, up to {@link #notifiedRevision}. */
+  final WatcherTasks notifications = new WatcherTasks();
 
-  WatcherRegistry(UnsyncedWatcherSyncer.Dependencies dependencies) {
+  /** The pending transitions of victims, and of the watchers of closed streams. */
+  final WatcherTasks transitions = new WatcherTasks();
+
+  private volatile long notifiedRevision;
+
+  /** The lowest revision that a watcher may still read. */
+  private long oldestRevision;
+
+  private long lastStallCheckNanos;
+
+  WatcherRegistry(
+      UnsyncedWatcherSyncer.Dependencies dependencies, RetainedHistory retained, long nowNanos) {
+    this.retained = retained;
+    this.lastStallCheckNanos = nowNanos;
     this.watchHistory = dependencies.watchHistory();
     this.counters = dependencies.counters();
     this.notifiedRevision = dependencies.ring().newestRevision();
-    this.compactRevision = watchHistory.compactRevision();
+    this.oldestRevision = retained.oldestRevision();
   }
 
   WatcherGroup<Watcher> synced() {
@@ -42,7 +60,10 @@ final class WatcherRegistry {
     return unsynced;
   }
 
-  /** Returns the revision up to which events have been queued for all synced watchers. */
+  /**
+   * Returns the revision up to which events have been matched to the synced watchers. They are all
+   * queued once {@link #notifications} is empty.
+   */
   long notifiedRevision() {
     return notifiedRevision;
   }
@@ -52,22 +73,34 @@ final class WatcherRegistry {
     notifiedRevision = revision;
   }
 
-  long compactRevision() {
-    return compactRevision;
+  RetainedHistory retained() {
+    return retained;
   }
 
   /**
-   * Cancels every unsynced or victim watcher whose {@code minRev} is below the new compact
-   * revision. Synced watchers need no history and are not affected.
+   * Releases the compacted history that no watcher needs. Cancels the watchers whose history has
+   * expired, and those that need compacted history although their client has stopped reading.
    */
-  void compact(long revision) {
-    if (revision <= compactRevision) {
-      return;
+  void compact(long nowNanos) {
+    if (nanosUntilStallCheck(nowNanos) <= 0) {
+      lastStallCheckNanos = nowNanos;
+      for (Watcher watcher : unsynced.watchersBelow(watchHistory.compactRevision())) {
+        if (watcher.stream.sendQueue().isStalled(nowNanos)) {
+          cancelCompacted(watcher);
+        }
+      }
     }
-    compactRevision = revision;
-    for (Watcher watcher : unsynced.watchersBelow(revision)) {
-      cancelCompacted(watcher);
+    if (notifications.isEmpty()) {
+      retained.release(Math.min(notifiedRevision + 1, unsynced.minRev()), nowNanos);
     }
+    oldestRevision = retained.oldestRevision();
+    if (unsynced.minRev() < oldestRevision) {
+      unsynced.watchersBelow(oldestRevision).forEach(this::cancelCompacted);
+    }
+  }
+
+  long nanosUntilStallCheck(long nowNanos) {
+    return retained.isEmpty() ? Long.MAX_VALUE : lastStallCheckNanos + STALL_CHECK_NANOS - nowNanos;
   }
 
   /**
@@ -78,7 +111,7 @@ final class WatcherRegistry {
   void placeWatcher(Watcher watcher, long minRev) {
     if (minRev > notifiedRevision) {
       transition(watcher, WatcherState.SYNCED, minRev);
-    } else if (minRev < compactRevision) {
+    } else if (minRev < oldestRevision) {
       cancelCompacted(watcher);
     } else if (watcher.stream.sendQueue().applyBackpressure(watcher.queue())) {
       markVictim(watcher, minRev);
@@ -92,7 +125,7 @@ final class WatcherRegistry {
    * drained. Cancels it instead if {@code minRev} is compacted.
    */
   void markVictim(Watcher watcher, long minRev) {
-    if (minRev < compactRevision) {
+    if (minRev < oldestRevision) {
       cancelCompacted(watcher);
       return;
     }
@@ -101,12 +134,16 @@ final class WatcherRegistry {
   }
 
   /** Moves the victims of a stream to the unsynced state after its send queue has drained. */
-  void moveVictims(StreamWatchers watchers) {
-    for (Watcher watcher : watchers.victims()) {
-      if (!watcher.stream.sendQueue().awaitsOtherWatcher(watcher.queue())) {
-        transition(watcher, WatcherState.UNSYNCED, watcher.minRev());
-      }
-    }
+  void moveVictims(WatchStream stream) {
+    transitions.add(
+        stream.watchers.takeVictims(),
+        watcher -> {
+          if (watcher.isActive()) {
+            boolean blocked = stream.sendQueue().awaitsOtherWatcher(watcher.queue());
+            transition(
+                watcher, blocked ? WatcherState.VICTIM : WatcherState.UNSYNCED, watcher.minRev());
+          }
+        });
   }
 
   /**
@@ -120,12 +157,16 @@ final class WatcherRegistry {
   void markUnsynced(long revision, KeyRange changedKeys) {
     long from = notifiedRevision + 1;
     advanceNotifiedRevision(Math.max(notifiedRevision, revision));
-    for (Watcher watcher : synced.watchers()) {
-      long minRev = Math.max(watcher.minRev(), from);
-      if (minRev <= notifiedRevision && watcher.spec.range().intersects(changedKeys)) {
-        placeWatcher(watcher, minRev);
-      }
-    }
+    notifications.add(
+        synced.watchers(),
+        watcher -> {
+          long minRev = Math.max(watcher.minRev(), from);
+          if (watcher.isActive()
+              && minRev <= notifiedRevision
+              && watcher.spec.range().intersects(changedKeys)) {
+            placeWatcher(watcher, minRev);
+          }
+        });
   }
 
   /** Ends a watcher after a cancel request or the close of its stream. Queues no response. */
@@ -148,7 +189,8 @@ final class WatcherRegistry {
         .sendQueue()
         .enqueueTerminal(
             watcher.queue(),
-            new WatchMessage.Compacted(watcher.id, compactRevision, watchHistory.revision()));
+            new WatchMessage.Compacted(
+                watcher.id, watchHistory.compactRevision(), watchHistory.revision()));
   }
 
   /** Cancels a watcher; its client gets the reason after the events that are already queued. */
@@ -169,9 +211,7 @@ final class WatcherRegistry {
     watcher.setState(to);
     counters.onStateChange(watcher.stream.client(), from, to);
     watcher.stream.watchers.onStateChange(watcher, from, to);
-    if (to == WatcherState.ENDED) {
-      watcher.stream.onWatcherEnded();
-    }
+    watcher.wasSynced |= to == WatcherState.SYNCED;
     addToGroup(watcher);
   }
 

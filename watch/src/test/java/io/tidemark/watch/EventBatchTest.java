@@ -55,7 +55,7 @@ final class EventBatchTest {
   @Test
   void fragmentDoesNotRetainEarlierFragments() {
     WatchTestHarness harness = new WatchTestHarness(WatchTestHarness.SMALL_LIMITS);
-    WatchStream stream = harness.store.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
+    WatchStream stream = harness.newStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
     stream.create(
         new WatchSpec(
             WatchTestHarness.range("a", "c"),

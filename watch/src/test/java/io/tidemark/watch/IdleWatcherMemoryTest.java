@@ -37,7 +37,7 @@ final class IdleWatcherMemoryTest {
     WatchTestHarness harness = new WatchTestHarness(WatchLimits.defaults());
     List<WatchStream> streams = new ArrayList<>();
     for (int i = 0; i < STREAMS; i++) {
-      streams.add(harness.store.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {}));
+      streams.add(harness.newStream("", WatchAuthorizer.ALLOW_ALL, () -> {}));
     }
     long before = usedHeapBytes();
     for (int i = 0; i < WATCHERS; i++) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.checker.EventLog;
+import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.history.EventFilter;
 import io.tidemark.mvcc.history.RevisionFragment;
 import io.tidemark.mvcc.model.Change;
@@ -141,10 +142,22 @@ final class InMemoryWatchHistory implements WatchHistory {
 
   @Override
   public Snapshot openSnapshot() {
+    return openSnapshot(revision, compactRevision);
+  }
+
+  @Override
+  public Snapshot openSnapshot(ReadView view) {
+    throw new UnsupportedOperationException();
+  }
+
+  private Snapshot openSnapshot(long at, long compactedAt) {
     openSnapshots++;
-    long at = revision;
-    long compactedAt = compactRevision;
     return new Snapshot() {
+      @Override
+      public Snapshot duplicate() {
+        return openSnapshot(at, compactedAt);
+      }
+
       @Override
       public long revision() {
         return at;

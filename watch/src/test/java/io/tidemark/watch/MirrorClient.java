@@ -59,7 +59,7 @@ final class MirrorClient {
   }
 
   private WatchStream connect() {
-    WatchStream opened = harness.store.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
+    WatchStream opened = harness.newStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
     opened.setFlow(flow);
     opened.allowUnrequestedFragments();
     opened.create(

@@ -36,6 +36,7 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
   private final int shards;
   private final LongSupplier nanoClock;
   private final List<VerifyingWatchClient> clients = new ArrayList<>();
+  private final UnusedEventLoops loops;
   private MvccStore store;
   private WatchableStore watch;
   private int snapshotInstalls;
@@ -46,21 +47,25 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
     this.log = log;
     this.limits = limits;
     this.shards = shards;
+    this.loops = new UnusedEventLoops(shards);
     this.nanoClock = nanoClock;
     this.store = MvccStore.open(directory.resolve("0"), MvccLimits.defaults());
     this.watch = newWatch();
   }
 
   private WatchableStore newWatch() {
-    return new WatchableStore(
-        "test",
-        history(),
-        limits,
-        shards,
-        nanoClock,
-        error -> {
-          throw new AssertionError(error);
-        });
+    WatchableStore created =
+        new WatchableStore(
+            "test",
+            history(),
+            limits,
+            shards,
+            nanoClock,
+            error -> {
+              throw new AssertionError(error);
+            });
+    created.shard(loops.first());
+    return created;
   }
 
   @Override
@@ -88,7 +93,8 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
   }
 
   VerifyingWatchClient newClient(InMemoryWatchHistory model) {
-    VerifyingWatchClient client = new VerifyingWatchClient(model, history(), watch, () -> {});
+    VerifyingWatchClient client =
+        new VerifyingWatchClient(model, history(), watch, loops.next(), () -> {});
     clients.add(client);
     return client;
   }
@@ -118,6 +124,7 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
       return;
     }
     Entry entry = log.get(index);
+    store.setCompactionHandler(watch::onCompaction);
     try (WriteTxn batch = store.begin(1, index)) {
       entry.commands().forEach(ops -> applyCommand(batch, ops));
       if (entry.compact() > 0) {
@@ -128,7 +135,7 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
       watch.notify(batches);
     }
     if (entry.compact() > 0) {
-      watch.onCompaction(entry.compact());
+
       awaitPhysicalCompaction(entry.compact());
     }
   }
@@ -232,6 +239,7 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
         List.of(end.streams(), end.watchers(), end.synced(), end.unsynced(), end.victims()),
         () -> "gauges are not zero after all streams closed: " + end);
     assertEquals(0, end.queuedBytes());
+    assertEquals(0, store.openViews());
     assertEquals(0, end.pendingEvents());
   }
 

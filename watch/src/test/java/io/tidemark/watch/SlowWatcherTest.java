@@ -63,8 +63,8 @@ final class SlowWatcherTest {
     assertEquals(
         List.of(
             "created 0 @54",
-            // Two small catch-up batches are queued together and coalesced.
-            "events 0 @10 x18",
+            "events 0 @6 x10",
+            "events 0 @10 x8",
             "events 0 @11 x1",
             "events 0 @12 x1",
             "events 0 @13 x1",
@@ -84,13 +84,12 @@ final class SlowWatcherTest {
     harness.putRepeatedly("a", 3);
     harness.put("b", "1");
     harness.stepDispatcher();
-    assertEquals("events 1 @5 x1", stream.read());
-    assertEquals("events 0 @5 x3", stream.read());
+    assertEquals(List.of("events 0 @5 x3", "events 1 @5 x1"), stream.readAll());
     harness.checkComplete();
   }
 
   @Test
-  void queuedBatchesAreCoalescedUpToLimit() {
+  void batchesOfASlowClientAreMergedUpToLimit() {
     WatchTestHarness harness = new WatchTestHarness(WatchLimits.defaults());
     VerifyingWatchClient client = harness.newClient();
     client.create(WatchTestHarness.watch(A, 0));
@@ -101,12 +100,11 @@ final class SlowWatcherTest {
     }
     client.progress();
     harness.runUntilIdle();
-    harness.put("a", "1");
+    harness.putRepeatedly("a", 200);
     harness.runUntilIdle();
-    harness.put("a", "2");
-    harness.runUntilIdle();
+    harness.advanceClock(Duration.ofSeconds(1));
     assertEquals(
-        List.of("events 0 @4 x3", "events 0 @6 x2", "progress -1 @6", "events 0 @8 x2"),
+        List.of("events 0 @4 x3", "events 0 @6 x2", "progress -1 @6", "events 0 @206 x200"),
         client.readAll());
   }
 
@@ -348,13 +346,16 @@ final class SlowWatcherTest {
     harness.put("a", "x".repeat(5_000));
     harness.put("a", "1");
     harness.compact(4); // Compact before the dispatcher runs.
+    harness.stepDispatcher();
+    harness.stepDispatcher();
+    assertEquals(1, harness.store.stats().unsynced());
     harness.runUntilIdle();
     assertEquals(
-        List.of("compacted 0 4", "events 1 @2 x1", "events 2 @2 x1"),
+        List.of("events 0 @3 x1", "events 0 @4 x1", "events 1 @2 x1", "events 2 @2 x1"),
         stream.readAll().stream().sorted().toList());
     harness.put("b", "2");
     harness.checkComplete();
-    assertEquals(2, harness.store.stats().synced());
+    assertEquals(3, harness.store.stats().synced());
   }
 
   /** One revision deletes ten keys, and the memory limit fits only one of their previous values. */
@@ -556,6 +557,7 @@ final class SlowWatcherTest {
     harness.putRepeatedly("a", 100);
     harness.runUntilIdle();
     harness.compact(101);
+    harness.advanceClock(Duration.ofSeconds(30));
     harness.runUntilIdle();
     assertEquals(1, harness.store.stats().watchers());
     // Events queued before the compaction are still delivered, followed by the cancellation.

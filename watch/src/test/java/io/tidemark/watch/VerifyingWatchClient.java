@@ -18,6 +18,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -74,13 +75,23 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
    */
   private volatile boolean readable;
 
+  /** The member's revision at each unanswered progress request that etcd would answer. */
+  private final Deque<Long> pendingProgress = new ArrayDeque<>();
+
+  /** The header revision of each response with events. */
+  final List<Long> responseRevisions = new ArrayList<>();
+
   private long fragmentedWatchId = -1;
   private long lastProgressAll;
   private long highestProgress;
   int compactCancels;
 
-  VerifyingWatchClient(InMemoryWatchHistory model, WatchableStore store, Runnable onOutbound) {
-    this(model, model, store, onOutbound);
+  VerifyingWatchClient(
+      InMemoryWatchHistory model,
+      WatchableStore store,
+      ScheduledExecutorService loop,
+      Runnable onOutbound) {
+    this(model, model, store, loop, onOutbound);
   }
 
   /**
@@ -88,11 +99,16 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
    * values.
    */
   VerifyingWatchClient(
-      InMemoryWatchHistory model, WatchHistory member, WatchableStore store, Runnable onOutbound) {
+      InMemoryWatchHistory model,
+      WatchHistory member,
+      WatchableStore store,
+      ScheduledExecutorService loop,
+      Runnable onOutbound) {
     this.model = model;
     this.member = member;
     this.stream =
         store.newWatchStream(
+            loop,
             "test",
             WatchAuthorizer.ALLOW_ALL,
             () -> {
@@ -116,6 +132,9 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
   }
 
   void progress() {
+    if (stream.watchers.answersProgressRequest(member.revision())) {
+      pendingProgress.add(member.revision());
+    }
     stream.requestProgressAll();
   }
 
@@ -171,6 +190,10 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
 
   /** Asserts that no response or event is missing. Call only when the store is idle. */
   void checkComplete() {
+    if (watchers.values().stream()
+        .allMatch(watcher -> watcher.spec.startRevision() <= member.revision())) {
+      assertEquals(0, pendingProgress.size(), "progress requests without a response");
+    }
     assertTrue(
         pendingCreates.isEmpty(), () -> "create requests without a response: " + pendingCreates);
     watchers.forEach(
@@ -277,6 +300,7 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
             "watcher " + id + " from " + watcher.nextRevision + " to header " + message.revision());
     assertTrue(!expected.isEmpty(), "empty event batch");
     recorder.events(message, watcher.fragments);
+    message.responses().forEach(response -> responseRevisions.add(response.revision()));
     watcher.events.addAll(watcher.fragments);
     watcher.fragments.clear();
     watcher.nextRevision = message.revision() + 1;
@@ -294,6 +318,9 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
       assertEquals(
           highestProgress, revision, "stream-wide progress is below an earlier progress revision");
       lastProgressAll = revision;
+      assertTrue(
+          revision >= requirePresent(pendingProgress.poll(), "unrequested progress"),
+          "progress is below the revision at request time");
       watchers.values().stream()
           .filter(watcher -> watcher.compactRevision == 0)
           .forEach(watcher -> checkBookmark(watcher, revision));

@@ -12,20 +12,20 @@ import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests watches with real threads: a writer, the dispatcher, the catch-up workers and a transport.
- */
+/** Tests watches with real threads: a writer, the event loops and the catch-up workers. */
 final class WatchConcurrencyTest {
   private static final int WRITES = 10_000;
 
   @ParameterizedTest(name = "{0} shards")
   @ValueSource(ints = {1, 4})
-  void everyStreamSeesEverythingInOrder(int shards) throws InterruptedException {
+  void everyStreamSeesEverythingInOrder(int shards) throws Exception {
     InMemoryWatchHistory model = new InMemoryWatchHistory();
     AtomicReference<Throwable> fatalError = new AtomicReference<>();
     WatchLimits limits =
@@ -41,16 +41,25 @@ final class WatchConcurrencyTest {
             Duration.ofMillis(1));
     WatchableStore store =
         new WatchableStore("test", model, limits, shards, System::nanoTime, fatalError::set);
-    ExecutorService transport =
-        Executors.newFixedThreadPool(2, task -> new Thread(task, "tidemark-test-transport"));
+    List<ScheduledExecutorService> loops =
+        Stream.generate(Executors::newSingleThreadScheduledExecutor).limit(shards).toList();
     List<Reader> readers = new ArrayList<>();
     try (store) {
       store.start();
       for (int i = 0; i < 8; i++) {
-        Reader reader = new Reader(model, store, transport);
-        readers.add(reader);
-        reader.client.create(WatchTestHarness.watch(WatchTestHarness.key("k" + i % 4), 1));
-        reader.client.create(WatchTestHarness.watch(WatchTestHarness.range("k", "l"), i % 2));
+        ScheduledExecutorService loop = loops.get(i % shards);
+        int n = i;
+        readers.add(
+            loop.submit(
+                    () -> {
+                      Reader reader = new Reader(model, store, loop);
+                      reader.client.create(
+                          WatchTestHarness.watch(WatchTestHarness.key("k" + n % 4), 1));
+                      reader.client.create(
+                          WatchTestHarness.watch(WatchTestHarness.range("k", "l"), n % 2));
+                      return reader;
+                    })
+                .get());
       }
       for (int i = 0; i < WRITES; i++) {
         store.notify(
@@ -80,17 +89,18 @@ final class WatchConcurrencyTest {
       }
       readers.forEach(reader -> assertNull(reader.failure.get()));
       readers.forEach(reader -> reader.client.checkComplete());
-      readers.forEach(reader -> reader.client.stream().close());
+      for (Reader reader : readers) {
+        reader.transport.submit(reader.client.stream()::close).get();
+      }
     } finally {
-      transport.shutdown();
-      assertTrue(transport.awaitTermination(10, TimeUnit.SECONDS));
+      loops.forEach(ExecutorService::shutdownNow);
     }
     assertNull(fatalError.get());
     assertEquals(0, store.stats().queuedBytes());
     assertEquals(0, store.stats().streams());
   }
 
-  /** Polls a stream on the transport's threads, one task at a time, whenever the stream signals. */
+  /** Polls a stream on its event loop whenever the stream signals. */
   private static final class Reader {
     private final VerifyingWatchClient client;
     private final ExecutorService transport;
@@ -98,9 +108,9 @@ final class WatchConcurrencyTest {
     private final CountDownLatch done = new CountDownLatch(1);
     private volatile long until = Long.MAX_VALUE;
 
-    Reader(InMemoryWatchHistory model, WatchableStore store, ExecutorService transport) {
+    Reader(InMemoryWatchHistory model, WatchableStore store, ScheduledExecutorService transport) {
       this.transport = transport;
-      this.client = new VerifyingWatchClient(model, store, this::onOutbound);
+      this.client = new VerifyingWatchClient(model, store, transport, this::onOutbound);
     }
 
     private void onOutbound() {

@@ -121,8 +121,7 @@ final class WatchCreateTest {
     harness.putRepeatedly("a", 3);
     stream.create(WatchTestHarness.watch(A, 0));
     harness.put("a", "next");
-    // The dispatcher handles the request when revision 5 is readable.
-    assertEquals(List.of("created 0 @5"), responses());
+    assertEquals(List.of("created 0 @4", "events 0 @5 x1"), responses());
     harness.put("a", "6");
     assertEquals(List.of("events 0 @6 x1"), responses());
   }
@@ -142,7 +141,7 @@ final class WatchCreateTest {
   void futureWatcherGetsNoEventsBeforeItsStartRevision() {
     stream.create(WatchTestHarness.watch(A, 5));
     harness.putRepeatedly("a", 3);
-    assertEquals(List.of("created 0 @4"), responses());
+    assertEquals(List.of("created 0 @1"), responses());
     harness.putRepeatedly("a", 2);
     assertEquals(List.of("events 0 @6 x2"), responses());
   }
@@ -203,7 +202,7 @@ final class WatchCreateTest {
   void halfClosedStreamFinishesWithItsLastWatcher() {
     harness.putRepeatedly("a", 5);
     harness.compact(4);
-    WatchStream halfClosed = harness.store.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
+    WatchStream halfClosed = harness.newStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
     halfClosed.create(WatchTestHarness.watch(A, 1));
     stream.create(WatchTestHarness.watch(A, 0));
     harness.runUntilIdle();
@@ -265,7 +264,7 @@ final class WatchCreateTest {
     stream.create(WatchTestHarness.watch(A, 0));
     harness.runUntilIdle();
     assertEquals("created 1 @9", stream.read());
-    assertEquals("events 0 @9 x8", stream.read());
+    assertEquals(List.of("events 0 @6 x5", "events 0 @9 x3"), stream.readAll());
   }
 
   @Test
@@ -325,9 +324,9 @@ final class WatchCreateTest {
         new InMemoryWatchHistory.Op("d", big),
         new InMemoryWatchHistory.Op("e", big));
     harness.runUntilIdle();
-    // Five events of 201 bytes are split into fragments below 600 bytes.
+    // Five events of 198 bytes are split into fragments below 600 bytes.
     assertEquals(
-        List.of("events 2 @2 x5", "fragment 1 x2", "fragment 1 x2", "events 1 @2 x5"), responses());
+        List.of("fragment 1 x2", "fragment 1 x2", "events 1 @2 x5", "events 2 @2 x5"), responses());
   }
 
   @Test

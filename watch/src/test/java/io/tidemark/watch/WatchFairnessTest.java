@@ -40,7 +40,7 @@ final class WatchFairnessTest {
         WatchTestHarness.withOptions(
             WatchSpec.of(A, start), MirrorClient.options(priority, false, false));
     for (int i = 0; i < streams; i++) {
-      WatchStream stream = harness.store.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
+      WatchStream stream = harness.newStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
       stream.setFlow(new Flow(account, Priority.LOW)); // Its watchers raise the priority.
       for (int j = 0; j < watchersPerStream; j++) {
         stream.create(spec);
@@ -105,11 +105,27 @@ final class WatchFairnessTest {
   }
 
   @Test
-  void createRequestOvertakesThoseOfAClientWithManyStreams() {
-    ClientAccount busy = watch(harness, Priority.NORMAL, 100, 64, 0);
-    ClientAccount quiet = watch(harness, Priority.NORMAL, 1, 1, 0);
-    harness.stepDispatcher();
-    assertEquals(1, quiet.get(Usage.SYNCED_WATCHERS));
-    assertEquals(1_024, busy.get(Usage.SYNCED_WATCHERS));
+  void fanOutAndCloseAreSpreadOverIterations() {
+    WatchTestHarness roomy = new WatchTestHarness(WatchLimits.defaults());
+    VerifyingWatchClient client = roomy.newClient();
+    for (int i = 0; i < 3_000; i++) {
+      client.create(WatchTestHarness.watch(WatchTestHarness.key("a"), 0));
+    }
+    roomy.runAndRead();
+    roomy.put("a", "1");
+    roomy.stepDispatcher();
+    assertEquals(1_024, client.readAll().size());
+
+    // Requests that arrive in between neither miss nor overtake the remaining events.
+    client.progress();
+    client.cancel(0);
+    client.cancel(2_000);
+    client.create(WatchTestHarness.watch(WatchTestHarness.key("a"), 2));
+    roomy.restoreNewerSnapshot("a", 1);
+    roomy.checkComplete();
+
+    client.stream().close();
+    roomy.stepDispatcher();
+    assertEquals(2_999 - 1_024, roomy.store.stats().watchers());
   }
 }

@@ -146,7 +146,7 @@ final class WatchOptionsTest {
   @Test
   void keysOnlyWatchersShareTheirEvents() {
     WatchOptions keysOnly = MirrorClient.options(Priority.NORMAL, false, true);
-    WatchStream stream = harness.store.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
+    WatchStream stream = harness.newStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
     stream.create(WatchTestHarness.withOptions(WatchSpec.of(ALL, 0), keysOnly));
     stream.create(
         WatchTestHarness.withOptions(WatchSpec.of(WatchTestHarness.key("a"), 0), keysOnly));

@@ -12,7 +12,7 @@ final class WatchPermissionCheckerTest {
   private final WatchTestHarness harness = new WatchTestHarness(WatchTestHarness.SMALL_LIMITS);
   private boolean permitted = true;
   private final WatchStream stream =
-      harness.store.newWatchStream("client", range -> permitted ? null : "denied", () -> {});
+      harness.newStream("client", range -> permitted ? null : "denied", () -> {});
 
   private void revoke() {
     permitted = false;
@@ -55,9 +55,9 @@ final class WatchPermissionCheckerTest {
   }
 
   @Test
-  void revocationRejectsQueuedCreateRequest() {
-    stream.create(WatchTestHarness.watch(WatchTestHarness.key("a"), 0));
+  void revocationRejectsTheNextCreateRequest() {
     revoke();
+    stream.create(WatchTestHarness.watch(WatchTestHarness.key("a"), 0));
     harness.put("a", "after");
     assertEquals(List.of("Rejected"), received());
   }

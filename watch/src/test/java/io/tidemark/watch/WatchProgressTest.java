@@ -4,10 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests requested and periodic progress notifications. */
@@ -46,16 +50,15 @@ final class WatchProgressTest {
   }
 
   @Test
-  void progressReportsNotifiedRevisionDuringWrites() {
+  void progressCoversRevisionsThatAreReadableButNotNotified() {
     stream.create(WatchTestHarness.watch(A, 0));
     responses();
     harness.put("b", "1");
-    harness.stepDispatcher();
+    RevisionBatch unpublished = harness.model.write(List.of(new InMemoryWatchHistory.Op("a", "1")));
     stream.progress();
-    // This revision is published, but not yet dispatched when the request is handled.
-    harness.put("b", "2");
-    harness.stepDispatcher();
-    assertEquals("progress -1 @2", stream.read());
+    assertEquals(List.of(), responses());
+    harness.store.notify(List.of(Objects.requireNonNull(unpublished)));
+    assertEquals(List.of("events 0 @3 x1", "progress -1 @3"), responses());
   }
 
   @Test
@@ -146,7 +149,7 @@ final class WatchProgressTest {
   }
 
   @Test
-  void unreadProgressResponsesAreCoalesced() {
+  void everyRequestIsAnswered() {
     stream.create(WatchTestHarness.watch(A, 0));
     responses();
     for (int i = 0; i < 50; i++) {
@@ -155,11 +158,13 @@ final class WatchProgressTest {
       stream.progress();
       harness.stepDispatcher();
     }
-    assertEquals(List.of("progress -1 @51"), responses());
+    assertEquals(
+        IntStream.rangeClosed(2, 51).mapToObj(revision -> "progress -1 @" + revision).toList(),
+        responses());
   }
 
   @Test
-  void unreadProgressResponsesBehindEventsAreCoalesced() {
+  void everyRequestBehindEventsIsAnswered() {
     stream.create(WatchTestHarness.watch(A, 0));
     responses();
     harness.put("a", "1");
@@ -169,11 +174,12 @@ final class WatchProgressTest {
       stream.progress();
       harness.stepDispatcher();
     }
-    assertEquals(List.of("events 0 @3 x1", "progress -1 @52"), responses());
+    assertEquals("events 0 @3 x1", stream.read());
+    assertEquals(Collections.nCopies(50, "progress -1 @52"), responses());
   }
 
   @Test
-  void queuedProgressAllIsDroppedWhenWatcherIsCreated() {
+  void queuedProgressAllWaitsForANewWatcher() {
     harness.put("b", "old");
     harness.runUntilIdle();
     stream.create(WatchTestHarness.watch(A, 0));
@@ -183,7 +189,8 @@ final class WatchProgressTest {
     stream.progress();
     // This watcher's event at revision 2 follows its created response.
     stream.create(WatchTestHarness.watch(B, 1));
-    assertEquals(List.of("created 1 @3", "events 0 @3 x1", "events 1 @3 x1"), responses());
+    assertEquals(
+        List.of("created 1 @3", "events 0 @3 x1", "events 1 @3 x1", "progress -1 @3"), responses());
   }
 
   @Test

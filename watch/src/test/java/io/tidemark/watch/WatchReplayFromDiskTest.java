@@ -23,11 +23,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that catching up from disk yields the same events as a synced watcher receives, across
@@ -40,6 +45,7 @@ final class WatchReplayFromDiskTest {
   private MvccStore store;
   private WatchableStore watch;
   private WatchShard shard;
+  private final ScheduledExecutorService unusedLoop = Executors.newScheduledThreadPool(0);
   private long index;
 
   @BeforeEach
@@ -72,7 +78,8 @@ final class WatchReplayFromDiskTest {
             error -> {
               throw new AssertionError(error);
             });
-    shard = watch.shards().get(0);
+    shard = watch.shard(unusedLoop);
+    store.setCompactionHandler(watch::onCompaction);
   }
 
   @AfterEach
@@ -97,7 +104,6 @@ final class WatchReplayFromDiskTest {
 
   private void compact(long revision) {
     apply(entry -> entry.compact(revision));
-    watch.onCompaction(revision);
   }
 
   /** Writes entries of up to three random commands over a few keys. */
@@ -145,7 +151,8 @@ final class WatchReplayFromDiskTest {
   }
 
   private List<Event> replay(WatchSpec spec) throws InvalidProtocolBufferException {
-    try (WatchStream stream = watch.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {})) {
+    try (WatchStream stream =
+        watch.newWatchStream(unusedLoop, "", WatchAuthorizer.ALLOW_ALL, () -> {})) {
       stream.create(spec);
       return readAll(stream);
     }
@@ -161,7 +168,8 @@ final class WatchReplayFromDiskTest {
         List.of(ALL, WatchTestHarness.key("key3"), WatchTestHarness.range("key2", "key5"))) {
       for (boolean prevKv : List.of(false, true)) {
         long start = store.revision() + 1;
-        WatchStream live = watch.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
+        WatchStream live =
+            watch.newWatchStream(unusedLoop, "", WatchAuthorizer.ALLOW_ALL, () -> {});
         live.create(spec(range, 0, prevKv));
         readAll(live);
         write(new Random(7), 40);
@@ -208,19 +216,66 @@ final class WatchReplayFromDiskTest {
   }
 
   @Test
-  void cancelsCompactedWatcherBeforeCompactionIsSignaled() {
+  void taskThatRunsBeforeTheCompactionIsSignaledIsRepeated() throws Exception {
     write(new Random(5), 60);
-    while (shard.stepDispatcher() > 0) {}
-    WatchStream stream = watch.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
-    stream.create(spec(ALL, 5, false));
+    List<Event> expected = replay(spec(ALL, 5, true));
+    WatchStream stream = watch.newWatchStream(unusedLoop, "", WatchAuthorizer.ALLOW_ALL, () -> {});
+    stream.create(spec(ALL, 5, true));
     shard.stepDispatcher(); // This submits a catch-up task.
-    apply(entry -> entry.compact(10));
-    shard.stepCatchUpWorker();
-    shard.stepDispatcher();
-    assertEquals(new WatchMessage.Created(0, store.revision()), stream.poll());
-    assertEquals(new WatchMessage.Compacted(0, 10, store.revision()), stream.poll());
-    watch.onCompaction(10);
-    while (shard.stepDispatcher() + shard.stepCatchUpWorker() > 0) {}
-    assertEquals(null, stream.poll());
+    store.setCompactionHandler(
+        (view, revision) -> {
+          shard.stepCatchUpWorker();
+          shard.stepDispatcher();
+          watch.onCompaction(view, revision);
+        });
+    compact(10);
+    assertEquals(expected, readAll(stream));
+  }
+
+  /** The deletion exceeds the ring, and the history is gone from disk before the watcher reads. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void largeRevisionSurvivesCompactions(boolean inOneEntry) throws Exception {
+    ByteString value = ByteString.copyFrom(new byte[8_000]);
+    List<ByteString> keys =
+        IntStream.range(100, 300).mapToObj(i -> WatchTestHarness.bytes("key" + i)).toList();
+    apply(
+        entry -> {
+          keys.forEach(key -> entry.put(key, value, 0));
+          entry.finishCommand();
+        });
+    WatchStream stream = watch.newWatchStream(unusedLoop, "", WatchAuthorizer.ALLOW_ALL, () -> {});
+    stream.create(spec(ALL, 0, true));
+    Consumer<WriteTxn> delete =
+        entry -> {
+          entry.deleteRange(ALL, kv -> {});
+          entry.finishCommand();
+        };
+    Consumer<WriteTxn> put =
+        entry -> {
+          entry.put(keys.get(0), value, 0);
+          entry.finishCommand();
+        };
+    if (inOneEntry) {
+      apply(delete.andThen(put).andThen(entry -> entry.compact(4)));
+    } else {
+      apply(delete);
+      apply(put);
+      compact(4);
+    }
+    for (int revision = 5; revision <= 7; revision++) {
+      apply(put);
+      compact(revision);
+    }
+    store.defragment().get();
+
+    List<Event> events = readAll(stream);
+
+    assertEquals(keys, events.stream().limit(200).map(event -> event.getKv().getKey()).toList());
+    events.subList(0, 200).forEach(event -> assertEquals(value, event.getPrevKv().getValue()));
+    assertEquals(
+        List.of(4L, 5L, 6L, 7L),
+        events.stream().skip(200).map(event -> event.getKv().getModRevision()).toList());
+    assertEquals(0, store.openViews());
   }
 }

@@ -37,8 +37,7 @@ final class WatchShardTest {
     AtomicBoolean permitted = new AtomicBoolean(true);
     for (int i = 0; i < 2; i++) {
       harness
-          .store
-          .newWatchStream("client", range -> permitted.get() ? null : "denied", () -> {})
+          .newStream("client", range -> permitted.get() ? null : "denied", () -> {})
           .create(WatchTestHarness.watch(A, 0));
     }
     harness.runUntilIdle();

@@ -128,7 +128,8 @@ final class WatchSimulationTest {
       switch (random.nextInt(6)) {
         case 0 -> compact();
         case 1 -> restore();
-        case 2 -> harness.advanceClock(Duration.ofMillis(random.nextInt(400)));
+        case 2 ->
+            harness.advanceClock(Duration.ofMillis(random.nextInt(400 << random.nextInt(11))));
         case 3 -> openStream();
         case 4 -> close();
         default -> harness.runUntilIdle();

@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import io.tidemark.checker.EventLog;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RevisionBatch;
+import io.tidemark.watch.history.WatchHistory;
+import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
@@ -24,6 +26,7 @@ final class WatchTestHarness {
   final WatchLimits limits;
   final InMemoryWatchHistory model;
   final WatchableStore store;
+  private final UnusedEventLoops loops;
   private final List<VerifyingWatchClient> clients = new ArrayList<>();
   private long now = Long.MAX_VALUE - 1_000; // Start just before the nanosecond clock overflows.
 
@@ -48,10 +51,16 @@ final class WatchTestHarness {
             error -> {
               throw new AssertionError(error);
             });
+    this.loops = new UnusedEventLoops(shards);
+    store.shard(loops.first());
+  }
+
+  WatchStream newStream(String owner, WatchAuthorizer authorizer, Runnable onOutbound) {
+    return store.newWatchStream(loops.next(), owner, authorizer, onOutbound);
   }
 
   VerifyingWatchClient newClient() {
-    VerifyingWatchClient client = new VerifyingWatchClient(model, store, () -> {});
+    VerifyingWatchClient client = new VerifyingWatchClient(model, store, loops.next(), () -> {});
     clients.add(client);
     return client;
   }
@@ -84,8 +93,10 @@ final class WatchTestHarness {
   }
 
   void compact(long revision) {
-    model.compact(revision);
-    store.onCompaction(revision);
+    try (WatchHistory.Snapshot uncompacted = model.openSnapshot()) {
+      model.compact(revision);
+      store.retain(uncompacted::duplicate, revision);
+    }
   }
 
   /** Simulates the install of a snapshot that is ahead by {@code revisions} puts of one key. */

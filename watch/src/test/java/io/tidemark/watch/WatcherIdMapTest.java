@@ -20,7 +20,7 @@ final class WatcherIdMapTest {
   @Test
   void clientChosenIdsAreEvenlyDistributed() {
     WatchTestHarness harness = new WatchTestHarness(WatchTestHarness.SMALL_LIMITS);
-    WatchStream stream = harness.store.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
+    WatchStream stream = harness.newStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
     WatchSpec spec = WatchTestHarness.watch(WatchTestHarness.key("a"), 0);
     List<LongUnaryOperator> choices =
         List.of(x -> x, x -> x << 32, x -> (x << 32) | x, x -> x * 0x9E3779B97F4A7C15L);
@@ -38,7 +38,7 @@ final class WatcherIdMapTest {
   @Test
   void behavesLikeHashMap() {
     WatchTestHarness harness = new WatchTestHarness(WatchTestHarness.SMALL_LIMITS);
-    WatchStream stream = harness.store.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
+    WatchStream stream = harness.newStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
     WatchSpec spec = WatchTestHarness.watch(WatchTestHarness.key("a"), 0);
     for (int seed = 1; seed <= 50; seed++) {
       Random random = new Random(seed);

@@ -112,7 +112,7 @@ final class WatcherListerTest {
   @Test
   void allocatesNothingForWatchersThatAreNotReported() {
     int watchers = 30_000;
-    WatchStream stream = harness.store.newWatchStream("test", WatchAuthorizer.ALLOW_ALL, () -> {});
+    WatchStream stream = harness.newStream("test", WatchAuthorizer.ALLOW_ALL, () -> {});
     for (int i = 0; i < watchers; i++) {
       stream.create(
           watch(i % 2 == 0 ? key("k" + i) : KeyRange.prefix(bytes("k" + i)), 100_000L - i));

@@ -46,12 +46,9 @@ public record ThreadCounts(int processors) {
     return processors;
   }
 
-  /**
-   * Returns the number of watch dispatchers, each of which has two catch-up threads. It grows
-   * slowly, because the apply thread wakes every dispatcher for each Raft entry.
-   */
-  public int watchDispatchers() {
-    return clamp(processors / 4, 1, 8);
+  /** Returns the number of threads that read history for unsynced watchers. */
+  public int watchCatchUpThreads() {
+    return 2 * clamp(processors / 4, 1, 8);
   }
 
   /** Returns RocksDB's {@code max_background_jobs}: its concurrent flushes and compactions. */

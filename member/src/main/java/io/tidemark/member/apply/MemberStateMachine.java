@@ -55,7 +55,6 @@ public final class MemberStateMachine implements ReplicatedStateMachine {
     }
     if (entry.compactRevision() != 0) {
       Failpoint.AFTER_COMPACT.hit();
-      watchableStore.onCompaction(entry.compactRevision());
     }
     listener.onApplied(entry, index, bytes, startNanos, endNanos);
   }

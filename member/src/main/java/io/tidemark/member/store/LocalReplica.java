@@ -40,6 +40,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.ObjLongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -67,6 +68,7 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
   private final CommandReporter reporter =
       new CommandReporter(
           new OperationHistograms((op, success) -> applyDurations.labels(op, success, "v3")));
+  private ObjLongConsumer<ReadView> compactionHandler = (view, revision) -> {};
   private volatile MvccStore store;
   private volatile KvStateMachine stateMachine;
   private volatile List<Member> members = List.of();
@@ -119,6 +121,12 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
       loadMembers();
     }
     return applied;
+  }
+
+  /** See {@link MvccStore#setCompactionHandler}. Must be called before the first entry. */
+  public void setCompactionHandler(ObjLongConsumer<ReadView> handler) {
+    compactionHandler = handler;
+    store.setCompactionHandler(handler);
   }
 
   private void loadMembers() {
@@ -221,6 +229,7 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
     stateMachine =
         new KvStateMachine(
             restored, initialCluster, authStore, SupportedLevels.OF_PROCESS, counters, reporter);
+    restored.setCompactionHandler(compactionHandler);
     store = restored;
     loadMembers();
     old.close();

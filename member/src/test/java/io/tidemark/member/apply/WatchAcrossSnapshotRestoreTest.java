@@ -30,11 +30,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -52,6 +57,7 @@ class WatchAcrossSnapshotRestoreTest {
   @TempDir Path directory;
 
   private final MetricRegistry metrics = new MetricRegistry();
+  private final ScheduledExecutorService loop = Executors.newSingleThreadScheduledExecutor();
   private TestReplica ahead;
   private TestReplica behind;
   private WatchableStore watch;
@@ -87,6 +93,7 @@ class WatchAcrossSnapshotRestoreTest {
   void close() {
     blocker.release();
     watch.close();
+    loop.shutdownNow();
     ahead.replica.close();
     behind.replica.close();
   }
@@ -174,6 +181,18 @@ class WatchAcrossSnapshotRestoreTest {
     return last;
   }
 
+  private WatchStream newStream(Runnable onOutbound) {
+    return CompletableFuture.supplyAsync(
+            () -> watch.newWatchStream(loop, "", WatchAuthorizer.ALLOW_ALL, onOutbound), loop)
+        .join();
+  }
+
+  private @Nullable WatchMessage poll(WatchStream stream) {
+    return CompletableFuture.supplyAsync(() -> Optional.ofNullable(stream.poll()), loop)
+        .join()
+        .orElse(null);
+  }
+
   private void putOnBoth(ByteString key) {
     ahead.apply(key);
     behind.publish(key);
@@ -225,7 +244,7 @@ class WatchAcrossSnapshotRestoreTest {
     }
   }
 
-  /** A watch stream with one watcher. Each accessor first drains the stream on the test thread. */
+  /** A watch stream with one watcher. Each accessor first drains the stream . */
   private final class WatchReader {
     private final WatchStream stream;
     private final List<Long> revisions = new ArrayList<>();
@@ -233,8 +252,8 @@ class WatchAcrossSnapshotRestoreTest {
     private boolean created;
 
     WatchReader(WatchSpec spec) {
-      stream = watch.newWatchStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
-      stream.create(spec);
+      stream = newStream(() -> {});
+      loop.execute(() -> stream.create(spec));
       WatchAcrossSnapshotRestoreTest.await(
           "created",
           () -> {
@@ -259,7 +278,7 @@ class WatchAcrossSnapshotRestoreTest {
     }
 
     private void read() {
-      for (WatchMessage message = stream.poll(); message != null; message = stream.poll()) {
+      for (WatchMessage message = poll(stream); message != null; message = poll(stream)) {
         if (message instanceof WatchMessage.Events events) {
           events.events().stream().map(EncodedEvent::revision).forEach(revisions::add);
         } else if (message instanceof WatchMessage.Compacted compacted) {
@@ -282,12 +301,12 @@ class WatchAcrossSnapshotRestoreTest {
     private volatile boolean blocking;
 
     DispatcherBlocker() {
-      stream = watch.newWatchStream("", WatchAuthorizer.ALLOW_ALL, this::onReady);
-      stream.create(WatchSpec.of(KeyRange.single(BLOCKER_KEY), 0));
+      stream = newStream(this::onReady);
+      loop.execute(() -> stream.create(WatchSpec.of(KeyRange.single(BLOCKER_KEY), 0)));
     }
 
     boolean created() {
-      return stream.poll() instanceof WatchMessage.Created && stream.poll() == null;
+      return poll(stream) instanceof WatchMessage.Created && poll(stream) == null;
     }
 
     void block() {

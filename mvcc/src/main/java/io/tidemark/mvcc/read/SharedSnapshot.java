@@ -4,6 +4,7 @@ import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.StoreState;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.Snapshot;
 
@@ -28,6 +29,26 @@ public final class SharedSnapshot {
 
   /** Takes a snapshot with one reference, which the caller owns. The backend must be open. */
   public static SharedSnapshot create(RocksDbBackend backend) {
+    return create(backend, UnaryOperator.identity());
+  }
+
+  /**
+   * Takes a snapshot that reads with an earlier compact revision than the stored one. Physical
+   * compaction must not have passed that revision.
+   */
+  public static SharedSnapshot create(RocksDbBackend backend, long compactRevision) {
+    return create(
+        backend,
+        stored ->
+            new StoreState(
+                stored.term(),
+                stored.index(),
+                stored.revision(),
+                compactRevision,
+                stored.writtenBytes()));
+  }
+
+  private static SharedSnapshot create(RocksDbBackend backend, UnaryOperator<StoreState> adjust) {
     if (!backend.retain()) {
       throw new IllegalStateException("the store is closed");
     }
@@ -35,7 +56,7 @@ public final class SharedSnapshot {
     ReadOptions options = new ReadOptions().setSnapshot(snapshot);
     try {
       byte[] row = backend.get(ColumnFamily.META, StoreState.key(), options);
-      return new SharedSnapshot(backend, snapshot, options, StoreState.decode(row));
+      return new SharedSnapshot(backend, snapshot, options, adjust.apply(StoreState.decode(row)));
     } catch (RuntimeException e) {
       free(backend, snapshot, options);
       throw e;

@@ -19,6 +19,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -44,8 +45,8 @@ public final class CallAttributes {
   public static final Attributes.Key<BooleanSupplier> HAS_FEW_CALLS =
       Attributes.Key.create("tidemark-has-few-calls");
 
-  /** Writes a response in parts; present on every call. */
-  public static final Attributes.Key<MessagePartWriter> PART_WRITER =
+  /** Creates the part writer of a call from its request metadata; present on every call. */
+  public static final Attributes.Key<Function<Metadata, MessagePartWriter>> PART_WRITER =
       Attributes.Key.create("tidemark-part-writer");
 
   /** The account of the call's connection. Absent if the call has no network connection. */
@@ -72,6 +73,10 @@ public final class CallAttributes {
   /** Returns a permit of the pool for the work of a short call. May be called from any thread. */
   public static Budget.Permit newPoolPermit(Attributes attributes, Flow flow) {
     return newRequestLimiter(attributes).newShortLivedPermit(flow);
+  }
+
+  public static MessagePartWriter newPartWriter(Attributes attributes, Metadata headers) {
+    return Objects.requireNonNull(attributes.get(PART_WRITER)).apply(headers);
   }
 
   public static RequestLimiter newRequestLimiter(Attributes attributes) {

@@ -17,8 +17,6 @@ import java.util.List;
  * with other messages and are not copied until they are written to the transport's buffer.
  */
 public final class CompositeMessage {
-  /** The heap of a message that is queued in the transport, however small it is. */
-  public static final int UNSENT_HEAP_BYTES = 300;
 
   private static final long MAX_UNSENT_MESSAGES = 24;
 
@@ -87,7 +85,7 @@ public final class CompositeMessage {
     return ByteString.copyFrom(parts);
   }
 
-  void writeTo(OutputStream out) throws IOException {
+  public void writeTo(OutputStream out) throws IOException {
     ByteOutput sink = new StreamOutput(out);
     for (ByteString part : parts) {
       UnsafeByteOperations.unsafeWriteTo(part, sink);

@@ -85,9 +85,9 @@ public final class GrpcServerMetrics extends ServerStreamTracer.Factory {
     return callMetrics == null ? new ServerStreamTracer() {} : callMetrics;
   }
 
-  /** Records a response that is written in parts, which gRPC does not see. */
-  void onMessageSentInParts(String methodName, long bytes) {
-    Objects.requireNonNull(byMethod.get(methodName)).sent.inc();
+  /** Records responses that a {@link MessagePartWriter} writes, which gRPC does not see. */
+  public void onMessagesWritten(String methodName, int messages, long bytes) {
+    Objects.requireNonNull(byMethod.get(methodName)).sent.inc(messages);
     sentBytes.inc(bytes);
   }
 

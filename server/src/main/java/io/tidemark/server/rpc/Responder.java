@@ -17,7 +17,6 @@ import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Limit;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.server.transport.limits.ResponseLimiter;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
@@ -309,7 +308,7 @@ public final class Responder extends CallStageTimer {
   }
 
   private MessagePartWriter partWriter() {
-    return Objects.requireNonNull(attributes().get(CallAttributes.PART_WRITER));
+    return CallAttributes.newPartWriter(attributes(), headers);
   }
 
   /**
@@ -329,7 +328,7 @@ public final class Responder extends CallStageTimer {
         call.sendHeaders(new Metadata());
         interceptors
             .grpcMetrics()
-            .onMessageSentInParts(call.getMethodDescriptor().getFullMethodName(), size);
+            .onMessagesWritten(call.getMethodDescriptor().getFullMethodName(), 1, size);
         countSent(size);
         sendPart(partWriter().prefix(size).concat(first));
       }
@@ -344,7 +343,6 @@ public final class Responder extends CallStageTimer {
         limiter().onUnsent(part.size(), () -> false);
         partWriter()
             .write(
-                headers,
                 part,
                 () -> {
                   partUnwritten = false;

@@ -23,6 +23,7 @@ import io.netty.util.AsciiString;
 import io.tidemark.raftcore.tls.TlsAcceptor;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.MethodRegistry;
+import io.tidemark.server.transport.limits.SendProgressTracker;
 import io.tidemark.server.transport.tls.ServerTlsContext;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -163,9 +164,12 @@ final class MultiProtocolNegotiator implements InternalProtocolNegotiator.Protoc
     if (ssl == null) { // SslHandler already coalesces writes
       pipeline.addAfter(ctx.name(), null, new WriteCoalescingHandler());
     }
-    attributes.set(CallAttributes.PART_WRITER, new Http2PartWriter(pipeline.context(grpc), grpc));
+    ChannelHandlerContext grpcContext = pipeline.context(grpc);
+    attributes.set(
+        CallAttributes.PART_WRITER,
+        headers -> new Http2PartWriter(grpcContext, grpc, SendProgressTracker.streamId(headers)));
     grpc.handleProtocolNegotiationCompleted(attributes.build(), null);
-    backpressure.start(pipeline.context(grpc));
+    backpressure.start(grpcContext);
     pipeline.remove(ctx.handler());
   }
 

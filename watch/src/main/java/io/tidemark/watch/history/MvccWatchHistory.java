@@ -59,6 +59,11 @@ public final class MvccWatchHistory implements WatchHistory {
     return new ViewSnapshot(source.view());
   }
 
+  @Override
+  public Snapshot openSnapshot(ReadView view) {
+    return new ViewSnapshot(view.duplicate());
+  }
+
   private final class ViewSnapshot implements Snapshot {
     private final ReadView view;
 
@@ -74,6 +79,11 @@ public final class MvccWatchHistory implements WatchHistory {
     @Override
     public long compactRevision() {
       return view.compactRevision();
+    }
+
+    @Override
+    public Snapshot duplicate() {
+      return openSnapshot(view);
     }
 
     @Override

@@ -2,7 +2,7 @@ package io.tidemark.watch.history;
 
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RevisionBatch;
-import io.tidemark.watch.runtime.WatchInvariants;
+import io.tidemark.watch.model.WatchInvariants;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 

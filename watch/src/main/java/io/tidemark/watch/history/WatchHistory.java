@@ -1,5 +1,6 @@
 package io.tidemark.watch.history;
 
+import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.history.EventFilter;
 import io.tidemark.mvcc.history.RevisionFragment;
 import io.tidemark.mvcc.model.RevisionBatch;
@@ -19,8 +20,14 @@ public interface WatchHistory {
 
   Snapshot openSnapshot();
 
+  /** Opens a snapshot of what a view of the store can read. Does not block. */
+  Snapshot openSnapshot(ReadView view);
+
   /** A consistent view of the history. Not thread-safe. */
   interface Snapshot extends AutoCloseable {
+    /** Opens another snapshot of the same history. Does not block. */
+    Snapshot duplicate();
+
     long revision();
 
     long compactRevision();

@@ -100,6 +100,12 @@ public final class WatcherSet<M> {
     return (M) watchers[slot];
   }
 
+  /** Returns a copy of the watchers. */
+  @SuppressWarnings("unchecked") // The array holds only instances of M.
+  public List<M> toList() {
+    return Arrays.asList((M[]) Arrays.copyOf(watchers, size));
+  }
+
   /** Adds a watcher and returns its index in this set. */
   public int add(M watcher) {
     if (size == watchers.length) {

@@ -2,6 +2,8 @@ package io.tidemark.watch.model;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
@@ -14,24 +16,40 @@ import org.jspecify.annotations.Nullable;
  * keys-only options. Immutable.
  */
 public final class EncodedEvent {
-  /** The maximum size of an event's field tag and length prefix in a response. */
-  private static final int ENVELOPE_BYTES = 6;
 
-  private final ByteString bytes;
+  /** The number of the field {@code WatchResponse.events}. */
+  private static final int EVENTS_FIELD_NUMBER = 11;
+
+  private final ByteString field;
   private final long revision;
 
-  private EncodedEvent(ByteString bytes, long revision) {
-    this.bytes = bytes;
+  private EncodedEvent(ByteString field, long revision) {
+    this.field = field;
     this.revision = revision;
   }
 
   /** Returns the serialized {@code mvccpb.Event}. */
   public ByteString bytes() {
-    return bytes;
+    return field.substring(offset());
+  }
+
+  /** Returns the event as a field of a {@code WatchResponse}, with its tag and length. */
+  public ByteString field() {
+    return field;
+  }
+
+  /** Returns the size of the tag and of the varint that follows it. */
+  private int offset() {
+    int last = 1;
+    while (field.byteAt(last) < 0) {
+      last++;
+    }
+    return last + 1;
   }
 
   /** Returns the event's key as a view of its bytes. Few watchers need it, so it is not stored. */
   public ByteString key() {
+    ByteString bytes = bytes();
     try {
       CodedInputStream in = bytes.newCodedInput();
       for (int tag = in.readTag();
@@ -50,7 +68,7 @@ public final class EncodedEvent {
 
   /** Returns whether this is a delete. A put has the default type, which is not serialized. */
   public boolean isDelete() {
-    return WireFormat.getTagFieldNumber(bytes.byteAt(0)) == Event.TYPE_FIELD_NUMBER;
+    return WireFormat.getTagFieldNumber(field.byteAt(offset())) == Event.TYPE_FIELD_NUMBER;
   }
 
   /** Returns the event's mod revision. */
@@ -58,9 +76,9 @@ public final class EncodedEvent {
     return revision;
   }
 
-  /** Returns the maximum number of bytes that the event takes in a response. */
+  /** Returns the number of bytes that the event takes in a response. */
   public long size() {
-    return (long) bytes.size() + ENVELOPE_BYTES;
+    return field.size();
   }
 
   public static EncodedEvent withoutPrevKv(Change change, long revision) {
@@ -79,6 +97,13 @@ public final class EncodedEvent {
     if (previous != null) {
       event.setPrevKv(previous);
     }
-    return new EncodedEvent(event.build().toByteString(), revision);
+    Event built = event.build();
+    byte[] field = new byte[CodedOutputStream.computeMessageSize(EVENTS_FIELD_NUMBER, built)];
+    try {
+      CodedOutputStream.newInstance(field).writeMessage(EVENTS_FIELD_NUMBER, built);
+    } catch (IOException e) {
+      throw new IllegalStateException("failed to encode an event into an exactly sized buffer", e);
+    }
+    return new EncodedEvent(UnsafeByteOperations.unsafeWrap(field), revision);
   }
 }

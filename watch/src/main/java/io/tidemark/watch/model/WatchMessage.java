@@ -88,18 +88,43 @@ public sealed interface WatchMessage {
    *
    * @param publishedNanos the {@link System#nanoTime} at which the apply thread published the first
    *     event, or {@link #FROM_HISTORY} if the watcher was not synced
+   * @param perRevision whether each revision is a response of its own; see {@link #responses}
    */
   record Events(
-      long watchId, long revision, List<EncodedEvent> events, boolean fragment, long publishedNanos)
+      long watchId,
+      long revision,
+      List<EncodedEvent> events,
+      boolean fragment,
+      long publishedNanos,
+      boolean perRevision)
       implements WatchMessage {
     public static final long FROM_HISTORY = Long.MIN_VALUE;
 
     /** Creates a message for a watcher that is catching up. */
     public Events(long watchId, long revision, List<EncodedEvent> events, boolean fragment) {
-      this(watchId, revision, events, fragment, FROM_HISTORY);
+      this(watchId, revision, events, fragment, FROM_HISTORY, false);
     }
 
-    /** Concatenates consecutive, unfragmented batches of one watcher. */
+    /** Returns the responses in which the client receives these events. */
+    public List<Events> responses() {
+      if (!perRevision) {
+        return List.of(this);
+      }
+      List<Events> responses = new ArrayList<>(1);
+      int first = 0;
+      for (int end = 1; end <= events.size(); end++) {
+        long current = events.get(first).revision();
+        if (end == events.size() || events.get(end).revision() != current) {
+          responses.add(
+              new Events(
+                  watchId, current, events.subList(first, end), false, publishedNanos, false));
+          first = end;
+        }
+      }
+      return responses;
+    }
+
+    /** Concatenates consecutive, unfragmented batches of one watcher into one response. */
     public static Events coalesce(List<Events> batches) {
       int size = 0;
       for (Events batch : batches) {
@@ -115,7 +140,8 @@ public sealed interface WatchMessage {
           last.revision,
           Collections.unmodifiableList(all),
           false,
-          batches.get(0).publishedNanos);
+          batches.get(0).publishedNanos,
+          false);
     }
 
     @Override

@@ -6,7 +6,9 @@ import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.queue.WatcherQueue.Item;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,14 +17,23 @@ import org.jspecify.annotations.Nullable;
  * that no message overtakes a stream-wide progress notification (a barrier). Its bytes count toward
  * both the stream's limit and the shared {@link SendQueueBudget}.
  *
- * <p>Guarded by the lock of the owning {@link WatchSendQueue}.
+ * <p>Confined to the dispatcher thread.
  */
 final class EventLane {
-  /**
-   * Consecutive batches are coalesced up to this size, because a message costs more than an event.
-   */
+  /** The batches of a slow client are merged up to this size. */
   private static final long MAX_COALESCED_BYTES = 32 << 10;
 
+  /** etcd's {@code chanBufLen}: with more waiting responses, etcd treats a client as slow. */
+  private static final int BACKLOG_RESPONSES = 128;
+
+  /** How long such a backlog must last before a client counts as slow here. */
+  private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  // How long a client must read nothing to count as stalled, with and without such a backlog.
+  private static final long BACKLOG_STALL_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  private final LongSupplier nanoClock;
   private final long maxBytes;
   private final long maxCoalescedBytes;
   private final SendQueueBudget budget;
@@ -34,7 +45,13 @@ final class EventLane {
 
   private long bytes;
   private int events;
-  private int items;
+  private int responses;
+
+  /** When the queued responses last exceeded {@link #BACKLOG_RESPONSES}. */
+  private long backlogSinceNanos;
+
+  /** When the lane was last empty or polled. */
+  private long waitingSinceNanos;
 
   /**
    * The number of watchers with queued messages, among which the last quarter of the stream's byte
@@ -70,6 +87,7 @@ final class EventLane {
    */
   EventLane(WatchSendQueue.Limits limits, Runnable onCapacity) {
     this.onCapacity = onCapacity;
+    this.nanoClock = limits.nanoClock();
     this.maxBytes = limits.maxBytes();
     this.maxCoalescedBytes = Math.min(MAX_COALESCED_BYTES, limits.maxBatchBytes());
     this.budget = limits.budget();
@@ -85,7 +103,19 @@ final class EventLane {
    * still be queued.
    */
   boolean hasNoMessages() {
-    return items == 0 || (sendingFragments != null && sendingFragments.head == null);
+    return responses == 0 || (sendingFragments != null && sendingFragments.head == null);
+  }
+
+  /** Returns whether the client has stopped reading. */
+  boolean isStalled(long nowNanos) {
+    return !hasNoMessages()
+        && nowNanos - waitingSinceNanos
+            >= (responses > BACKLOG_RESPONSES ? BACKLOG_STALL_NANOS : STALL_NANOS);
+  }
+
+  /** Returns whether the client does not keep up. Its revisions are then merged, as in etcd. */
+  private boolean isSlow(long nowNanos) {
+    return responses > BACKLOG_RESPONSES && nowNanos - backlogSinceNanos >= SLOW_NANOS;
   }
 
   boolean isHeldByOther(WatcherQueue queue) {
@@ -116,7 +146,7 @@ final class EventLane {
     if (isHeldByOther(queue) || (reservedFor != null && reservedFor != queue)) {
       return false;
     }
-    if (incomplete && queuingFragments == null && items > 0) {
+    if (incomplete && queuingFragments == null && responses > 0) {
       // Wait until all queued messages are sent, because nothing else can be sent between this
       // fragment and the last one.
       reservedFor = queue;
@@ -161,7 +191,10 @@ final class EventLane {
     return bytes + batchBytes <= maxBytes / 4 * 3 || queue.bytes + batchBytes <= fairShare;
   }
 
-  void append(WatcherQueue queue, WatchMessage message, long size, int count) {
+  void append(WatcherQueue queue, WatchMessage message) {
+    if (hasNoMessages()) {
+      waitingSinceNanos = nanoClock.getAsLong();
+    }
     if (reservedFor == queue) {
       // Unblock the other watchers: the awaited batch has arrived, or its watcher has ended.
       reservedFor = null;
@@ -175,7 +208,8 @@ final class EventLane {
     } else if (queuingFragments == queue) {
       queuingFragments = null;
     }
-    if (queue.add(new Item(message, size, count, open))) {
+    Item item = new Item(message, open);
+    if (queue.add(item)) {
       if (queue == sendingFragments) {
         open.roundRobin.addFirst(queue);
       } else {
@@ -183,10 +217,27 @@ final class EventLane {
       }
     }
     open.items++;
-    items++;
-    bytes += size;
-    events += count;
-    budget.add(client, size, count);
+    if (responses <= BACKLOG_RESPONSES && responses + item.responses > BACKLOG_RESPONSES) {
+      backlogSinceNanos = nanoClock.getAsLong();
+    }
+    responses += item.responses;
+    bytes += item.bytes;
+    events += item.events;
+    budget.add(client, item.bytes, item.events);
+  }
+
+  /** Queues stream-wide progress notifications after all queued messages. */
+  void addBarrier(long revision, int count) {
+    progressBarriers.add(revision, count);
+  }
+
+  boolean isEmpty() {
+    return responses == 0 && progressBarriers.isEmpty();
+  }
+
+  /** Removes all stream-wide progress notifications, and returns their number. */
+  int dropBarriers() {
+    return progressBarriers.drop();
   }
 
   /**
@@ -207,26 +258,6 @@ final class EventLane {
   }
 
   /**
-   * Queues a stream-wide progress notification after all queued messages. Returns false, without
-   * queuing, if the lane is empty.
-   */
-  boolean addBarrier(long revision) {
-    if (items == 0 && progressBarriers.isEmpty()) {
-      return false;
-    }
-    progressBarriers.add(revision);
-    return true;
-  }
-
-  /**
-   * Removes all stream-wide progress notifications, and returns the highest revision among those
-   * with no message ahead of them, or 0.
-   */
-  long flushOrDropBarriers() {
-    return progressBarriers.flushOrDrop();
-  }
-
-  /**
    * Dequeues the next message, or returns null if there is none or {@code hasCapacity} rejects its
    * size.
    */
@@ -241,11 +272,15 @@ final class EventLane {
         if (!first.closed) {
           return null;
         }
-        long revision = progressBarriers.removeFirst();
-        if (revision > 0) {
-          return new WatchMessage.Progress(WatchMessage.ALL_WATCHERS_ID, revision);
+        if (first.progressCount == 0) {
+          progressBarriers.removeFirst();
+          continue;
         }
-        continue;
+        if (!hasCapacity.test(WatchSendQueue.MESSAGE_OVERHEAD_BYTES)) {
+          return null;
+        }
+        first.progressCount--;
+        return new WatchMessage.Progress(WatchMessage.ALL_WATCHERS_ID, first.progressRevision);
       }
       Item item = queue.headIn(first);
       if (item == null) {
@@ -253,12 +288,17 @@ final class EventLane {
         first.roundRobin.removeFirst();
         continue;
       }
+      waitingSinceNanos = nanoClock.getAsLong();
       boolean coalesce =
-          sendingFragments == null && canCoalesce(item, 0) && canCoalesce(item.next, item.bytes);
-      if (coalesce && hasCapacity.test(maxCoalescedBytes)) {
+          isSlow(waitingSinceNanos)
+              && sendingFragments == null
+              && item.message instanceof WatchMessage.Events batch
+              && !batch.fragment();
+      if (coalesce
+          && hasCapacity.test(Math.max(item.bytes, Math.min(queue.bytes, maxCoalescedBytes)))) {
         return take(first, queue, item, true);
       }
-      return hasCapacity.test(item.bytes) ? take(first, queue, item, false) : null;
+      return hasCapacity.test(item.responseBytes()) ? take(first, queue, item, false) : null;
     }
   }
 
@@ -269,7 +309,7 @@ final class EventLane {
     long takenBytes = item.bytes;
     WatchMessage message = item.message;
     Item next = queue.headIn(laneSegment);
-    if (coalesce && canCoalesce(next, takenBytes)) {
+    if (coalesce) {
       List<WatchMessage.Events> batches = new ArrayList<>();
       batches.add((WatchMessage.Events) message);
       while (next != null && canCoalesce(next, takenBytes)) {
@@ -303,7 +343,7 @@ final class EventLane {
   void coalesceBacklog(WatcherQueue queue, long maxResponseBytes) {
     long bytesBefore = queue.bytes;
     int eventsBefore = queue.events;
-    items -= queue.coalesce(maxResponseBytes, sendingFragments == queue);
+    responses -= queue.coalesce(maxResponseBytes, sendingFragments == queue);
     bytes += queue.bytes - bytesBefore;
     events += queue.events - eventsBefore;
     budget.add(client, queue.bytes - bytesBefore, queue.events - eventsBefore);
@@ -338,7 +378,7 @@ final class EventLane {
     budget.add(client, -bytes, -events);
     bytes = 0;
     events = 0;
-    items = 0;
+    responses = 0;
     sendingFragments = null;
     queuingFragments = null;
     progressBarriers.clear();
@@ -354,7 +394,7 @@ final class EventLane {
 
   private void release(Item item) {
     item.laneSegment.items--;
-    items--;
+    responses -= item.responses;
     bytes -= item.bytes;
     events -= item.events;
     budget.add(client, -item.bytes, -item.events);

@@ -7,7 +7,7 @@ import java.util.ArrayDeque;
  * Watchers are served round-robin within a segment, and its closing notification is sent after all
  * its messages and before any of the next segment.
  *
- * <p>Guarded by the lock of the owning {@link WatchSendQueue}.
+ * <p>Confined to the dispatcher thread.
  */
 final class LaneSegment {
   /** The round-robin quantum: the bytes that one watcher may send before the next is served. */
@@ -23,9 +23,11 @@ final class LaneSegment {
   boolean closed;
 
   /**
-   * The revision of the stream-wide progress notification that follows this segment's messages, or
-   * 0 if there is none or it was dropped.
+   * The stream-wide progress notifications that follow this segment's messages: one for each
+   * request.
    */
+  int progressCount;
+
   long progressRevision;
 
   /**

@@ -7,7 +7,7 @@ import java.util.ArrayDeque;
  * notification is a barrier: it ends a segment of queued messages, all of which are sent before it.
  * New messages go to the last segment, which has no barrier yet.
  *
- * <p>Guarded by the lock of the owning {@link WatchSendQueue}.
+ * <p>Confined to the dispatcher thread.
  */
 final class ProgressBarriers {
   private final ArrayDeque<LaneSegment> segments = new ArrayDeque<>(2);
@@ -34,45 +34,32 @@ final class ProgressBarriers {
   }
 
   /**
-   * Queues a stream-wide progress notification after all queued messages. If the last thing queued
-   * is already one, raises its revision instead.
+   * Queues stream-wide progress notifications after all queued messages. Those that directly
+   * precede them are raised to the same revision.
    */
-  void add(long revision) {
-    LaneSegment open = segments.getLast();
-    if (open.items == 0 && !isEmpty()) {
+  void add(long revision, int count) {
+    if (segments.getLast().items == 0 && !isEmpty()) {
       segments.removeLast();
-      segments.getLast().progressRevision = revision;
-      segments.addLast(open);
-      return;
     }
-    open.closed = true;
-    open.progressRevision = revision;
+    LaneSegment last = segments.getLast();
+    last.closed = true;
+    last.progressRevision = revision;
+    last.progressCount = Math.min(WatchSendQueue.MAX_UNSENT_REPLIES, last.progressCount + count);
     segments.addLast(new LaneSegment());
   }
 
-  /**
-   * Removes the oldest segment and returns the revision of the progress notification that ends it,
-   * or 0 if that was dropped.
-   */
-  long removeFirst() {
-    return segments.removeFirst().progressRevision;
+  void removeFirst() {
+    segments.removeFirst();
   }
 
-  /**
-   * Cancels all queued stream-wide progress notifications.
-   *
-   * @return the highest revision among those with no message ahead of them, which the caller may
-   *     still send, or 0
-   */
-  long flushOrDrop() {
-    long newest = 0;
-    while (!isEmpty() && segments.getFirst().items == 0) {
-      newest = Math.max(newest, removeFirst());
+  /** Cancels all queued stream-wide progress notifications, and returns their number. */
+  int drop() {
+    int dropped = 0;
+    for (LaneSegment segment : segments) {
+      dropped += segment.progressCount;
+      segment.progressCount = 0;
     }
-    for (LaneSegment laneSegment : segments) {
-      laneSegment.progressRevision = 0;
-    }
-    return newest;
+    return dropped;
   }
 
   void clear() {

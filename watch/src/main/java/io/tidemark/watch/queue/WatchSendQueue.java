@@ -1,6 +1,5 @@
 package io.tidemark.watch.queue;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchLimits;
@@ -23,12 +22,14 @@ import org.jspecify.annotations.Nullable;
  * becomes a victim, and {@code onDrained} is called when there is capacity again. Control messages
  * and cancellations are small and bounded in number, so they are always accepted.
  *
- * <p>Thread-safe: the dispatcher enqueues and the transport polls under one lock. The lock is never
- * held during I/O or a callback, except for the transport's {@code hasCapacity} predicate.
+ * <p>Confined to the dispatcher thread.
  */
 public final class WatchSendQueue {
   /** The heap overhead of a queued message, excluding its events. */
   public static final long MESSAGE_OVERHEAD_BYTES = 96;
+
+  /** The most requests of a stream whose responses may be outstanding. */
+  public static final int MAX_UNSENT_REPLIES = 1024;
 
   /**
    * The limits and shared state of a send queue.
@@ -44,7 +45,8 @@ public final class WatchSendQueue {
       long maxBatchBytes,
       SendQueueBudget budget,
       LongSupplier compactRevision,
-      ClientAccount defaultClient) {}
+      ClientAccount defaultClient,
+      LongSupplier nanoClock) {}
 
   private final long maxBytes;
   private final SendQueueBudget budget;
@@ -52,26 +54,21 @@ public final class WatchSendQueue {
   private final Runnable onOutbound;
   private final Runnable onDrained;
 
-  @GuardedBy("this")
   private final ArrayDeque<WatchMessage> control = new ArrayDeque<>(4);
 
-  @GuardedBy("this")
   private final EventLane lane;
 
   /**
    * Whether the last poll returned null, so that the transport is waiting for {@code onOutbound}.
    */
-  @GuardedBy("this")
   private boolean consumerWaiting = true;
 
   /**
    * Whether a watcher is blocked by backpressure, so that {@code onDrained} must be called when
    * there is capacity again.
    */
-  @GuardedBy("this")
   private boolean victimWaiting;
 
-  @GuardedBy("this")
   private boolean closed;
 
   public WatchSendQueue(Limits limits, Runnable onOutbound, Runnable onDrained) {
@@ -84,55 +81,25 @@ public final class WatchSendQueue {
   }
 
   /** Sets the client that is charged for this queue. Must be called before anything is queued. */
-  public synchronized void setClient(ClientAccount client) {
+  public void setClient(ClientAccount client) {
     lane.client = client;
   }
 
-  private synchronized ClientAccount client() {
-    return lane.client;
-  }
-
-  /** Queues a created response ahead of all queued events. */
-  public void enqueueCreated(WatchMessage message) {
-    // The client would apply an earlier stream-wide progress notification to the new watcher too.
-    // So that notification is either sent before the created response or dropped; clients repeat
-    // progress requests that get no response.
-    addControlMessage(message, true, null);
-  }
-
-  /**
-   * Queues a response that belongs to no watcher, such as a rejected create request, ahead of all
-   * queued events.
-   */
+  /** Queues the response to a request ahead of all queued events. */
   public void enqueueControl(WatchMessage message) {
-    addControlMessage(message, false, null);
+    if (!closed) {
+      control.add(message);
+      wakeConsumer();
+    }
   }
 
   /** Discards the watcher's queued messages and queues its canceled response. */
   public void enqueueCanceled(WatchMessage message, @Nullable WatcherQueue queue) {
-    addControlMessage(message, false, queue);
+    if (queue != null && !closed) {
+      lane.purge(queue);
+    }
+    enqueueControl(message);
     budget.notifyWaiters();
-  }
-
-  private void addControlMessage(
-      WatchMessage message, boolean flushBarriers, @Nullable WatcherQueue queueToPurge) {
-    boolean wakeConsumer;
-    synchronized (this) {
-      if (closed) {
-        return;
-      }
-      if (queueToPurge != null) {
-        lane.purge(queueToPurge);
-      }
-      if (flushBarriers) {
-        addProgressToControl(lane.flushOrDropBarriers());
-      }
-      control.add(message);
-      wakeConsumer = getAndClearConsumerWaiting();
-    }
-    if (wakeConsumer) {
-      onOutbound.run();
-    }
   }
 
   /**
@@ -150,40 +117,28 @@ public final class WatchSendQueue {
       batchBytes += bytesOf(fragment);
       batchEvents += fragment.events().size();
     }
-    boolean wakeConsumer;
-    synchronized (this) {
-      if (closed) {
-        return true;
-      }
-      boolean incomplete = fragments.get(fragments.size() - 1).fragment();
-      if (!lane.admits(queue, batchBytes, batchEvents, incomplete, consumerWaiting)) {
-        victimWaiting = true;
-        return false;
-      }
-      for (WatchMessage.Events fragment : fragments) {
-        lane.append(queue, fragment, bytesOf(fragment), fragment.events().size());
-      }
-      wakeConsumer = getAndClearConsumerWaiting();
+    if (closed) {
+      return true;
     }
-    if (wakeConsumer) {
-      onOutbound.run();
+    boolean incomplete = fragments.get(fragments.size() - 1).fragment();
+    if (!lane.admits(queue, batchBytes, batchEvents, incomplete, consumerWaiting)) {
+      victimWaiting = true;
+      return false;
     }
+    for (WatchMessage.Events fragment : fragments) {
+      lane.append(queue, fragment);
+    }
+    wakeConsumer();
     return true;
   }
 
   /** Queues a watcher's final message after its events, even if the queue is full. */
   public void enqueueTerminal(WatcherQueue queue, WatchMessage message) {
-    boolean wakeConsumer;
-    synchronized (this) {
-      if (closed) {
-        return;
-      }
-      lane.append(queue, message, MESSAGE_OVERHEAD_BYTES, 0);
-      wakeConsumer = getAndClearConsumerWaiting();
+    if (closed) {
+      return;
     }
-    if (wakeConsumer) {
-      onOutbound.run();
-    }
+    lane.append(queue, message);
+    wakeConsumer();
   }
 
   /**
@@ -192,56 +147,53 @@ public final class WatchSendQueue {
    */
   public void enqueueProgress(WatcherQueue queue, long revision) {
     WatchMessage.Progress message = new WatchMessage.Progress(queue.watchId, revision);
-    boolean wakeConsumer;
-    synchronized (this) {
-      if (closed) {
-        return;
-      }
-      if (lane.replaceProgress(queue, message)) {
-        return;
-      }
-      if (!lane.hasNoMessages() && lane.bytes() + MESSAGE_OVERHEAD_BYTES > maxBytes) {
-        return;
-      }
-      lane.append(queue, message, MESSAGE_OVERHEAD_BYTES, 0);
-      wakeConsumer = getAndClearConsumerWaiting();
+    if (closed) {
+      return;
     }
-    if (wakeConsumer) {
-      onOutbound.run();
+    if (lane.replaceProgress(queue, message)) {
+      return;
+    }
+    if (!lane.hasNoMessages() && lane.bytes() + MESSAGE_OVERHEAD_BYTES > maxBytes) {
+      return;
+    }
+    lane.append(queue, message);
+    wakeConsumer();
+  }
+
+  /** Queues {@code count} stream-wide progress notifications after all queued messages. */
+  public void enqueueProgressAll(long revision, int count) {
+    if (count == 1 && lane.isEmpty()) {
+      enqueueControl(new WatchMessage.Progress(WatchMessage.ALL_WATCHERS_ID, revision));
+    } else if (!closed) {
+      lane.addBarrier(revision, count);
+      wakeConsumer();
     }
   }
 
-  /** Queues a stream-wide progress notification after all queued messages. */
-  public void enqueueProgressAll(long revision) {
-    boolean wakeConsumer;
-    synchronized (this) {
-      if (closed) {
-        return;
-      }
-      if (!lane.addBarrier(revision)) {
-        addProgressToControl(revision);
-      }
-      wakeConsumer = getAndClearConsumerWaiting();
-    }
-    if (wakeConsumer) {
-      onOutbound.run();
-    }
+  /**
+   * Removes the stream-wide progress notifications that a created response would overtake, and
+   * returns their number. The client would apply them to the new watcher too.
+   */
+  public int dropProgressAll() {
+    return lane.dropBarriers();
+  }
+
+  /** Returns whether the client has stopped reading. */
+  public boolean isStalled(long nowNanos) {
+    return lane.isStalled(nowNanos);
   }
 
   /** Dequeues the next message to send, or returns null if none is available. */
   public @Nullable WatchMessage poll(LongPredicate hasCapacity) {
-    WatchMessage message;
-    boolean drained;
-    synchronized (this) {
-      message =
-          lane.isSendingFragments() || control.isEmpty() ? lane.next(hasCapacity) : control.poll();
-      consumerWaiting = message == null;
-      drained = victimWaiting && lane.hasDrained();
-      if (drained) {
-        victimWaiting = false;
-      }
+    WatchMessage message = null;
+    if (lane.isSendingFragments() || control.isEmpty()) {
+      message = lane.next(hasCapacity);
+    } else if (hasCapacity.test(MESSAGE_OVERHEAD_BYTES)) {
+      message = control.poll();
     }
-    if (drained) {
+    consumerWaiting = message == null;
+    if (victimWaiting && lane.hasDrained()) {
+      victimWaiting = false;
       onDrained.run();
     }
     budget.notifyWaiters();
@@ -263,7 +215,7 @@ public final class WatchSendQueue {
    * much is queued; if so, {@code onDrained} is called later. A watcher with nothing queued is
    * stopped only by the memory limit for all streams.
    */
-  public synchronized boolean applyBackpressure(WatcherQueue queue) {
+  public boolean applyBackpressure(WatcherQueue queue) {
     boolean hasOwnBacklog = queue.head != null && lane.bytes() > maxBytes / 2;
     boolean full =
         !closed && !lane.hasNoMessages() && (hasOwnBacklog || !budget.fits(lane.client, 0, 0));
@@ -275,7 +227,7 @@ public final class WatchSendQueue {
    * Returns whether another watcher has queued only part of a revision, so that this watcher's
    * events would be rejected; if so, {@code onDrained} is called later.
    */
-  public synchronized boolean awaitsOtherWatcher(WatcherQueue queue) {
+  public boolean awaitsOtherWatcher(WatcherQueue queue) {
     boolean held = lane.isHeldByOther(queue);
     victimWaiting |= held;
     return held;
@@ -286,22 +238,20 @@ public final class WatchSendQueue {
    * a batch for a watcher with the coalesce option.
    */
   public void coalesceBacklog(WatcherQueue queue, WatchLimits limits) {
-    synchronized (this) {
-      if (closed || !queue.needsCoalescing(limits)) {
-        return;
-      }
-      lane.coalesceBacklog(queue, Math.min(limits.maxBatchBytes(), limits.fragmentBytes()));
+    if (closed || !queue.needsCoalescing(limits)) {
+      return;
     }
+    lane.coalesceBacklog(queue, Math.min(limits.maxBatchBytes(), limits.fragmentBytes()));
     budget.notifyWaiters();
   }
 
   /** Returns whether this queue holds memory for which another stream is waiting. */
-  public synchronized boolean delaysWaiter() {
+  public boolean delaysWaiter() {
     return lane.bytes() > 0 && budget.delaysWaiter(lane.client);
   }
 
   /** Returns the revision of a watcher's first queued event, or the maximum if it has none. */
-  public synchronized long firstEventRevision(WatcherQueue queue) {
+  public long firstEventRevision(WatcherQueue queue) {
     for (WatcherQueue.Item item = queue.head; item != null; item = item.next) {
       if (item.events > 0 && item.message instanceof WatchMessage.Events batch) {
         return batch.events().get(0).revision();
@@ -311,53 +261,37 @@ public final class WatchSendQueue {
   }
 
   /** Returns the number of a watcher's queued events. */
-  public synchronized int events(WatcherQueue queue) {
+  public int events(WatcherQueue queue) {
     return queue.events;
   }
 
-  public synchronized int controlMessageCount() {
+  public int controlMessageCount() {
     return control.size();
   }
 
   /** Returns the bytes queued, excluding the responses to create and cancel requests. */
-  public synchronized long bytes() {
+  public long bytes() {
     return lane.bytes();
   }
 
   /** Discards all queued messages. Messages queued afterwards are ignored. */
   public void close() {
-    synchronized (this) {
-      if (closed) {
-        return;
-      }
-      closed = true;
-      control.clear();
-      lane.clear();
+    if (closed) {
+      return;
     }
-    budget.removeWaiter(client(), onDrained);
+    closed = true;
+    control.clear();
+    lane.clear();
+    budget.removeWaiter(lane.client, onDrained);
     budget.notifyWaiters();
   }
 
-  /**
-   * Queues a stream-wide progress notification with the create and cancel responses, which are sent
-   * before events. Replaces the last of them if that is also a progress notification.
-   */
-  @GuardedBy("this")
-  private void addProgressToControl(long revision) {
-    if (revision == 0) {
-      return;
+  /** Calls {@code onOutbound} if the transport is waiting for it. */
+  public void wakeConsumer() {
+    if (consumerWaiting) {
+      consumerWaiting = false;
+      onOutbound.run();
     }
-    if (control.peekLast() instanceof WatchMessage.Progress) {
-      control.removeLast();
-    }
-    control.addLast(new WatchMessage.Progress(WatchMessage.ALL_WATCHERS_ID, revision));
-  }
-
-  @GuardedBy("this")
-  private boolean getAndClearConsumerWaiting() {
-    boolean waiting = consumerWaiting;
-    consumerWaiting = false;
-    return waiting;
   }
 
   private static long bytesOf(WatchMessage.Events batch) {

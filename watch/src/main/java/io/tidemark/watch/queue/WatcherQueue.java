@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The FIFO queue of one watcher's outbound messages.
  *
- * <p>Only the stream's {@link WatchSendQueue} accesses its contents, under its lock.
+ * <p>Only the stream's {@link WatchSendQueue} accesses its contents.
  */
 public final class WatcherQueue {
   /** One queued message, which may be a fragment. */
@@ -19,14 +19,33 @@ public final class WatcherQueue {
     WatchMessage message;
     final long bytes;
     final int events;
+    final int responses;
     final LaneSegment laneSegment;
     @Nullable Item next;
 
-    Item(WatchMessage message, long bytes, int events, LaneSegment laneSegment) {
+    Item(WatchMessage message, LaneSegment laneSegment) {
       this.message = message;
-      this.bytes = bytes;
-      this.events = events;
       this.laneSegment = laneSegment;
+      List<EncodedEvent> list =
+          message instanceof WatchMessage.Events batch ? batch.events() : List.of();
+      long size = WatchSendQueue.MESSAGE_OVERHEAD_BYTES;
+      int revisions = 0;
+      long revision = 0;
+      for (int i = 0; i < list.size(); i++) {
+        EncodedEvent event = list.get(i);
+        size += event.size();
+        revisions += event.revision() == revision ? 0 : 1;
+        revision = event.revision();
+      }
+      this.bytes = size;
+      this.events = list.size();
+      this.responses =
+          message instanceof WatchMessage.Events batch && batch.perRevision() ? revisions : 1;
+    }
+
+    /** Returns the bytes of its responses, each of which has a header. */
+    long responseBytes() {
+      return bytes + (responses - 1) * WatchSendQueue.MESSAGE_OVERHEAD_BYTES;
     }
   }
 
@@ -106,15 +125,15 @@ public final class WatcherQueue {
    *
    * @param maxBytes the size beyond which no batch grows
    * @param headFollowsFragment whether the last message that was sent is a fragment of this watcher
-   * @return the number by which the items have decreased
+   * @return the number by which the responses have decreased
    */
   int coalesce(long maxBytes, boolean headFollowsFragment) {
     List<Item> items = new ArrayList<>();
     for (Item item = head; item != null; item = item.next) {
       items.add(item);
     }
-    int itemsBefore = items.size();
-    for (int end = itemsBefore; end > 0; ) {
+    int responsesBefore = responses(items);
+    for (int end = items.size(); end > 0; ) {
       LaneSegment segment = items.get(end - 1).laneSegment;
       NewestEvents newest = new NewestEvents();
       int start = end;
@@ -137,7 +156,11 @@ public final class WatcherQueue {
       add(item);
     }
     coalescedBytes = bytes;
-    return itemsBefore - items.size();
+    return responsesBefore - responses(items);
+  }
+
+  private static int responses(List<Item> items) {
+    return items.stream().mapToInt(item -> item.responses).sum();
   }
 
   private void replaceIfSmaller(List<Item> batches, NewestEvents newest) {
@@ -151,9 +174,8 @@ public final class WatcherQueue {
     batches.clear();
     batches.add(
         new Item(
-            new WatchMessage.Events(watchId, last.message.revision(), kept, false, publishedNanos),
-            WatchSendQueue.MESSAGE_OVERHEAD_BYTES + newest.bytes(),
-            kept.size(),
+            new WatchMessage.Events(
+                watchId, last.message.revision(), kept, false, publishedNanos, false),
             last.laneSegment));
   }
 }

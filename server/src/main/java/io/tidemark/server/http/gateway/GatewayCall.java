@@ -13,8 +13,10 @@ import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.GrpcServerMetrics;
+import io.tidemark.server.rpc.MessagePartWriter;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.Responder;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -84,7 +86,7 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
     this.responseWriter = new JsonResponseWriter(gatewayRoute, eventLoop);
     this.attributes =
         context.attributes().toBuilder()
-            .set(CallAttributes.PART_WRITER, (headers, part, onWritten) -> send(part, onWritten))
+            .set(CallAttributes.PART_WRITER, headers -> new PartWriter())
             .set(
                 CallAttributes.RESPONSE_LIMITERS,
                 (flow, headers, watch) ->
@@ -185,15 +187,38 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
     if (callMetrics != null) {
       callMetrics.outboundMessage(-1);
     }
-    ByteString bytes = message.toByteString();
     if (!gatewayRoute.serverStreaming()) {
+      ByteString bytes = message.toByteString();
       CallAttributes.execute(eventLoop, () -> unaryResponse = ended ? ByteString.EMPTY : bytes);
       return;
     }
+    sendLine(message, () -> {});
+  }
+
+  private void sendLine(CompositeMessage message, Runnable next) {
     int size = message.size() + MESSAGE_OVERHEAD_BYTES;
     unsentBytes.addAndGet(size);
     // A copy takes only the charged size, whereas the parts retain several objects for each event.
-    send(UnsafeByteOperations.unsafeWrap(bytes.toByteArray()), () -> onWritten(size));
+    send(
+        UnsafeByteOperations.unsafeWrap(message.toByteString().toByteArray()),
+        () -> {
+          onWritten(size);
+          next.run();
+        });
+  }
+
+  private final class PartWriter implements MessagePartWriter {
+    @Override
+    public void write(ByteString part, Runnable onWritten) {
+      send(part, onWritten);
+    }
+
+    @Override
+    public void writeMessages(List<CompositeMessage> messages, Runnable onWritten) {
+      for (int i = 0; i < messages.size(); i++) {
+        sendLine(messages.get(i), i == messages.size() - 1 ? onWritten : () -> {});
+      }
+    }
   }
 
   private void send(ByteString bytes, Runnable onWritten) {

@@ -3,6 +3,7 @@ package io.tidemark.server.service.concurrency;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.common.flow.ClientOptions;
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.watch.WatchStream;
 import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchAuthorizer;
@@ -10,27 +11,28 @@ import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Runs at most one watch at a time on the keys of a lock or an election. Messages are delivered to
- * the listener sequentially on a read thread, and no further message is polled after {@link #stop}.
- * Thread-safe.
+ * the listener sequentially on a read thread, and no further message is delivered after {@link
+ * #stop}. Thread-safe.
  */
 final class KeyWatcher implements AutoCloseable {
   private final LocalKvClient client;
   private final WatchAuthorizer authorizer;
   private final Listener listener;
   private final BooleanSupplier isReady;
-  private final AtomicBoolean pollScheduled = new AtomicBoolean();
 
-  /** Serializes the delivery of messages to the listener. */
-  private final Object deliveryLock = new Object();
+  /** Counts the stopped watches, so that their remaining messages are ignored. */
+  private final AtomicLong generation = new AtomicLong();
 
-  @GuardedBy("this")
+  // Confined to the call's event loop.
   private @Nullable WatchStream stream;
+  private long streamGeneration;
+  private boolean delivering;
 
   @GuardedBy("this")
   private boolean closed;
@@ -74,20 +76,31 @@ final class KeyWatcher implements AutoCloseable {
     if (closed) {
       return;
     }
-    WatchStream opened = client.newWatchStream(authorizer, this::schedulePoll);
-    stream = opened;
-    WatchOptions options =
-        WatchOptions.of(new ClientOptions(opened.flow().priority(), false, false));
-    opened.create(
-        new WatchSpec(range, fromRevision, 0, false, deletesOnly, false, false, false, options));
+    long started = generation.get();
+    CallAttributes.execute(
+        client.eventLoop(),
+        () -> {
+          streamGeneration = started;
+          stream = client.newWatchStream(authorizer, this::resume);
+          WatchOptions options =
+              WatchOptions.of(new ClientOptions(stream.flow().priority(), false, false));
+          stream.create(
+              new WatchSpec(
+                  range, fromRevision, 0, false, deletesOnly, false, false, false, options));
+        });
   }
 
   /** Cancels the active watch, if any. */
   synchronized void stop() {
-    if (stream != null) {
-      stream.close();
-      stream = null;
-    }
+    generation.incrementAndGet();
+    CallAttributes.execute(
+        client.eventLoop(),
+        () -> {
+          if (stream != null) {
+            stream.close();
+            stream = null;
+          }
+        });
   }
 
   /** Cancels the active watch and prevents new ones. */
@@ -99,34 +112,46 @@ final class KeyWatcher implements AutoCloseable {
 
   /** Resumes the delivery of queued messages. */
   void resume() {
-    schedulePoll();
-  }
-
-  private void schedulePoll() {
-    if (pollScheduled.compareAndSet(false, true)) {
-      client.executor().execute(this::poll);
-    }
+    CallAttributes.execute(client.eventLoop(), this::poll);
   }
 
   private void poll() {
-    pollScheduled.set(false);
-    synchronized (deliveryLock) {
-      for (WatchMessage message = nextMessage(); message != null; message = nextMessage()) {
-        if (message instanceof WatchMessage.Events events) {
-          listener.onEvents(events.events());
-        } else if (message instanceof WatchMessage.Compacted
-            || message instanceof WatchMessage.Failed) {
-          stop();
-          listener.onWatchLost();
-        } else if (message instanceof WatchMessage.Rejected rejection) {
-          stop();
-          listener.onRejected(new CallRejectedException(rejection.reason()));
-        }
+    while (!delivering && stream != null && isReady.getAsBoolean()) {
+      WatchMessage message = stream.poll();
+      if (message == null) {
+        return;
+      }
+      if (!(message instanceof WatchMessage.Created)) {
+        delivering = true;
+        long polled = streamGeneration;
+        client
+            .executor()
+            .execute(
+                () -> {
+                  if (polled == generation.get()) {
+                    deliver(message);
+                  }
+                  CallAttributes.execute(client.eventLoop(), this::onDelivered);
+                });
       }
     }
   }
 
-  private synchronized @Nullable WatchMessage nextMessage() {
-    return stream == null || !isReady.getAsBoolean() ? null : stream.poll();
+  private void onDelivered() {
+    delivering = false;
+    poll();
+  }
+
+  private void deliver(WatchMessage message) {
+    if (message instanceof WatchMessage.Events events) {
+      listener.onEvents(events.events());
+    } else if (message instanceof WatchMessage.Compacted
+        || message instanceof WatchMessage.Failed) {
+      stop();
+      listener.onWatchLost();
+    } else if (message instanceof WatchMessage.Rejected rejection) {
+      stop();
+      listener.onRejected(new CallRejectedException(rejection.reason()));
+    }
   }
 }

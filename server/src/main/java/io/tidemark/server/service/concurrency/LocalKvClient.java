@@ -34,6 +34,7 @@ import io.tidemark.watch.model.WatchAuthorizer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -144,7 +145,7 @@ final class LocalKvClient {
     return cleanUp(context, eventLoop(), call.flow(), lastAuthInfo, request);
   }
 
-  private Executor eventLoop() {
+  ScheduledExecutorService eventLoop() {
     return CallAttributes.eventLoop(call.attributes());
   }
 
@@ -249,9 +250,11 @@ final class LocalKvClient {
     };
   }
 
-  /** Opens a watch stream that is charged to the call's client. */
+  /**
+   * Opens a watch stream that is charged to the call's client. Must be called on its event loop.
+   */
   WatchStream newWatchStream(WatchAuthorizer authorizer, Runnable onOutbound) {
-    WatchStream stream = watchableStore.newWatchStream("", authorizer, onOutbound);
+    WatchStream stream = watchableStore.newWatchStream(eventLoop(), "", authorizer, onOutbound);
     stream.setFlow(call.flow());
     return stream;
   }

@@ -19,6 +19,7 @@ import io.tidemark.server.request.StreamAuthorizer;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.server.rpc.CompositeMessage;
+import io.tidemark.server.rpc.MessagePartWriter;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.RpcStatus;
@@ -31,10 +32,10 @@ import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
@@ -42,14 +43,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One gRPC Watch stream, comparable to etcd's {@code serverWatchStream}. It polls the store's watch
- * stream only while the transport is ready (backpressure), so it buffers nothing beyond the
- * transport's buffers, which {@link ResponseLimiter} bounds across all calls. A client that
- * half-closes keeps receiving events until its last watcher ends; a cancelled call is released
- * immediately.
+ * One gRPC Watch stream, comparable to etcd's {@code serverWatchStream}. All its ready responses go
+ * into one buffer, and the next buffer is filled when the socket has taken that one (backpressure).
+ * {@link ResponseLimiter} bounds the buffers of all calls. A client that half-closes keeps
+ * receiving events until its last watcher ends; a cancelled call is released immediately.
  *
- * <p>Confined to the connection's event loop, except for {@link #scheduleSend} and {@link
- * #terminate}.
+ * <p>Confined to the connection's event loop, except for {@link #terminate}.
  *
  * <p>See also etcd's {@code sendLoop} and {@code recvLoop}.
  */
@@ -57,7 +56,12 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     implements LeaderLossMonitor.TerminableStream {
   private static final Logger LOG = LoggerFactory.getLogger(WatchCall.class);
   private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[] {0});
-  private static final long RECHECK_INTERVAL_MILLIS = 10;
+
+  /** The size beyond which no further response joins a buffer. */
+  private static final int MAX_BUFFER_BYTES = 128 * 1024;
+
+  /** The heap of a buffer that is queued in the transport, however small it is. */
+  static final int BUFFER_OVERHEAD_BYTES = 300;
 
   /**
    * Identifies etcd's Go client, which reassembles fragmented watch responses even if it did not
@@ -79,32 +83,30 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private final ResponseLimiter limiter;
   private final RequestLimiter requestLimiter;
   private final Budget.Permit watcherBytes;
-  private final boolean chargesSmallResponses;
+  private final MessagePartWriter writer;
+
+  /** The size up to which a buffer need not wait for the limiter. */
+  private final int unlimitedBytes;
+
   private final boolean javaClient;
   private final CallScope scope = new CallScope();
-  private final LongPredicate hasCapacity = this::acquire;
+  private final LongPredicate hasCapacity = this::reserve;
   private final Runnable onCapacity = this::scheduleSend;
-  private final AtomicBoolean sendScheduled = new AtomicBoolean();
 
   /** Returns the options for a watcher's range. Replaced when the call starts. */
   private Function<KeyRange, ClientOptions> options = range -> ClientOptions.NONE;
 
   private boolean requestsPaused;
-  private boolean requestsCharged;
+  private boolean sendScheduled;
 
-  /**
-   * Whether a timer is pending that checks if reading client requests can resume. One timer is
-   * enough, even if reading is resumed and paused again before it fires.
-   */
-  private boolean recheckScheduled;
+  /** Whether the stream may have responses for which it will not signal. */
+  private boolean mustPoll;
 
-  /**
-   * Whether the last send stopped because the transport was not ready, with events still queued.
-   */
-  private boolean hasBacklog;
+  /** The size of the buffer that is being filled, or that the socket has yet to take. */
+  private long bufferBytes;
 
-  /** Whether the last poll left a response queued, which now waits for network buffers. */
-  private boolean awaitsCapacity;
+  /** The size up to which that buffer may grow without asking the limiter again. */
+  private long reservedBytes;
 
   /** Whether a watcher was rejected for its credentials, on which jetcd opens another stream. */
   private boolean denied;
@@ -122,14 +124,16 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     this.service = service;
     this.eventLoop = eventLoop;
     this.scheduler = scheduler;
-    this.stream = service.openStream(call.getAttributes(), authorizer, this::scheduleSend);
+    this.stream = service.openStream(call.getAttributes(), authorizer, onCapacity);
     if (headers.containsKey(CLIENT_API_VERSION)) {
       stream.allowUnrequestedFragments();
     }
     this.requestLimiter = CallAttributes.newRequestLimiter(call.getAttributes());
     this.watcherBytes = requestLimiter.newWatcherPermit(stream.flow());
     stream.setMemory(watcherBytes::tryResize);
-    this.chargesSmallResponses = !CallAttributes.hasFewCalls(call.getAttributes());
+    this.writer = CallAttributes.newPartWriter(call.getAttributes(), headers);
+    this.unlimitedBytes =
+        CallAttributes.hasFewCalls(call.getAttributes()) ? WatchLimits.SMALL_BATCH_BYTES : 0;
     this.javaClient = String.valueOf(headers.get(USER_AGENT)).contains("grpc-java");
     this.limiter =
         CallAttributes.newResponseLimiter(call.getAttributes(), stream.flow(), headers, true);
@@ -177,12 +181,12 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
       return;
     }
     requestsPaused = true;
-    checkRequests();
-  }
-
-  @Override
-  public void onReady() {
-    scheduleSend();
+    // Netty flushes the connection when it has finished reading, and the response joins that write.
+    if (sendScheduled) {
+      send();
+    } else {
+      checkRequests();
+    }
   }
 
   @Override
@@ -192,8 +196,8 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
 
   @Override
   public void onCancel() {
+    bufferBytes = 0;
     cleanUp();
-    limiter.release();
   }
 
   @Override
@@ -205,40 +209,27 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     return stream.flow();
   }
 
-  /**
-   * Queues this call in the scheduler unless it is already queued. May be called from any thread;
-   * does not block.
-   */
   private void scheduleSend() {
-    if (sendScheduled.compareAndSet(false, true)) {
+    mustPoll = true;
+    if (!sendScheduled && bufferBytes == 0 && !closed) {
+      sendScheduled = true;
       scheduler.enqueue(this);
     }
   }
 
-  /**
-   * Holds back this call's next send, so that more events accumulate for one response. If this
-   * returns true, the caller must enqueue the call later.
-   *
-   * @return false if the call already has a send scheduled, or has events waiting for the transport
-   *     to become ready
-   */
-  boolean tryDefer() {
-    return !hasBacklog && sendScheduled.compareAndSet(false, true);
+  /** Called by the scheduler, which then calls {@link #flush}. Returns the bytes written. */
+  long runSend() {
+    sendScheduled = false;
+    return send();
   }
 
-  /**
-   * Sends as many responses as the transport accepts. A failure closes only this call.
-   *
-   * @return the number of bytes sent
-   */
-  long runSend() {
-    sendScheduled.set(false);
-    try {
-      return send();
-    } catch (RuntimeException | Error failure) {
-      LOG.warn("closing watch stream after an error", failure);
-      abort();
-      return 0;
+  /** Flushes the connection, unless the socket has taken this call's buffer already. */
+  void flush() {
+    if (bufferBytes > 0) {
+      writer.flush();
+    }
+    if (bufferBytes > 0) {
+      limiter.onUnsent(bufferBytes + BUFFER_OVERHEAD_BYTES, stream::delaysOtherStreams);
     }
   }
 
@@ -247,55 +238,59 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     CallAttributes.execute(eventLoop, () -> end(status));
   }
 
+  /** Writes the next buffer if the previous one is sent. A failure closes only this call. */
   private long send() {
-    long sent = 0;
-    long lastSize = 0;
-    int messages = 0;
-    while (!closed && call.isReady()) {
-      if (lastSize > 0 || limiter.hasUnsent()) {
-        limiter.release();
-      }
-      WatchMessage message = poll();
-      if (message == null) {
-        break;
-      }
-      CompositeMessage response = scheduler.responseCache().encode(message);
-      call.setOnReadyThreshold(response.readyThreshold());
-      call.sendMessage(response);
-      lastSize = response.size();
-      sent += lastSize;
-      messages++;
-      service.recordSent(message);
-    }
-    flow().client().add(Usage.SENT_BYTES, sent);
-    if (chargesSmallResponses && messages > 0) {
-      call.setOnReadyThreshold(1); // so that the call learns when all of them have been sent
-      limiter.release();
-      limiter.onUnsent(
-          sent + (long) messages * CompositeMessage.UNSENT_HEAP_BYTES, stream::delaysOtherStreams);
-    }
-    // Check readiness even if nothing was sent above: the JSON gateway converts messages
-    // asynchronously, so an earlier message may have filled the transport since.
-    boolean notReady = !closed && !call.isReady();
-    if (notReady) {
-      limiter.onUnsent(lastSize, stream::delaysOtherStreams);
-    } else if (!closed && !awaitsCapacity) {
-      limiter.release();
-    }
-    hasBacklog = notReady && stream.hasQueuedEvents();
-    if (requestsPaused || requestsCharged) {
+    try {
+      long written = bufferBytes == 0 && !closed ? writeBuffer() : 0;
       checkRequests();
+      return written;
+    } catch (RuntimeException | Error failure) {
+      LOG.warn("closing watch stream after an error", failure);
+      bufferBytes = 0;
+      abort();
+      return 0;
     }
-    return sent;
   }
 
-  /** Returns the next response, or null if there is none for now. May end the call. */
-  private @Nullable WatchMessage poll() {
-    awaitsCapacity = false;
-    boolean finished = stream.isFinished();
-    if (chargesSmallResponses && stream.pendingRequestBytes() > 0 && !acquire(0)) {
-      return null;
+  private long writeBuffer() {
+    mustPoll = false;
+    reservedBytes = unlimitedBytes;
+    List<CompositeMessage> responses = new ArrayList<>();
+    for (WatchMessage message = poll(); message != null; message = poll()) {
+      int first = responses.size();
+      service.encode(message, responses);
+      for (int i = first; i < responses.size(); i++) {
+        bufferBytes += responses.get(i).size();
+      }
     }
+    if (closed || responses.isEmpty()) {
+      bufferBytes = 0;
+      if (!mustPoll) {
+        limiter.release();
+        if (stream.isFinished()) {
+          finish();
+        }
+      }
+      return 0;
+    }
+    long bytes = bufferBytes;
+    mustPoll |= stream.isFinished();
+    flow().client().add(Usage.SENT_BYTES, bytes);
+    service.recordSent(responses.size(), bytes);
+    writer.writeMessages(responses, this::onWritten);
+    return bytes;
+  }
+
+  private void onWritten() {
+    bufferBytes = 0;
+    limiter.release();
+    if (mustPoll) {
+      scheduleSend();
+    }
+  }
+
+  /** Returns the next message, or null if there is none for this buffer. May end the call. */
+  private @Nullable WatchMessage poll() {
     WatchMessage message = stream.poll(hasCapacity);
     if (message instanceof WatchMessage.Rejected rejected) {
       denied |=
@@ -304,10 +299,36 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
       if (rejected.reason().equals(WatcherMemory.EXHAUSTED)) {
         onMemoryExhausted();
       }
-    } else if (message == null && finished && !awaitsCapacity) {
-      finish();
     }
-    return closed ? null : message;
+    return message;
+  }
+
+  /** Makes room in the buffer. Only its first message waits for the limiter. */
+  private boolean reserve(long bytes) {
+    long needed = bufferBytes + bytes;
+    if (needed <= reservedBytes) {
+      return true;
+    }
+    // Doubling takes the limiter's lock only a few times for each buffer.
+    long size = Math.max(needed, Math.min(2 * bufferBytes, MAX_BUFFER_BYTES));
+    boolean granted =
+        bufferBytes == 0
+            ? limiter.acquire(size + BUFFER_OVERHEAD_BYTES, onCapacity)
+            : size <= MAX_BUFFER_BYTES && limiter.tryResize(size + BUFFER_OVERHEAD_BYTES);
+    reservedBytes = granted ? size : reservedBytes;
+    mustPoll |= !granted;
+    return granted;
+  }
+
+  /** Charges the requests that await a response, and reads another if there is room for it. */
+  private void checkRequests() {
+    if (!closed
+        && requestLimiter.tryHold(flow(), stream.pendingRequestBytes())
+        && requestsPaused
+        && stream.acceptsRequests()) {
+      requestsPaused = false;
+      call.request(1);
+    }
   }
 
   /**
@@ -335,47 +356,6 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     }
   }
 
-  private boolean acquire(long bytes) {
-    awaitsCapacity =
-        (chargesSmallResponses || bytes > WatchLimits.SMALL_BATCH_BYTES)
-            && !limiter.acquire(Math.max(bytes, CompositeMessage.UNSENT_HEAP_BYTES), onCapacity);
-    return !awaitsCapacity;
-  }
-
-  /** Charges the requests that await a response, and reads another if there is room for it. */
-  private void checkRequests() {
-    if (closed) {
-      return;
-    }
-    long bytes = stream.pendingRequestBytes();
-    requestsCharged = bytes > RequestLimiter.UNTRACKED_BYTES;
-    if (requestsCharged && !recheckScheduled) {
-      scheduleRecheck();
-    }
-    if (requestLimiter.tryHold(flow(), bytes)
-        && requestsPaused
-        && (!requestsCharged || stream.acceptsRequests())) {
-      requestsPaused = false;
-      call.request(1);
-    }
-  }
-
-  /**
-   * Checks again shortly whether the stream accepts client requests. This must poll, because the
-   * stream gives no notification when it finishes a request that has no response.
-   */
-  private void scheduleRecheck() {
-    recheckScheduled = true;
-    var unused =
-        eventLoop.schedule(
-            () -> {
-              recheckScheduled = false;
-              checkRequests();
-            },
-            RECHECK_INTERVAL_MILLIS,
-            TimeUnit.MILLISECONDS);
-  }
-
   private void handle(WatchRequest request) {
     switch (request.getRequestUnionCase()) {
       case CREATE_REQUEST -> create(request.getCreateRequest());
@@ -393,21 +373,13 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     ByteString key = request.getKey().isEmpty() ? FIRST_KEY : request.getKey();
     WatchSpec spec = toSpec(key, request);
     EtcdError rejection = authorizer.authorizeCreate(spec.range());
-    long keyBytes = (long) key.size() + request.getRangeEnd().size();
-    if (rejection == null
-        && keyBytes > RequestLimiter.UNTRACKED_BYTES
-        && !requestLimiter.tryHold(flow(), stream.pendingRequestBytes() + keyBytes)) {
-      rejection = EtcdError.TOO_MANY_REQUESTS;
-    }
+
     service.methodRegistry().audit(call, authorizer.credentials(), request, rejection);
     if (rejection == null) {
       stream.create(spec);
       limiter.setFlow(flow());
     } else {
-      stream.reject(
-          rejection == EtcdError.TOO_MANY_REQUESTS
-              ? WatcherMemory.EXHAUSTED
-              : RpcStatus.toGoErrorString(rejection));
+      stream.reject(RpcStatus.toGoErrorString(rejection));
     }
   }
 
@@ -451,7 +423,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     stream.close();
     scope.close();
     requestLimiter.release();
-    if (!limiter.hasUnsent()) {
+    if (bufferBytes == 0) {
       limiter.release();
     }
     service.unregister(this);

@@ -11,19 +11,21 @@ import java.util.List;
 
 /**
  * Encodes the messages of a watch stream as WatchResponses. Events are already serialized once for
- * all watchers, so this class only prepends a field tag and a length to each.
+ * all watchers, so this class only prepends the other fields.
  */
 record WatchResponseEncoder(ResponseHeaders responseHeaders)
     implements WatchMessage.Visitor<CompositeMessage> {
   private static final long INVALID_WATCH_ID = -1;
 
-  /** Returns the Raft term that a response encoded now would carry. */
-  long term() {
-    return responseHeaders.term();
-  }
-
-  CompositeMessage encode(WatchMessage message) {
-    return message.accept(this);
+  /** Appends the responses for a message. */
+  void encode(WatchMessage message, List<CompositeMessage> responses) {
+    if (message instanceof WatchMessage.Events batch) {
+      for (WatchMessage.Events response : batch.responses()) {
+        responses.add(events(response));
+      }
+    } else {
+      responses.add(message.accept(this));
+    }
   }
 
   @Override
@@ -77,7 +79,7 @@ record WatchResponseEncoder(ResponseHeaders responseHeaders)
   @Override
   public CompositeMessage events(WatchMessage.Events message) {
     List<EncodedEvent> events = message.events();
-    List<ByteString> parts = new ArrayList<>(2 * events.size() + 2);
+    List<ByteString> parts = new ArrayList<>(events.size() + 2);
     parts.add(responseHeaders.encodeField(message.revision()));
     ByteString fields =
         WatchResponse.newBuilder()
@@ -89,9 +91,7 @@ record WatchResponseEncoder(ResponseHeaders responseHeaders)
       parts.add(fields);
     }
     for (EncodedEvent event : events) {
-      parts.add(
-          CompositeMessage.fieldPrefix(WatchResponse.EVENTS_FIELD_NUMBER, event.bytes().size()));
-      parts.add(event.bytes());
+      parts.add(event.field());
     }
     return CompositeMessage.of(parts);
   }

@@ -22,6 +22,7 @@ import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.model.WatchMessage;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
@@ -97,7 +98,8 @@ public final class WatchService implements AutoCloseable {
 
   /** Opens a watch stream on the store, labelled with the client's remote address. */
   WatchStream openStream(Attributes attributes, StreamAuthorizer authorizer, Runnable onOutbound) {
-    return watchableStore.newWatchStream(remoteAddress(attributes), authorizer, onOutbound);
+    return watchableStore.newWatchStream(
+        CallAttributes.eventLoop(attributes), remoteAddress(attributes), authorizer, onOutbound);
   }
 
   private static String remoteAddress(Attributes attributes) {
@@ -111,11 +113,19 @@ public final class WatchService implements AutoCloseable {
     return new StreamAuthorizer(authorizer, headers, attributes);
   }
 
-  void recordSent(WatchMessage message) {
+  /** Appends the responses for a message that is about to be sent. */
+  void encode(WatchMessage message, List<CompositeMessage> responses) {
+    encoder.encode(message, responses);
     if (message instanceof WatchMessage.Events batch
         && batch.publishedNanos() != WatchMessage.Events.FROM_HISTORY) {
       sendDelaySeconds.observe((System.nanoTime() - batch.publishedNanos()) / 1e9);
     }
+  }
+
+  void recordSent(int responses, long bytes) {
+    methodRegistry
+        .grpcMetrics()
+        .onMessagesWritten(WatchGrpc.getWatchMethod().getFullMethodName(), responses, bytes);
   }
 
   MethodRegistry methodRegistry() {
@@ -123,7 +133,7 @@ public final class WatchService implements AutoCloseable {
   }
 
   private WatchSendScheduler schedulerFor(ScheduledExecutorService eventLoop) {
-    return schedulers.computeIfAbsent(eventLoop, key -> new WatchSendScheduler(key, encoder));
+    return schedulers.computeIfAbsent(eventLoop, WatchSendScheduler::new);
   }
 
   void unregister(WatchCall call) {

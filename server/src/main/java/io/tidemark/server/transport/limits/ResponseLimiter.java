@@ -58,6 +58,12 @@ public final class ResponseLimiter {
         Math.min(charge(bytes), Math.max(1, permit.budgetCapacity() * 2 / 3)), onGranted);
   }
 
+  /** Sets the bytes of the next responses, unless there is no room for an increase. Never waits. */
+  public boolean tryResize(long bytes) {
+    inUse = true;
+    return permit.tryResize(charge(bytes));
+  }
+
   /** Like {@link #acquire}, but overtakes waiting reads, which hold no response meanwhile. */
   public boolean acquireFirst(long bytes, Runnable onGranted) {
     inUse = true;

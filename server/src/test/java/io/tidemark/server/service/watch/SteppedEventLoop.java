@@ -1,10 +1,7 @@
 package io.tidemark.server.service.watch;
 
-import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Queue;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -15,7 +12,6 @@ import java.util.concurrent.TimeUnit;
  */
 final class SteppedEventLoop extends ScheduledThreadPoolExecutor {
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
-  private final Map<Object, Duration> timerDelays = new ConcurrentHashMap<>();
 
   SteppedEventLoop() {
     super(1);
@@ -27,19 +23,16 @@ final class SteppedEventLoop extends ScheduledThreadPoolExecutor {
     tasks.add(task);
   }
 
-  /** Schedules a timer that fires only on {@link #runTimers}. */
+  /** Schedules a timer that fires only on {@link #runTimers}, unless it has no delay. */
   @Override
   public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
     ScheduledFuture<?> timer = super.schedule(task, 1, TimeUnit.DAYS);
-    timerDelays.put(timer, Duration.ofNanos(unit.toNanos(delay)));
-    return timer;
-  }
+    if (delay == 0) {
+      timer.cancel(false);
+      execute(task);
+    }
 
-  /** Returns the number of pending timers whose delay is shorter than {@code time}. */
-  long timersWithin(Duration time) {
-    return getQueue().stream()
-        .filter(timer -> timerDelays.getOrDefault(timer, time).compareTo(time) < 0)
-        .count();
+    return timer;
   }
 
   /** Fires all pending timers. */

@@ -11,17 +11,20 @@ import io.tidemark.api.etcdserverpb.WatchCancelRequest;
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.api.etcdserverpb.WatchRequest;
 import io.tidemark.api.etcdserverpb.WatchResponse;
+import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CompositeMessage;
+import io.tidemark.server.rpc.MessagePartWriter;
 import io.tidemark.server.rpc.RawRequest;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fake call that models the transport's flow control. It is ready while its unwritten bytes are
- * below the threshold. A later event loop task writes those bytes if the client is reading.
+ * A fake call that models the transport's flow control. A flush writes its buffered bytes if the
+ * client is reading.
  */
-final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
+final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage>
+    implements MessagePartWriter {
   /** Tracks the bytes that all calls of a test hold in network buffers. */
   static final class Buffers {
     long bytes;
@@ -29,22 +32,22 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
   }
 
   final List<WatchResponse> received = new ArrayList<>();
-  private final SteppedEventLoop loop;
-  private final Attributes connection;
+  final Attributes connection;
   private final Buffers buffers;
   private ServerCall.Listener<RawRequest> listener = new Listener<>() {};
-  private int readyBytes = 32 * 1024;
+  private Runnable onWritten = () -> {};
   private long unwritten;
   private boolean canceled;
   private @Nullable ByteString repeatedRequest;
   private int requested;
   private boolean delivering;
+  int writes;
   boolean clientReading = true;
   @Nullable Error failure;
   @Nullable Status closeStatus;
 
-  SteppedServerCall(SteppedEventLoop loop, Attributes connection, Buffers buffers) {
-    this.loop = loop;
+  SteppedServerCall(Attributes connection, Buffers buffers) {
+
     this.connection = connection;
     this.buffers = buffers;
   }
@@ -99,7 +102,7 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
   /** Makes the client read again, starting with its buffered responses. */
   void resumeReading() {
     clientReading = true;
-    write();
+    flush();
   }
 
   /** Simulates the loss of the connection. */
@@ -109,14 +112,24 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
     listener.onCancel();
   }
 
-  private void write() {
-    if (clientReading && !canceled) {
-      boolean wasReady = isReady();
+  @Override
+  public void flush() {
+    if (clientReading && !canceled && unwritten > 0) {
       releaseBuffers();
-      if (!wasReady) {
-        listener.onReady();
-      }
+      onWritten.run();
     }
+  }
+
+  @Override
+  public void write(ByteString part, Runnable written) {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public void writeMessages(List<CompositeMessage> messages, Runnable written) {
+    messages.forEach(this::sendMessage);
+    writes++;
+    onWritten = written;
   }
 
   private void releaseBuffers() {
@@ -148,17 +161,6 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
     unwritten += message.size();
     buffers.bytes += message.size();
     buffers.peakBytes = Math.max(buffers.peakBytes, buffers.bytes);
-    loop.execute(this::write);
-  }
-
-  @Override
-  public boolean isReady() {
-    return closeStatus == null && unwritten < readyBytes;
-  }
-
-  @Override
-  public void setOnReadyThreshold(int bytes) {
-    readyBytes = bytes;
   }
 
   @Override
@@ -176,7 +178,7 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
 
   @Override
   public Attributes getAttributes() {
-    return connection;
+    return connection.toBuilder().set(CallAttributes.PART_WRITER, headers -> this).build();
   }
 
   @Override

@@ -3,9 +3,7 @@ package io.tidemark.server.service.watch;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -41,12 +39,14 @@ import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.history.HistorySource;
 import io.tidemark.watch.model.WatchLimits;
-import io.tidemark.watch.model.WatchMessage;
+import io.tidemark.watch.queue.WatchSendQueue;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -63,9 +63,6 @@ final class WatchCallTest {
   private static final int MIB = 1 << 20;
   private static final int MAX_BUFFER_BYTES = 5 * MIB;
   private static final ResponseHeaders HEADERS = new ResponseHeaders(1, 2, () -> 3);
-
-  /** Longer than a call's recheck timer, and shorter than the interval of the stall checks. */
-  private static final Duration SOON = Duration.ofMillis(500);
 
   /** A history source that fails the test if it is read. */
   private static final class StubHistorySource implements HistorySource {
@@ -167,7 +164,7 @@ final class WatchCallTest {
     Runnable disconnect =
         () ->
             calls.stream()
-                .filter(call -> call.getAttributes() == self.get())
+                .filter(call -> call.connection == self.get())
                 .forEach(SteppedServerCall::disconnect);
     Budget.Account account = budget.newAccount(loop);
     StallDetector stallDetector = new StallDetector(loop, disconnect);
@@ -202,7 +199,7 @@ final class WatchCallTest {
     awaitWatchers(); // until the watchers of disconnected calls are gone
     List<SteppedServerCall> opened = new ArrayList<>();
     for (Attributes connection : connections) {
-      SteppedServerCall call = new SteppedServerCall(loop, connection, buffers);
+      SteppedServerCall call = new SteppedServerCall(connection, buffers);
       call.setListener(handler.startCall(call, new Metadata()));
       call.create(key);
       opened.add(call);
@@ -214,21 +211,11 @@ final class WatchCallTest {
     return opened;
   }
 
-  /** Opens the calls one at a time, so that they do not trigger the fan-out batching delay. */
-  private List<SteppedServerCall> watchOneByOne(String key, int count) {
-    return Stream.generate(() -> watch(key, 1).get(0)).limit(count).toList();
-  }
-
   /** Waits until the dispatcher thread has synced the watcher of every open call. */
   private void awaitWatchers() {
-    awaitWatchers(() -> {});
-  }
-
-  private void awaitWatchers(Runnable meanwhile) {
-    while (store.stats().synced() != calls.stream().filter(call -> !call.isCancelled()).count()) {
-      meanwhile.run();
-      spin();
-    }
+    loop.runAll();
+    runUntil(
+        () -> store.stats().synced() == calls.stream().filter(call -> !call.isCancelled()).count());
   }
 
   /** Publishes a put and waits until the watch streams have been notified. */
@@ -244,7 +231,7 @@ final class WatchCallTest {
     store.notify(
         List.of(new RevisionBatch(revision, List.of(new Change(false, pair, null)), valueBytes)));
     while (store.notifiedRevision() < revision) {
-      spin();
+      loop.step();
     }
     return revision;
   }
@@ -270,7 +257,7 @@ final class WatchCallTest {
   }
 
   private SteppedServerCall open(Metadata headers) {
-    SteppedServerCall call = new SteppedServerCall(loop, connection(), buffers);
+    SteppedServerCall call = new SteppedServerCall(connection(), buffers);
     call.setListener(handler.startCall(call, headers));
     return call;
   }
@@ -326,7 +313,10 @@ final class WatchCallTest {
     long second = put("a", 10);
     loop.runAll();
     assertEquals(List.of(first), call.events());
-    assertEquals(buffers.bytes + CompositeMessage.UNSENT_HEAP_BYTES, budget.usedBytes());
+    long eventBytes = call.received.get(1).toBuilder().clearHeader().build().getSerializedSize();
+    assertEquals(
+        eventBytes + WatchSendQueue.MESSAGE_OVERHEAD_BYTES + WatchCall.BUFFER_OVERHEAD_BYTES,
+        budget.usedBytes());
     call.resumeReading();
     loop.runAll();
     assertEquals(List.of(first, second), call.events());
@@ -338,7 +328,7 @@ final class WatchCallTest {
     List<SteppedServerCall> three = watch("a", 3);
     three.get(1).failure = new OutOfMemoryError("no buffer");
     long revision = put("a", 10);
-    loop.step();
+    loop.runAll();
     assertEquals(List.of(revision), three.get(0).events());
     assertEquals(List.of(), three.get(1).events());
     assertEquals(List.of(revision), three.get(2).events());
@@ -348,30 +338,61 @@ final class WatchCallTest {
   }
 
   @Test
-  void largeFanOutIsDelayedAndBatchedWithoutDelayingOtherCalls() {
-    SteppedServerCall singleCall = watch("b", 1).get(0);
-    List<SteppedServerCall> fanOutCalls =
-        watchOneByOne("a", WatchSendScheduler.FAN_OUT_THRESHOLD_CALLS);
-    long first = put("a", 10);
+  void waitingRevisionsShareABufferButNotAResponse() {
+    SteppedServerCall call = watch("a", 1).get(0);
+    call.clientReading = false;
+    List<Long> revisions = Stream.generate(() -> put("a", 10)).limit(100).toList();
     loop.runAll();
-    long second = put("a", 10);
+    call.resumeReading();
     loop.runAll();
-    long third = put("a", 10);
-    long other = put("b", 10);
-    loop.runAll();
-    assertEquals(List.of(other), singleCall.events());
-    fanOutCalls.forEach(call -> assertEquals(List.of(first), call.events()));
+    assertEquals(revisions, call.events());
+    assertEquals(
+        revisions,
+        call.received.stream()
+            .skip(1)
+            .map(response -> response.getHeader().getRevision())
+            .toList());
+    assertEquals(3, call.writes); // the creation, the first revision, and all others
+  }
 
-    loop.runTimers();
-    loop.runAll();
-    fanOutCalls.forEach(call -> assertEquals(List.of(first, second, third), call.events()));
-    fanOutCalls.forEach(call -> assertEquals(3, call.received.size()));
+  @Test
+  void requestIsAnsweredWhileItIsRead() {
+    SteppedServerCall call = open(new Metadata());
+    call.create("a");
+    assertEquals(1, call.writes);
+    call.flush();
+    call.cancelAndHalfClose();
+    assertEquals(2, call.writes);
+  }
 
-    loop.runTimers(); // a delay without new events ends the batching
+  @Test
+  void largeFanOutYieldsToOtherTasks() {
+    List<SteppedServerCall> many = watch("a", 3 * WatchSendScheduler.MAX_CALLS_PER_RUN);
+    put("a", 10);
+    Set<Long> served = new TreeSet<>();
+    while (loop.step()) {
+      served.add(many.stream().filter(call -> call.writes == 2).count());
+    }
+    assertEquals(Set.of(128L, 256L, 384L), served);
+  }
+
+  @Test
+  void requestsPauseWhileTheirResponsesAreUnread() {
+    SteppedServerCall call = open(new Metadata());
+    WatchCreateRequest invalid =
+        WatchCreateRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("b"))
+            .setRangeEnd(ByteString.copyFromUtf8("a"))
+            .build();
+    call.clientReading = false;
+    call.flood(WatchRequest.newBuilder().setCreateRequest(invalid).build());
     loop.runAll();
-    long fourth = put("a", 10);
-    loop.runAll();
-    fanOutCalls.forEach(call -> assertEquals(List.of(first, second, third, fourth), call.events()));
+    assertEquals(1, call.received.size());
+    assertEquals(1024 * 256, pool.usedBytes());
+    call.resumeReading();
+    while (call.received.size() < 10_000) { // spans many pauses and resumptions
+      assertTrue(loop.step());
+    }
   }
 
   @Test
@@ -436,7 +457,7 @@ final class WatchCallTest {
     }
     // The second event exceeded the connection's share of the send queues, so some watchers are
     // victims, which the dispatcher thread retries as the queues drain.
-    awaitWatchers(loop::runAll);
+    awaitWatchers();
     loop.runAll();
     stalled.forEach(call -> assertEquals(List.of(first, second), call.events()));
   }
@@ -467,7 +488,6 @@ final class WatchCallTest {
   @Test
   void clientWhoseStreamsFillAllQueuesIsDisconnected() {
     List<SteppedServerCall> stalled = watch("a", Collections.nCopies(450, connection()));
-    loop.runTimers(); // ends the batching delay from the creation
     stalled.forEach(call -> call.clientReading = false);
     put("a", MIB);
     loop.runAll();
@@ -480,7 +500,6 @@ final class WatchCallTest {
   void unreadSmallResponsesAreBounded() {
     List<SteppedServerCall> stalled = watch("a", Collections.nCopies(400, connection()));
     SteppedServerCall reading = watch("b", 1).get(0);
-    loop.runTimers(); // ends the batching delay from the creation
     stalled.forEach(call -> call.clientReading = false);
     long first = put("a", 60 * 1024);
     loop.runAll();
@@ -533,15 +552,6 @@ final class WatchCallTest {
   }
 
   @Test
-  void largeFanOutWithBacklogIsNotDelayed() {
-    List<SteppedServerCall> fanOutCalls =
-        watchOneByOne("a", WatchSendScheduler.FAN_OUT_THRESHOLD_CALLS);
-    List<Long> revisions = List.of(put("a", 20_000), put("a", 20_000), put("a", 20_000));
-    loop.runAll();
-    fanOutCalls.forEach(call -> assertEquals(revisions, call.events()));
-  }
-
-  @Test
   void smallResponseUsesTheReserveAndALargerOneIsSentOnceBudgetIsReleased() {
     SteppedServerCall reading = watch("b", 1).get(0);
     List<SteppedServerCall> stalledCalls = fillSmallResponseBudget(85);
@@ -561,7 +571,7 @@ final class WatchCallTest {
   }
 
   private List<SteppedServerCall> fillSmallResponseBudget(int count, int valueBytes) {
-    List<SteppedServerCall> stalled = watchOneByOne("clog", count);
+    List<SteppedServerCall> stalled = watch("clog", count);
     stalled.forEach(call -> call.clientReading = false);
     put("clog", valueBytes);
     loop.runAll();
@@ -575,38 +585,5 @@ final class WatchCallTest {
     loop.runAll();
     two.forEach(call -> assertEquals(List.of(revision), call.events()));
     assertTrue(buffers.peakBytes < MAX_BUFFER_BYTES + 2 * MIB, () -> "" + buffers.peakBytes);
-  }
-
-  @Test
-  void callWithPausedRequestsHasOneRecheckTimer() {
-    SteppedServerCall call = new SteppedServerCall(loop, connection(), buffers);
-    call.setListener(handler.startCall(call, new Metadata()));
-    WatchCreateRequest invalid =
-        WatchCreateRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8("b"))
-            .setRangeEnd(ByteString.copyFromUtf8("a"))
-            .build();
-    call.flood(WatchRequest.newBuilder().setCreateRequest(invalid).build());
-    while (call.received.size() < 10_000) { // spans many pauses and resumptions
-      loop.step();
-      assertTrue(loop.timersWithin(SOON) <= 1);
-    }
-    call.clientReading = false;
-    loop.runAll();
-    loop.runTimers();
-    assertEquals(1, loop.timersWithin(SOON));
-  }
-
-  @Test
-  void encodedResponseIsSharedOnlyWithinOneIteration() {
-    WatchSendScheduler scheduler = new WatchSendScheduler(loop, new WatchResponseEncoder(HEADERS));
-    WatchMessage message = new WatchMessage.Events(0, 7, List.of(), false);
-    scheduler.responseCache().encode(message);
-    CompositeMessage shared = scheduler.responseCache().encode(message);
-    assertSame(shared, scheduler.responseCache().encode(message));
-    SteppedServerCall idle = new SteppedServerCall(loop, connection(), buffers);
-    scheduler.enqueue(new WatchCall(idle, new Metadata(), service, loop, scheduler));
-    loop.runAll();
-    assertNotSame(shared, scheduler.responseCache().encode(message));
   }
 }

@@ -1,4 +1,4 @@
-package io.tidemark.watch.runtime;
+package io.tidemark.watch.model;
 
 import com.google.errorprone.annotations.FormatMethod;
 

@@ -1,0 +1,87 @@
+package io.tidemark.watch;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.watch.model.WatchOptions;
+import io.tidemark.watch.model.WatchSpec;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests that no limit of the server makes a difference to a client that keeps reading. */
+final class PromptWatcherTest {
+  private static final KeyRange KEYS = WatchTestHarness.range("a", "z");
+
+  private final WatchTestHarness harness = new WatchTestHarness(WatchTestHarness.SMALL_LIMITS);
+  private final VerifyingWatchClient client = harness.newClient();
+
+  @ParameterizedTest(name = "{0}")
+  @CsvSource({
+    "one iteration, 3, 1, false",
+    "more revisions than the ring has, 100, 1, false",
+    "more bytes than the send queue has, 10, 1000, false",
+    "a revision larger than the ring, 3, 400000, false",
+    "a revision larger than the heap allows, 3, 700000, false",
+    "fragments across revisions, 10, 60, true"
+  })
+  void getsEachRevisionAloneAndItsProgressDespiteCompactions(
+      String cause, int revisions, int valueBytes, boolean fragment) {
+    harness.model.maxValueBytes = 2_000_000;
+    client.stream().allowUnrequestedFragments();
+    client.create(
+        new WatchSpec(KEYS, 0, 0, false, false, false, false, fragment, WatchOptions.DEFAULT));
+    String value = "x".repeat(valueBytes);
+    for (int i = 0; i < revisions; i++) {
+      harness.write(
+          Stream.of("a", "b", "c")
+              .map(key -> new InMemoryWatchHistory.Op(key, value))
+              .toArray(InMemoryWatchHistory.Op[]::new));
+      harness.compact(harness.model.revision());
+    }
+    harness.runUntilIdle();
+    assertTrue(client.stream().watchers.answersProgressRequest(harness.model.revision()));
+    client.progress();
+
+    harness.checkComplete();
+
+    assertEquals(
+        LongStream.rangeClosed(2, revisions + 1).boxed().toList(), client.responseRevisions);
+    assertEquals(0, harness.model.openSnapshots());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, 30", "true, 300"})
+  void compactedHistoryIsRetainedForABoundedTime(boolean reading, int seconds) {
+    client.create(WatchTestHarness.watch(KEYS, 0));
+    harness.putRepeatedly("a", 3_000);
+    harness.runUntilIdle();
+    harness.compact(3_000);
+    for (int i = 0; i < seconds; i++) {
+      assertEquals(1, harness.store.stats().watchers());
+      if (reading) {
+        client.read();
+      }
+      harness.advanceClock(Duration.ofSeconds(1));
+      harness.runUntilIdle();
+    }
+    assertEquals(0, harness.model.openSnapshots());
+    harness.checkComplete();
+    assertEquals(3_000, client.watcher(0).compactRevision);
+  }
+
+  @Test
+  void retainedHistoryIsCompactedForANewWatcher() {
+    client.create(WatchTestHarness.watch(KEYS, 0));
+    harness.putRepeatedly("a", 100);
+    harness.compact(100);
+    VerifyingWatchClient late = harness.newClient();
+    late.create(WatchTestHarness.watch(KEYS, 99));
+    assertEquals(List.of("created 0 @101", "compacted 0 100"), late.readAll());
+  }
+}
