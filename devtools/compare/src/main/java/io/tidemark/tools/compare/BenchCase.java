@@ -56,8 +56,6 @@ record BenchCase(
   private static final int STEADY_RATE = 100;
   private static final int STEADY_KEYS = 2_000;
   private static final int PAGE_SIZE = 500;
-  private static final int FANOUT_STREAMS = 1_000;
-  private static final int FANOUT_WRITERS = 4;
   private static final int QUIET_RATE = 50;
   private static final int NOISY_PUTS = 500;
   private static final int NOISY_VALUE_BYTES = 64 * 1024;
@@ -249,11 +247,6 @@ record BenchCase(
           fixed("txn-" + n, routing, new BenchWorkload.Txn(n, false))
               .withDescription(TXN_DESCRIPTION, n));
     }
-    // The value size and watch endpoints are fixed here: etcd's benchmark tool always puts the
-    // 4-byte value "data", and watches on the endpoints that it writes to.
-    cases.add(
-        watch("watch-fanout", routing, routing, FANOUT_STREAMS, FANOUT_WRITERS, 0)
-            .withDescription("watch events of 4 B to 1,000 streams", FANOUT_WRITERS));
     cases.replaceAll(BenchCase::withEtcdBenchmark);
     cases.add(
         fixed("put-large-" + HIGH_CONCURRENCY, routing, new BenchWorkload.Put(HIGH_CONCURRENCY))
@@ -280,16 +273,13 @@ record BenchCase(
    */
   private static List<BenchCase> featureCases(Routing routing, int rate) {
     return List.of(
-        watch("watch-latency-leader", routing, Routing.LEADER, 1, HIGH_CONCURRENCY, rate),
-        watch("watch-latency-follower", routing, Routing.FOLLOWER, 1, HIGH_CONCURRENCY, rate),
-        watch("watch-quiet-leader", routing, Routing.LEADER, 1, HIGH_CONCURRENCY, QUIET_RATE)
+        watch("watch-latency-leader", routing, Routing.LEADER, rate),
+        watch("watch-latency-follower", routing, Routing.FOLLOWER, rate),
+        watch("watch-quiet-leader", routing, Routing.LEADER, QUIET_RATE)
             .withDescription("put-to-event latency, values of %s, " + QUIET_RATE + " puts/s"),
-        watch("watch-quiet-follower", routing, Routing.FOLLOWER, 1, HIGH_CONCURRENCY, QUIET_RATE),
-        watch("watch-busy-leader", routing, Routing.LEADER, 1, HIGH_CONCURRENCY, HALF_LOAD_RATE),
-        watch(
-            "watch-busy-follower", routing, Routing.FOLLOWER, 1, HIGH_CONCURRENCY, HALF_LOAD_RATE),
-        watch("watch-fanout", routing, Routing.SPREAD, FANOUT_STREAMS, FANOUT_WRITERS, 0)
-            .withDescription("watch events of %s to 1,000 streams", FANOUT_WRITERS),
+        watch("watch-quiet-follower", routing, Routing.FOLLOWER, QUIET_RATE),
+        watch("watch-busy-leader", routing, Routing.LEADER, HALF_LOAD_RATE),
+        watch("watch-busy-follower", routing, Routing.FOLLOWER, HALF_LOAD_RATE),
         fixed(
                 "noisy-neighbor",
                 routing,
@@ -315,8 +305,7 @@ record BenchCase(
         (cluster, leader) -> new BenchWorkload.DuringEvent(name, rate, event.apply(cluster)));
   }
 
-  private static BenchCase watch(
-      String name, Routing routing, Routing watchRouting, int streams, int writers, int rate) {
+  private static BenchCase watch(String name, Routing routing, Routing watchRouting, int rate) {
     return new BenchCase(
         name,
         routing,
@@ -324,8 +313,8 @@ record BenchCase(
             new BenchWorkload.Watch(
                 name,
                 watchRouting.selectEndpoints(cluster.endpoints(), leader),
-                streams,
-                writers,
+                1,
+                HIGH_CONCURRENCY,
                 rate));
   }
 }

@@ -96,6 +96,15 @@ final class BenchCluster implements AutoCloseable {
     return List.copyOf(endpoints);
   }
 
+  /** Returns the client address of a member as {@code host:port}. */
+  String address(int member) {
+    return HOST + ":" + endpoints.get(member).port();
+  }
+
+  long pid(int member) {
+    return members.get(member).pid();
+  }
+
   /** Returns the mean CPU time that a member used until all had served a linearizable read. */
   double readyCpuSeconds() {
     return readyCpuSeconds;
@@ -261,7 +270,7 @@ final class BenchCluster implements AutoCloseable {
     awaitReady(CATCH_UP_TIMEOUT);
   }
 
-  private int nextMember(int member) {
+  int nextMember(int member) {
     return (member + 1) % members.size();
   }
 

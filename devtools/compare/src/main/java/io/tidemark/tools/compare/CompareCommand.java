@@ -16,10 +16,8 @@ import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -40,7 +38,7 @@ import picocli.CommandLine.Spec;
 final class CompareCommand implements Callable<Integer> {
   private static final int MAX_MEMBERS = 9;
 
-  private static final int DEFAULT_RECOVERY_PAIRS = 3;
+  private static final int DEFAULT_PAIRS = 3;
   private static final long QUOTA_BYTES = 8L << 30;
 
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -136,15 +134,18 @@ final class CompareCommand implements Callable<Integer> {
   @Option(
       names = "--recovery-pairs",
       description =
-          "Pairs of runs with a reconnect storm, a rolling restart and a killed leader (default: 3,"
-              + " or 0 with --rows or fewer than 3 members). Without --rows, only these are run.")
+          "Pairs of runs with a rolling restart and a killed leader (default: 3,"
+              + " or 0 with --rows, --watch-pairs or fewer than 3 members). Turns off the default rows.")
   private @Nullable Integer requestedRecoveryPairs;
 
+  @Option(names = "--watch-pairs", description = "Like --recovery-pairs, for the watch table.")
+  private @Nullable Integer requestedWatchPairs;
+
   @Option(
-      names = "--recovery-load",
-      defaultValue = ".tools/etcd-3.7/recoveryload",
+      names = "--go-client",
+      defaultValue = ".tools/etcd-3.7/compareload",
       description = "Path to the client of those runs (default: ${DEFAULT-VALUE}).")
-  private String recoveryLoad = "";
+  private String goClient = "";
 
   @Option(names = "--etcd-only", description = "Measure only etcd.")
   private boolean etcdOnly;
@@ -253,7 +254,7 @@ final class CompareCommand implements Callable<Integer> {
 
   private List<BenchCase> selectCases() {
     List<String> names = caseNames;
-    if (caseNames.isEmpty() && requestedRecoveryPairs == null) {
+    if (measuresDefaults()) {
       names =
           list
               ? BenchCase.all(Routing.LEADER, rate).stream().map(BenchCase::name).toList()
@@ -284,10 +285,11 @@ final class CompareCommand implements Callable<Integer> {
       throw new ParameterException(
           spec.commandLine(), "--etcd-only and --tidemark-only are mutually exclusive");
     }
-    if (members < 1 || members > MAX_MEMBERS || (recoveryPairs() > 0 && members < 3)) {
+    boolean needsFollowers = pairsOf(requestedRecoveryPairs) + pairsOf(requestedWatchPairs) > 0;
+    if (members < 1 || members > MAX_MEMBERS || (needsFollowers && members < 3)) {
       throw new ParameterException(
           spec.commandLine(),
-          "--members must be 1 to 9, and at least 3 with --recovery-pairs; got " + members);
+          "--members must be 1 to 9, and at least 3 with --recovery-pairs or --watch-pairs");
     }
     return cases;
   }
@@ -306,11 +308,13 @@ final class CompareCommand implements Callable<Integer> {
         * (largeData.endsWith("GB") ? 1_000_000_000 : 1_000_000);
   }
 
-  private int recoveryPairs() {
-    if (requestedRecoveryPairs != null) {
-      return requestedRecoveryPairs;
-    }
-    return caseNames.isEmpty() && members >= 3 ? DEFAULT_RECOVERY_PAIRS : 0;
+  private boolean measuresDefaults() {
+    return caseNames.isEmpty() && requestedRecoveryPairs == null && requestedWatchPairs == null;
+  }
+
+  private int pairsOf(@Nullable Integer requested) {
+    int byDefault = measuresDefaults() && members >= 3 ? DEFAULT_PAIRS : 0;
+    return requested == null ? byDefault : requested;
   }
 
   private static void requireDisk(Path directory) throws IOException {
@@ -340,16 +344,18 @@ final class CompareCommand implements Callable<Integer> {
 
   private void measure(List<BenchCase> cases, Path directory, PrintWriter stdout)
       throws IOException, InterruptedException {
-    String conditions = describeSetup() + describeMethod();
+    String conditions = describeSetup() + (cases.isEmpty() ? "" : describeMethod());
+    BenchClusterConfig config = clusterConfig(QUOTA_BYTES);
+    PrintWriter progress = spec.commandLine().getErr();
     try (ComparisonRunner runner =
         new ComparisonRunner(
             systems(),
             directory,
-            clusterConfig(QUOTA_BYTES),
+            config,
             new BenchKeySpace("bench/", keySpace, valueBytes, 1),
             BenchPhases.of(warmup, duration),
             new EtcdBenchmarkRunner(benchmark, directory),
-            spec.commandLine().getErr())) {
+            progress)) {
       List<BenchCaseResult> results = new ArrayList<>();
       List<BenchCase> warmCases = new ArrayList<>();
       // Fresh clusters run first, so that they have the machine to themselves.
@@ -359,34 +365,38 @@ final class CompareCommand implements Callable<Integer> {
           warmCases.add(benchCase);
           continue;
         }
-        BenchPhases phases =
-            BenchPhases.of(
-                Objects.requireNonNullElse(freshWarmup, defaults.warmup()),
-                Objects.requireNonNullElse(freshDuration, defaults.measured()));
         if (results.isEmpty()) {
           runner.warmUpClient(benchCase, jitWarmup);
         }
-        results.add(runner.runFresh(benchCase, freshPairs, phases));
+        results.add(runner.runFresh(benchCase, freshPairs, freshPhases(defaults)));
         // Saves after every row, so that an aborted comparison leaves partial results.
-        save(new ComparisonReport(conditions, results, List.of()));
+        save(new ComparisonReport(conditions, results, List.of(), List.of()));
       }
       List<RecoveryResult> recoveries =
-          new RecoveryRunner(
-                  recoveryLoad, directory, clusterConfig(QUOTA_BYTES), spec.commandLine().getErr())
-              .run(systems(), recoveryPairs());
+          new RecoveryRunner(goClient, directory, config, progress)
+              .run(systems(), pairsOf(requestedRecoveryPairs));
+      List<WatchBenchResult> watches =
+          new WatchBenchRunner(goClient, directory, config, progress)
+              .run(systems(), pairsOf(requestedWatchPairs), jitWarmup);
       if (!warmCases.isEmpty()) {
         runner.startClusters();
       }
       runner.warmUp(warmCases, jitWarmup);
       for (BenchCase benchCase : warmCases) {
         results.add(runner.run(benchCase, pairs));
-        save(new ComparisonReport(conditions, results, List.of()));
+        save(new ComparisonReport(conditions, results, recoveries, watches));
       }
-      ComparisonReport report = new ComparisonReport(conditions, results, recoveries);
+      ComparisonReport report = new ComparisonReport(conditions, results, recoveries, watches);
       save(report);
       stdout.print(report.summary());
       stdout.flush();
     }
+  }
+
+  private BenchPhases freshPhases(BenchPhases defaults) {
+    return BenchPhases.of(
+        Objects.requireNonNullElse(freshWarmup, defaults.warmup()),
+        Objects.requireNonNullElse(freshDuration, defaults.measured()));
   }
 
   private void measureLargeData(long bytes, Path directory, PrintWriter stdout)
@@ -440,13 +450,7 @@ final class CompareCommand implements Callable<Integer> {
       write(markdown, results.toText());
     }
     if (out != null) {
-      Map<String, Object> json = new LinkedHashMap<>();
-      json.put("conditions", results.conditions());
-      json.put("kernel", System.getProperty("os.version", ""));
-      json.put("member_flags", memberFlags);
-      json.put("rows", results.cases().stream().map(BenchCaseResult::toJson).toList());
-      json.put("recoveries", results.recoveries().stream().map(RecoveryResult::toJson).toList());
-      write(out, ReportJson.encode(json) + "\n");
+      write(out, ReportJson.encode(results.toJson(memberFlags)) + "\n");
     }
   }
 

@@ -1,7 +1,9 @@
 package io.tidemark.tools.compare;
 
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -13,7 +15,10 @@ import java.util.stream.Stream;
  * @param recoveries the runs of the {@link RecoveryRunner}; empty if none were measured
  */
 record ComparisonReport(
-    String conditions, List<BenchCaseResult> cases, List<RecoveryResult> recoveries) {
+    String conditions,
+    List<BenchCaseResult> cases,
+    List<RecoveryResult> recoveries,
+    List<WatchBenchResult> watches) {
   private static final String LEGEND =
       "Cells with two numbers show the medians for etcd / Tidemark. The ratio is Tidemark's"
           + " throughput divided by etcd's: the median over the pairs, with the range in"
@@ -42,6 +47,7 @@ record ComparisonReport(
   ComparisonReport {
     cases = List.copyOf(cases);
     recoveries = List.copyOf(recoveries);
+    watches = List.copyOf(watches);
   }
 
   /** Returns the summary tables, as published in docs/performance/index.md. */
@@ -57,10 +63,22 @@ record ComparisonReport(
         lines,
         FOOTPRINT_HEADER,
         where(each -> each.freshPhases() != null).map(BenchCaseResult::toFootprint));
+    addTable(lines, WatchBenchResult.HEADER, WatchBenchResult.toRows(watches));
     if (!recoveries.isEmpty()) {
       lines.addAll(List.of("", RecoveryResult.toTable(recoveries)));
     }
     return String.join("\n", lines) + "\n";
+  }
+
+  Map<String, Object> toJson(List<String> memberFlags) {
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("conditions", conditions);
+    json.put("kernel", System.getProperty("os.version", ""));
+    json.put("member_flags", memberFlags);
+    json.put("rows", cases.stream().map(BenchCaseResult::toJson).toList());
+    json.put("recoveries", recoveries.stream().map(RecoveryResult::toJson).toList());
+    json.put("watches", watches.stream().map(WatchBenchResult::toJson).toList());
+    return json;
   }
 
   private Stream<BenchCaseResult> where(Predicate<BenchCase> condition) {

@@ -40,7 +40,6 @@ final class EtcdBenchmarkRunner {
    */
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-  private static final String WATCH_EVENTS = "Watch events received summary:";
   private static final Pattern ERROR = Pattern.compile("(?m)^  \\[(\\d+)]\t(.*)$");
 
   private final String program;
@@ -75,7 +74,7 @@ final class EtcdBenchmarkRunner {
             : Math.max(clients(workload), Math.round(rate * duration.toMillis() / 1000));
     List<String> command = new ArrayList<>(List.of(program));
     command.addAll(arguments);
-    command.add((workload instanceof BenchWorkload.Watch ? "--put-total=" : "--total=") + requests);
+    command.add("--total=" + requests);
 
     double cpuBefore = ProcessUsage.childrenCpuSeconds();
     listener.onStart();
@@ -116,9 +115,6 @@ final class EtcdBenchmarkRunner {
     if (workload instanceof BenchWorkload.Txn) {
       return List.of("stm", "--keys=" + keys.size(), "--txn-wr-percent=100", valueSize);
     }
-    if (workload instanceof BenchWorkload.Watch watch) {
-      return List.of("watch", "--streams=" + watch.streams(), "--watch-per-stream=1");
-    }
     throw new IllegalArgumentException(
         "etcd's benchmark does not support the workload " + workload);
   }
@@ -130,10 +126,7 @@ final class EtcdBenchmarkRunner {
     if (workload instanceof BenchWorkload.Range range) {
       return range.concurrency().clients();
     }
-    if (workload instanceof BenchWorkload.Txn txn) {
-      return txn.concurrency().clients();
-    }
-    return ((BenchWorkload.Watch) workload).writers();
+    return ((BenchWorkload.Txn) workload).concurrency().clients();
   }
 
   private String execute(List<String> command, Duration timeout) throws InterruptedException {
@@ -162,28 +155,21 @@ final class EtcdBenchmarkRunner {
     }
   }
 
-  /**
-   * Parses the tool's summary. Watch runs report zero latency, because the tool does not measure
-   * event latency.
-   */
-  static BenchReport parse(String workload, String output, double clientCpuSeconds) {
-    int events = output.indexOf(WATCH_EVENTS);
-    String summary = output.substring(Math.max(0, events));
+  /** Parses the tool's summary. */
+  static BenchReport parse(String workload, String summary, double clientCpuSeconds) {
     double seconds = numberAfter(summary, "Total:\t");
     double rate = numberAfter(summary, "Requests/sec:\t");
     if (rate == 0) {
-      throw new BenchException("etcd's benchmark completed no request:\n" + output);
+      throw new BenchException("etcd's benchmark completed no request:\n" + summary);
     }
     LatencySummary latencySummary =
-        events >= 0
-            ? new LatencySummary(0, 0, 0, 0, 0, 0)
-            : new LatencySummary(
-                1000 * numberAfter(summary, "Average:\t"),
-                1000 * numberAfter(summary, "50% in "),
-                1000 * numberAfter(summary, "90% in "),
-                1000 * numberAfter(summary, "99% in "),
-                1000 * numberAfter(summary, "99.9% in "),
-                1000 * numberAfter(summary, "Slowest:\t"));
+        new LatencySummary(
+            1000 * numberAfter(summary, "Average:\t"),
+            1000 * numberAfter(summary, "50% in "),
+            1000 * numberAfter(summary, "90% in "),
+            1000 * numberAfter(summary, "99% in "),
+            1000 * numberAfter(summary, "99.9% in "),
+            1000 * numberAfter(summary, "Slowest:\t"));
     Map<String, Long> errors =
         ERROR
             .matcher(summary)

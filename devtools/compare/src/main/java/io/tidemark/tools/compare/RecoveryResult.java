@@ -13,14 +13,14 @@ import java.util.stream.Collectors;
  * @param restartSeconds the mean time from SIGTERM until the restarted member served a read
  */
 record RecoveryResult(
-    SystemUnderTest system, Window storm, Window restart, double restartSeconds, Window failover) {
+    SystemUnderTest system, Window restart, double restartSeconds, Window failover) {
   /**
    * The results of one period.
    *
-   * @param millis the duration of a storm, or else the longest time without a successful put
+   * @param millis the longest time without a successful put
    */
   record Window(double p50Millis, double p99Millis, double failures, double millis) {
-    /** Parses a line that {@code recoveryload} has printed. */
+    /** Parses a line that {@code compareload} has printed. */
     static Window parse(String line) {
       String[] numbers = line.substring(line.indexOf(": ") + 2).strip().split(" ", -1);
       return new Window(
@@ -39,8 +39,6 @@ record RecoveryResult(
     return Map.of(
         "system",
         system.name(),
-        "storm",
-        storm.toJson(),
         "restart",
         restart.toJson(),
         "restart_seconds",
@@ -63,9 +61,7 @@ record RecoveryResult(
         row(runs, "Rolling restart: put p50, ms", r -> r.restart.p50Millis),
         row(runs, "The same: put p99, ms", r -> r.restart.p99Millis),
         row(runs, "The same: failed requests", r -> r.restart.failures),
-        row(runs, "The same: stop and start of one member, s", r -> r.restartSeconds),
-        row(runs, "Storm: all watchers have caught up after, s", r -> r.storm.millis / 1000),
-        row(runs, "The same: put p99, ms", r -> r.storm.p99Millis));
+        row(runs, "The same: stop and start of one member, s", r -> r.restartSeconds));
   }
 
   private static String row(

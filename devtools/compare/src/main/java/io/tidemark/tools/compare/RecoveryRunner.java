@@ -1,6 +1,5 @@
 package io.tidemark.tools.compare;
 
-import io.tidemark.tools.bench.client.BenchException;
 import io.tidemark.tools.compare.RecoveryResult.Window;
 import io.tidemark.tools.process.Cgroup;
 import io.tidemark.tools.process.ExternalCommand;
@@ -15,10 +14,9 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Measures a reconnect storm on a new cluster, and then a rolling restart and the death of the
- * leader under a steady load. Blocks.
+ * Measures a rolling restart and the death of the leader under a steady load. Blocks.
  *
- * @param program the client, built from {@code it-tests/etcd/recoveryload}
+ * @param program the client, built from {@code it-tests/etcd/compareload}
  */
 record RecoveryRunner(
     String program, Path directory, BenchClusterConfig config, PrintWriter progress) {
@@ -66,15 +64,10 @@ record RecoveryRunner(
   private RecoveryResult measure(BenchCluster cluster) throws IOException, InterruptedException {
     String[] endpoints =
         cluster.endpoints().stream().map(e -> e.host() + ":" + e.port()).toArray(String[]::new);
-    ExternalCommand.Result storm =
-        ExternalCommand.of(program, "storm", endpoints[0], "50", "2000").run(TIMEOUT);
-    if (storm.exitCode() != 0) {
-      throw new BenchException("the storm failed: " + storm.describe());
-    }
     try (ExternalCommand.Running load =
         ExternalCommand.of(program, "steady")
             .withArgs(endpoints)
-            .start(directory.resolve("recoveryload.log"))) {
+            .start(directory.resolve("compareload.log"))) {
       LockSupport.parkNanos(WARMUP.toNanos());
       var unused = endWindow(load, "warm-up");
 
@@ -92,7 +85,6 @@ record RecoveryRunner(
       LockSupport.parkNanos(PAUSE.toNanos());
       return new RecoveryResult(
           cluster.system(),
-          Window.parse(storm.out()),
           restart,
           restartNanos / 1e9 / endpoints.length,
           endWindow(load, "failover"));

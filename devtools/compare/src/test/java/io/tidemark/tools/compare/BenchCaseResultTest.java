@@ -44,6 +44,22 @@ final class BenchCaseResultTest {
           List.of(runResult(3000, 2, 0.1), runResult(500, 8, 0.4)));
 
   @Test
+  void watchRowsShowMediansAndTheRatiosOfPairs() {
+    List<WatchBenchResult> runs =
+        List.of(
+            WatchBenchResult.parse("live", "etcd", "60 9 1 20\n"),
+            WatchBenchResult.parse("live", "tidemark", "30 5 2 10\n"),
+            WatchBenchResult.parse("live", "etcd", "40 7 1 20\n"),
+            WatchBenchResult.parse("live", "tidemark", "10 3 1 10\n"),
+            WatchBenchResult.parse("storm", "etcd", "6.2 50 0 0\n"));
+    assertEquals(
+        List.of(
+            "| live | 50.0 / 20.0 | 3.00 (2.00-4.00) | 8.0 / 4.0 | 1.0 / 1.5 | 20.0 / 10.0 |",
+            "| storm | 6.2 / - | - | 50.0 / - | - / - | - / - |"),
+        WatchBenchResult.toRows(runs).toList());
+  }
+
+  @Test
   void computesRatiosPairwise() {
     assertEquals(new MinMedianMax(1, 0.5, 1.5), result.ratio("operations_per_second"));
     assertEquals(new MinMedianMax(0.75, 0.5, 1), result.ratio("p99_ms"));
@@ -77,9 +93,10 @@ final class BenchCaseResultTest {
     List<RecoveryResult> recoveries =
         Stream.of("w: 3.5 9.0 2 1000", "w: 4.0 9.0 2 2000", "w: 4.0 9.0 2 1200")
             .map(RecoveryResult.Window::parse)
-            .map(w -> new RecoveryResult(new SystemUnderTest("etcd", "etcd"), w, w, 9, w))
+            .map(w -> new RecoveryResult(new SystemUnderTest("etcd", "etcd"), w, 9, w))
             .toList();
-    ComparisonReport report = new ComparisonReport("One machine.", List.of(result), recoveries);
+    ComparisonReport report =
+        new ComparisonReport("One machine.", List.of(result), recoveries, List.of());
     List<String> summary = report.summary().lines().toList();
     assertEquals("One machine.", summary.get(0));
     assertEquals(
@@ -112,7 +129,10 @@ final class BenchCaseResultTest {
                 run.withFootprint(
                     new BenchRunResult.Footprint(1.5, 2 << 20, 2.1, 90, Double.NaN))));
     List<String> lines =
-        new ComparisonReport("", List.of(fresh, result), List.of()).summary().lines().toList();
+        new ComparisonReport("", List.of(fresh, result), List.of(), List.of())
+            .summary()
+            .lines()
+            .toList();
     assertEquals(
         List.of(
             "| Kubernetes load, objects of 32 KiB, 64 clients, all members | 4.2 / 2.1 | 3 / 3 | 0.06 / 1.50 |"),
@@ -126,7 +146,8 @@ final class BenchCaseResultTest {
   void steadyLoadComesFirstAndIsFollowedByTheIdleRows() {
     List<BenchCaseResult> cases =
         List.of(result, steadyResult("cold-steady"), steadyResult("steady"));
-    List<String> lines = new ComparisonReport("", cases, List.of()).summary().lines().toList();
+    List<String> lines =
+        new ComparisonReport("", cases, List.of(), List.of()).summary().lines().toList();
     assertEquals(
         List.of(
             "| cold-steady | 1.0 / 1.0 | 4.0 / 8.0 | 30 / 90 | 3 / 3 |",

@@ -20,9 +20,9 @@ final class CompareCommandTest {
   @Test
   void selectsCasesByNameForEveryRouting() {
     assertEquals(
-        0, commandLine.execute("--list", "--rows=put-1,watch-fanout", "--routing=leader,spread"));
+        0, commandLine.execute("--list", "--rows=put-1,txn-16", "--routing=leader,spread"));
     assertEquals(
-        "put-1 via leader\nput-1 via spread\nwatch-fanout via leader\nwatch-fanout via spread\n",
+        "put-1 via leader\nput-1 via spread\ntxn-16 via leader\ntxn-16 via spread\n",
         out.toString());
   }
 

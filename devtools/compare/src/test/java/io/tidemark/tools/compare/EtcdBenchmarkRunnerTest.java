@@ -49,18 +49,6 @@ final class EtcdBenchmarkRunnerTest {
   }
 
   @Test
-  void aWatchRunCountsEventsAndHasNoLatency() {
-    String output =
-        "Watch creation summary:\n"
-            + SUMMARY
-            + "Watch events received summary:\n"
-            + SUMMARY.replace("4000", "1.5e+06");
-    BenchReport report = EtcdBenchmarkRunner.parse("watch", output, 1);
-    assertEquals(3_750_000, report.operations());
-    assertEquals(new LatencySummary(0, 0, 0, 0, 0, 0), report.latencySummary());
-  }
-
-  @Test
   void aRunWithOnlyErrorsFails() {
     assertThrows(BenchException.class, () -> EtcdBenchmarkRunner.parse("put", ERRORS, 1));
   }

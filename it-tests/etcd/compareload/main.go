@@ -1,18 +1,23 @@
-// Command recoveryload is the client of the restart, failover and storm rows of scripts/compare.
-// It uses etcd's Go client, whose load balancing and retries decide what an application notices.
+// Command compareload is the client of the recovery and watch tables of scripts/compare.
 //
-//	recoveryload steady ENDPOINT...
+//	compareload steady ENDPOINT...
 //
 // sends 100 puts and 100 gets of 4 KiB per second, and watches the keys. Each line on stdin ends
-// a window, and is echoed with the results of the requests that began in that window.
+// a window, and is echoed with the results of the requests that began in that window: the p50 and
+// p99 latencies of puts, the number of failed requests, and the longest time without a successful
+// put, in ms. It uses etcd's Go client, whose load balancing and retries decide what an application notices.
 //
-//	recoveryload storm ENDPOINT STREAMS WATCHERS
+//	compareload watch FLAGS
+//
+// watches one prefix, and checks every watcher's events. Nothing else may write to the cluster.
+// It prints the member's CPU time per event in µs, the p99 time from a put to its event in ms, the
+// events per response, and its own CPU time per event. A number that does not apply is 0.
+//
+//	compareload storm ENDPOINT STREAMS WATCHERS
 //
 // resumes WATCHERS watchers on each of STREAMS connections, one after the other as etcd's client
 // does. Each has missed one event of the last 3,000 revisions. Another client keeps writing.
-//
-// The results are four numbers: the p50 and p99 latencies of puts, the number of failed requests,
-// and the longest time without a successful put or the duration of the storm. Times are in ms.
+// It prints the duration in seconds and the p99 latency of the puts, in the format of watch.
 package main
 
 import (
@@ -44,8 +49,11 @@ func main() {
 		steady(connect(args[1:]...))
 	case len(args) == 4 && args[0] == "storm":
 		storm(args[1], must(strconv.Atoi(args[2])), must(strconv.Atoi(args[3])))
+	case len(args) > 1 && args[0] == "watch":
+		must(0, watchFlags.Parse(args[1:]))
+		watch()
 	default:
-		log.Fatal("usage: recoveryload steady ENDPOINT... | storm ENDPOINT STREAMS WATCHERS")
+		log.Fatal("usage: compareload steady ENDPOINT... | watch FLAGS | storm ENDPOINT STREAMS WATCHERS")
 	}
 }
 
@@ -58,6 +66,24 @@ func must[T any](value T, err error) T {
 
 func connect(endpoints ...string) *clientv3.Client {
 	return must(clientv3.New(clientv3.Config{Endpoints: endpoints}))
+}
+
+// concurrently calls task with 0 to count-1, and waits for all calls.
+func concurrently(count, goroutines int, task func(int)) {
+	var running sync.WaitGroup
+	for offset := range goroutines {
+		running.Go(func() {
+			for i := offset; i < count; i += goroutines {
+				task(i)
+			}
+		})
+	}
+	running.Wait()
+}
+
+func percentileMillis(latencies []time.Duration, percent int) float64 {
+	slices.Sort(latencies)
+	return latencies[len(latencies)*percent/100].Seconds() * 1000
 }
 
 // window collects the results of the requests that began in one period.
@@ -86,13 +112,12 @@ func (w *window) do(client *clientv3.Client, op clientv3.Op, due time.Time) {
 	}
 }
 
-func (w *window) print(name string, duration time.Duration) {
+func (w *window) print(name string) {
 	if len(w.latencies) == 0 {
 		log.Fatalf("no put succeeded in %q", name)
 	}
-	slices.Sort(w.latencies)
-	percentile := func(p int) float64 { return w.latencies[len(w.latencies)*p/100].Seconds() * 1000 }
-	fmt.Printf("%s: %.1f %.1f %d %d\n", name, percentile(50), percentile(99), w.failures, duration.Milliseconds())
+	p50, p99 := percentileMillis(w.latencies, 50), percentileMillis(w.latencies, 99)
+	fmt.Printf("%s: %.1f %.1f %d %d\n", name, p50, p99, w.failures, w.longestGap.Milliseconds())
 }
 
 func steady(client *clientv3.Client) {
@@ -117,7 +142,7 @@ func steady(client *clientv3.Client) {
 			current = &window{lastPut: time.Now()}
 			go func() {
 				ended.pending.Wait()
-				ended.print(name, ended.longestGap)
+				ended.print(name)
 			}()
 		case <-time.After(time.Until(due)):
 		}
@@ -135,30 +160,21 @@ func steady(client *clientv3.Client) {
 func storm(endpoint string, streams, watchers int) {
 	ctx, writer, value := context.Background(), connect(endpoint), string(make([]byte, 256))
 	first := must(writer.Get(ctx, "/storm/")).Header.Revision + 1
-	var clients sync.WaitGroup
-	const writers = 30
-	for offset := range writers {
-		clients.Go(func() {
-			for i := offset; i < max(missedRevisions, watchers); i += writers {
-				must(writer.Put(ctx, stormKey(i), value))
-			}
-		})
-	}
-	clients.Wait()
+	concurrently(max(missedRevisions, watchers), 32, func(i int) { must(writer.Put(ctx, stormKey(i), value)) })
 
 	began, done := time.Now(), make(chan time.Duration)
-	for range streams {
-		clients.Go(func() { resume(connect(endpoint), watchers, first) })
-	}
 	go func() {
-		clients.Wait()
+		concurrently(streams, streams, func(int) { resume(connect(endpoint), watchers, first) })
 		done <- time.Since(began)
 	}()
-	for puts := new(window); ; {
-		puts.do(writer, clientv3.OpPut("/other", value), time.Now())
+	var latencies []time.Duration
+	for {
+		sent := time.Now()
+		must(writer.Put(ctx, "/other", value))
+		latencies = append(latencies, time.Since(sent))
 		select {
 		case took := <-done:
-			puts.print("storm", took)
+			fmt.Printf("%.2f %.1f 0 0\n", took.Seconds(), percentileMillis(latencies, 99))
 			return
 		case <-time.After(10 * time.Millisecond):
 		}
@@ -173,6 +189,7 @@ func stormKey(i int) string {
 // need a goroutine for each watcher.
 func resume(client *clientv3.Client, watchers int, revision int64) {
 	stream := must(pb.NewWatchClient(client.ActiveConnection()).Watch(context.Background()))
+	received := make([]bool, watchers)
 	for created, events, sent := 0, 0, 0; events < watchers; {
 		if sent == created && sent < watchers {
 			create := &pb.WatchCreateRequest{Key: []byte(stormKey(sent)), StartRevision: revision}
@@ -186,6 +203,13 @@ func resume(client *clientv3.Client, watchers int, revision int64) {
 		if response.Created {
 			created++
 		}
-		events += len(response.Events)
+		for _, event := range response.Events {
+			id := int(response.WatchId)
+			if received[id] || string(event.Kv.Key) != stormKey(id) {
+				log.Fatalf("watcher %d: unexpected event %v", id, event)
+			}
+			received[id] = true
+			events++
+		}
 	}
 }
