@@ -34,6 +34,7 @@ import io.tidemark.ctl.command.maintenance.DefragCommand;
 import io.tidemark.ctl.command.maintenance.DowngradeCommand;
 import io.tidemark.ctl.command.maintenance.EndpointCommand;
 import io.tidemark.ctl.command.maintenance.OfflineDefragCommand;
+import io.tidemark.ctl.command.maintenance.WatchersCommand;
 import io.tidemark.ctl.command.policy.PolicyCommand;
 import io.tidemark.ctl.command.snapshot.BackupCommand;
 import io.tidemark.ctl.command.snapshot.ImportCommand;
@@ -339,6 +340,7 @@ public final class CtlMain {
     commands.put("move-leader", MoveLeaderCommand::new);
     commands.put("downgrade", DowngradeCommand::new);
     commands.put("top", TopCommand::new);
+    commands.put("watchers", WatchersCommand::new);
     commands.put("patch-configmap", PatchConfigMapCommand::new);
     commands.put("version", () -> new VersionCommand(program.executable()));
     return commands;

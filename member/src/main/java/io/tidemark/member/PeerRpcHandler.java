@@ -72,7 +72,7 @@ final class PeerRpcHandler {
             new PeerHandler<>(rpc.validateMemberChange, this::validateMemberChange)),
         List.of(
             new PeerHandler<>(rpc.hashKv, backgroundTasks::hashKv),
-            new PeerHandler<>(rpc.status, request -> statusReporter.localStats())),
+            new PeerHandler<>(rpc.status, statusReporter::localStats)),
         List.of(DiscoveryRpc.service(this::describe, backgroundTasks::join)),
         membership::rejectsMessagesFrom);
   }

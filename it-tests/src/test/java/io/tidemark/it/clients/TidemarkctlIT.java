@@ -23,6 +23,7 @@ import io.tidemark.tools.process.Product;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -151,6 +152,82 @@ class TidemarkctlIT {
       assertEquals(
           List.of("PUT", key, "old", "PUT", key, "live"), watch.output().lines(), "output");
     }
+  }
+
+  @Test
+  void watchersListsWhoWatchesAKeyOnEveryMember() {
+    try (WatchProbe first = cluster.client(0).watch();
+        WatchProbe second = cluster.client(1).watch();
+        WatchProbe third = cluster.client(2).watch()) {
+      first.create("who/\n", "", 0).awaitCreated(0);
+      second.create("who/", "who0", 0).awaitCreated(0);
+      third.create("who/b", "who/d", 1_000_000).awaitCreated(0);
+      long next = cluster.client(0).put("who/b", "").orThrow().getHeader().getRevision() + 1;
+      String single = "m0 CLIENT - \"who/\\n\" synced 0 " + next + " 0";
+      String prefix = "m1 CLIENT - prefix \"who/\" synced 0 " + next + " 0";
+      String range = "m2 CLIENT - [\"who/b\", \"who/d\") synced 0 1000000 0";
+      awaitWatchers(ctl(0, "watchers", "who/", "--prefix"), 0, single, prefix, range);
+      awaitWatchers(ctl(1, "watchers", "who/c"), 0, prefix, range);
+      awaitWatchers(ctl(2, "watchers", "who", "who/b", "-w", "table"), 0, single, prefix);
+      awaitWatchers(ctl(2, "watchers", "who"), 0);
+    }
+  }
+
+  @Test
+  void watchersBoundsItsOutput() {
+    try (WatchProbe watch = cluster.client(1).watch()) {
+      for (int i = 0; i < 101; i++) {
+        watch.create("x".repeat(50_000), "", 0).awaitCreated(i);
+      }
+      Result result = ctl(0, "watchers", "x", "--prefix").run();
+      assertEquals("m1 has 101 matching watchers; the slowest 100 are shown.\n", result.err());
+      String range = " \"" + "x".repeat(256) + "\" (truncated) ";
+      assertEquals(100, result.out().lines().filter(line -> line.contains(range)).count());
+    }
+  }
+
+  @Test
+  void watchersShowsSilentMembersAndTheLagWithoutALeaderAsUnknown() {
+    int survivor = cluster.otherThan(cluster.awaitLeader());
+    try (WatchProbe watch = cluster.client(survivor).watch()) {
+      watch.create("alone", "", 1_000_000).awaitCreated(0);
+      cluster.allBut(survivor).forEach(cluster::kill);
+      String[] rows = new String[3];
+      Arrays.setAll(rows, i -> "m" + i + " - - - unknown - - unknown");
+      rows[survivor] = "m" + survivor + " CLIENT - \"alone\" synced 0 1000000 unknown";
+      awaitWatchers(ctl(survivor, "watchers", "alone"), 1, rows);
+      String json = ctl(survivor, "watchers", "-w", "json").run().out();
+      assertTrue(json.contains("\"next_revision\":1000000,\"lag\":null}"), json);
+      assertTrue(
+          json.contains("\"m" + cluster.otherThan(survivor) + "\",\"unknown\":\"no response\"}"),
+          json);
+    } finally {
+      cluster.restartAll(cluster.allBut(survivor));
+      cluster.awaitLeader();
+    }
+  }
+
+  /** Waits for the rows of a listing, in the order of their members and without padding. */
+  private static void awaitWatchers(TidemarkctlRunner command, int exitCode, String... expected) {
+    Await.until(
+        "the watchers " + List.of(expected),
+        TIMEOUT,
+        () -> {
+          Result result = command.run();
+          List<String> rows =
+              result
+                  .out()
+                  .lines()
+                  .map(
+                      line ->
+                          line.replaceAll("[ |]+", " ")
+                              .replaceAll("127[.\\d]+:\\d+", "CLIENT")
+                              .strip())
+                  .filter(line -> line.startsWith("m"))
+                  .sorted()
+                  .toList();
+          return result.exitCode() == exitCode && rows.equals(List.of(expected));
+        });
   }
 
   @Test

@@ -129,6 +129,13 @@ class ConsoleIT {
     browserPage.awaitText(".events", "m" + leader + " is unreachable");
     screenshot("members");
 
+    browserPage.press("5");
+    browserPage.awaitTexts(".watchers .unknown td", "m" + leader, "No response", "unknown");
+    browserPage.awaitTexts(".card.unreachable h2", "m" + leader);
+    browserPage.awaitText("main .status", "0 watchers on 2 of 3 members");
+    assertEquals(List.of(), browserPage.texts("main .empty"));
+    screenshot("watchers-unknown");
+
     browserPage.press("4");
     checkWatchFeedResumes(next);
 
@@ -270,22 +277,40 @@ class ConsoleIT {
   /** Checks that a client that stops reading is listed with its address and watched range. */
   private void checkWatchersView() {
     browserPage.press("5");
-    browserPage.awaitText("main .empty", "No slow watchers");
+    browserPage.press("/");
+    browserPage.type("/big/1");
+    browserPage.press("Enter");
+    browserPage.press("Escape");
+    browserPage.awaitText("main .empty", "No watchers");
     try (StalledWatchClient stalled =
         StalledWatchClient.open(cluster.member(0).spec().clientUrl(), "/big/")) {
+      browserPage.awaitTexts(".watchers .pill", "synced");
+      long revision = fixture.put("/other", "");
+      browserPage.awaitTexts(
+          ".watchers td",
+          "m0",
+          stalled.address(),
+          "-",
+          "/big/*",
+          "synced",
+          "0",
+          "" + (revision + 1),
+          "0");
       String value = "x".repeat(500_000);
       for (int i = 0; i < 60; i++) {
         fixture.put("/big/" + i % 3, value);
       }
-      browserPage.awaitTexts(".slowest td:nth-child(2)", "victim");
-      browserPage.awaitTexts(".slowest td.key", "/big/*");
-      browserPage.awaitTexts(".slowest td:nth-child(4)", stalled.address());
+      browserPage.awaitTexts(".watchers .pill", "victim");
+      browserPage.await(
+          "the next revision and the lag to add up",
+          "[...document.querySelectorAll('.watchers td')].slice(6).reduce((sum, td) => sum + Number(td.innerText), 0) === "
+              + (revision + 61));
       browserPage.awaitTexts("[data-member=m0] [data-state=victims]", "1");
       assertEquals(1, cluster.metrics(0).get("tidemark_watch_victims"));
       assertEquals(1, cluster.metrics(0).get("etcd_debugging_mvcc_slow_watcher_total"));
       screenshot("watchers");
     }
-    browserPage.awaitText("main .empty", "No slow watchers");
+    browserPage.awaitText("main .empty", "No watchers");
   }
 
   private void checkRatesView() {

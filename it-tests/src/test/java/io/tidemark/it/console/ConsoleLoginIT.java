@@ -72,6 +72,9 @@ class ConsoleLoginIT {
     browserPage.press("8");
     browserPage.awaitText("main .empty", "No clients to show");
     browserPage.awaitText("main .empty", "etcdserver: permission denied");
+    browserPage.press("5");
+    browserPage.awaitText("main .empty", "Listing watchers requires the root role");
+    browserPage.awaitTexts(".card h2", "m0");
     browserPage.press("7");
     browserPage.awaitText("main .empty", "No alarms");
 
@@ -83,6 +86,10 @@ class ConsoleLoginIT {
     browserPage.awaitTexts(".tree .folder .bytes", "/");
     browserPage.press("8");
     browserPage.awaitText(".clients td.key", "user:reader");
+    browserPage.press("4");
+    browserPage.awaitText(".status", "Watching");
+    browserPage.press("5");
+    browserPage.awaitText(".watchers td:nth-child(3)", "root");
     assertEquals(List.of(), browserPage.consoleErrors());
     browserPage.close();
   }

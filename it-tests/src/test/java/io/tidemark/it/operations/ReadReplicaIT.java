@@ -23,6 +23,7 @@ import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.client.WatchProbe;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.Product;
@@ -65,6 +66,7 @@ final class ReadReplicaIT {
     MemberClient replica = cluster.client(1);
     long id = replica.status().orThrow().getHeader().getMemberId();
     assertServesKeysAndWatches(voter, replica);
+    assertWatchersAreListed(cluster);
     assertServesLeasesAndLocks(replica);
     try (InputStream body = spec.clientUrl().resolve("/readyz").toURL().openStream()) {
       assertEquals("ok\n", new String(body.readAllBytes(), StandardCharsets.UTF_8));
@@ -105,6 +107,20 @@ final class ReadReplicaIT {
     assertRejected(
         EtcdError.READ_REPLICA_NOT_SUPPORTED.message(),
         cluster.client(0).withHeader("tidemark-read-replica", "true").memberAdd(UNUSED_URL, true));
+  }
+
+  private static void assertWatchersAreListed(ProcessCluster cluster) {
+    try (WatchProbe watch = cluster.client(1).watch().create("listed", "", 100)) {
+      watch.awaitCreated(0);
+      for (int member : cluster.all()) {
+        TidemarkctlRunner watchers =
+            TidemarkctlRunner.of("--endpoints=" + cluster.endpoint(member), "watchers", "listed");
+        Await.until(
+            "the replica's watcher and its lag",
+            TIMEOUT,
+            () -> watchers.run().out().matches("MEMBER.*\nm1 .* \"listed\" +synced +0 +100 +0\n"));
+      }
+    }
   }
 
   private static void assertServesKeysAndWatches(MemberClient voter, MemberClient replica) {

@@ -97,8 +97,9 @@ public final class MemberRpc {
   }
 
   /** Requests a peer's status and statistics. */
-  public CompletableFuture<MemberStatus> memberStats(String peerId, long timeoutNanos) {
-    return peers.call(peerId, status, PeerStatusRequest.getDefaultInstance(), timeoutNanos);
+  public CompletableFuture<MemberStatus> memberStats(
+      String peerId, PeerStatusRequest request, long timeoutNanos) {
+    return peers.call(peerId, status, request, timeoutNanos);
   }
 
   /** Requests a peer's view of the cluster. */

@@ -1,11 +1,15 @@
 package io.tidemark.member.status;
 
+import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
+import io.tidemark.api.peerpb.PeerStatusRequest;
 import io.tidemark.api.tidemarkpb.BackupStatus;
 import io.tidemark.api.tidemarkpb.ClientUsage;
 import io.tidemark.api.tidemarkpb.MemberStatus;
 import io.tidemark.api.tidemarkpb.MemberView;
+import io.tidemark.api.tidemarkpb.WatcherList;
+import io.tidemark.api.tidemarkpb.WatcherQuery;
 import io.tidemark.api.tidemarkpb.WatcherStats;
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.common.memory.MemoryBudget;
@@ -20,9 +24,9 @@ import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.WatcherListing;
-import io.tidemark.watch.WatcherState;
 import io.tidemark.watch.model.WatchStats;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -39,7 +43,10 @@ public final class StatusReporter {
   private static final long RPC_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Far longer than a running watch dispatcher needs. A stopped dispatcher never responds. */
-  private static final long SLOW_WATCHERS_TIMEOUT_MILLIS = 500;
+  private static final long LIST_WATCHERS_TIMEOUT_MILLIS = 500;
+
+  /** Bounds the size of a listing, because a watched key may be as long as a request. */
+  private static final int MAX_LISTED_KEY_BYTES = 256;
 
   private final RaftMemberConfig config;
   private final RatisNode node;
@@ -205,21 +212,28 @@ public final class StatusReporter {
   }
 
   /**
-   * Returns the local status with watcher statistics, including the slowest watchers. The future
+   * Returns the local status, with the requested watchers if they can be listed in time. The future
    * never completes exceptionally.
    */
-  public CompletableFuture<MemberStatus> localStats() {
-    return watchableStore
-        .listWatchers(KeyRange.ALL)
-        .thenApply(WatcherListing::slowest)
-        .exceptionally(rejected -> List.of())
-        .completeOnTimeout(List.of(), SLOW_WATCHERS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
-        .thenApplyAsync(this::localStats, completionExecutor);
+  public CompletableFuture<MemberStatus> localStats(PeerStatusRequest request) {
+    CompletableFuture<Optional<WatcherListing>> listing =
+        CompletableFuture.completedFuture(Optional.empty());
+    if (request.hasWatchers()) {
+      WatcherQuery query = request.getWatchers();
+      listing =
+          watchableStore
+              .listWatchers(new KeyRange(query.getKey(), query.getRangeEnd()))
+              .thenApply(Optional::of)
+              .orTimeout(LIST_WATCHERS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+              .exceptionally(busy -> Optional.empty());
+    }
+    return listing.thenApplyAsync(this::memberStatus, completionExecutor);
   }
 
-  private MemberStatus localStats(List<WatcherListing.Entry> slowest) {
+  private MemberStatus memberStatus(Optional<WatcherListing> listing) {
     RaftStatus status = status();
     MemberStatus.Builder builder = MemberStatus.newBuilder();
+    listing.map(StatusReporter::toProto).ifPresent(builder::setWatcherList);
     backupStatus.get().ifPresent(builder::setBackup);
     return builder
         .setMemberId(status.memberId())
@@ -234,7 +248,7 @@ public final class StatusReporter {
         .setDbSize(status.dbSize())
         .setDbSizeInUse(status.dbSizeInUse())
         .setIsLearner(status.isLearner())
-        .setWatchers(watcherStats(status, slowest))
+        .setWatchers(watcherStats(status))
         .addAllClients(clientUsage.get())
         .setVersion(TidemarkVersion.TIDEMARK)
         .setFeatureLevel(replica.clusterVersion().level().number())
@@ -243,7 +257,7 @@ public final class StatusReporter {
         .build();
   }
 
-  private WatcherStats watcherStats(RaftStatus status, List<WatcherListing.Entry> slowest) {
+  private WatcherStats watcherStats(RaftStatus status) {
     WatchStats gauges = watchableStore.stats();
     return WatcherStats.newBuilder()
         .setStreams(gauges.streams())
@@ -254,23 +268,26 @@ public final class StatusReporter {
         .setPendingEvents(gauges.pendingEvents())
         .setEvents(gauges.events())
         .setDispatchedRevision(status.dispatchedRevision())
-        .addAllSlowest(
-            slowest.stream()
-                .filter(slow -> slow.state() != WatcherState.SYNCED)
-                .map(StatusReporter::toProto)
-                .toList())
         .build();
   }
 
-  private static io.tidemark.api.tidemarkpb.SlowWatcher toProto(WatcherListing.Entry slow) {
-    return io.tidemark.api.tidemarkpb.SlowWatcher.newBuilder()
-        .setWatchId(slow.watchId())
-        .setOwner(slow.owner())
-        .setKey(slow.range().key())
-        .setRangeEnd(slow.range().rangeEnd())
-        .setVictim(slow.state() == WatcherState.VICTIM)
-        .setNextRevision(slow.nextRevision())
-        .build();
+  private static WatcherList toProto(WatcherListing listing) {
+    WatcherList.Builder list = WatcherList.newBuilder().setCount(listing.count());
+    for (WatcherListing.Entry watcher : listing.slowest()) {
+      ByteString key = watcher.range().key();
+      ByteString end = watcher.range().rangeEnd();
+      list.addSlowestBuilder()
+          .setWatchId(watcher.watchId())
+          .setClient(watcher.owner())
+          .setUser(watcher.user())
+          .setKey(key.substring(0, Math.min(key.size(), MAX_LISTED_KEY_BYTES)))
+          .setRangeEnd(end.substring(0, Math.min(end.size(), MAX_LISTED_KEY_BYTES)))
+          .setRangeTruncated(Math.max(key.size(), end.size()) > MAX_LISTED_KEY_BYTES)
+          .setState(watcher.state().name().toLowerCase(Locale.ROOT))
+          .setNextRevision(watcher.nextRevision())
+          .setPendingEvents(watcher.pendingEvents());
+    }
+    return list.build();
   }
 
   /**
@@ -278,22 +295,33 @@ public final class StatusReporter {
    * within one second is listed without statistics. The future never completes exceptionally.
    */
   public CompletableFuture<List<MemberView>> clusterStatus() {
+    return memberViews(PeerStatusRequest.getDefaultInstance());
+  }
+
+  /** Like {@link #clusterStatus}, but each member also lists the watchers that overlap a range. */
+  public CompletableFuture<List<MemberView>> clusterWatchers(KeyRange range) {
+    WatcherQuery.Builder query =
+        WatcherQuery.newBuilder().setKey(range.key()).setRangeEnd(range.rangeEnd());
+    return memberViews(PeerStatusRequest.newBuilder().setWatchers(query).build());
+  }
+
+  private CompletableFuture<List<MemberView>> memberViews(PeerStatusRequest request) {
     List<CompletableFuture<MemberView>> views =
-        membership.members().stream().map(this::memberView).toList();
+        membership.members().stream().map(member -> memberView(member, request)).toList();
     return CompletableFuture.allOf(views.toArray(CompletableFuture<?>[]::new))
         .thenApply(all -> views.stream().map(CompletableFuture::join).toList());
   }
 
-  private CompletableFuture<MemberView> memberView(Member member) {
+  private CompletableFuture<MemberView> memberView(Member member, PeerStatusRequest request) {
     MemberView.Builder view =
         MemberView.newBuilder()
             .setMember(member)
             .setIsReadReplica(membership.readReplicas().contains(member.getID()));
     if (member.getID() == config.memberId()) {
-      return localStats().thenApply(stats -> view.setStatus(stats).build());
+      return localStats(request).thenApply(stats -> view.setStatus(stats).build());
     }
     long startNanos = System.nanoTime();
-    return rpc.memberStats(RatisNode.peerId(member.getID()), RPC_TIMEOUT_NANOS)
+    return rpc.memberStats(RatisNode.peerId(member.getID()), request, RPC_TIMEOUT_NANOS)
         .handle(
             (stats, failure) ->
                 failure != null || stats.getMemberId() != member.getID()

@@ -1,5 +1,6 @@
 /**
- * The commands for endpoint status, health and KV hashes, alarms, defragmentation and downgrades.
+ * The commands for endpoint status, health and KV hashes, watchers, alarms, defragmentation and
+ * downgrades.
  */
 @NullMarked
 package io.tidemark.ctl.command.maintenance;

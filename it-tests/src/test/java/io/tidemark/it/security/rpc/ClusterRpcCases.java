@@ -32,6 +32,7 @@ import io.tidemark.api.tidemarkpb.Policy;
 import io.tidemark.api.tidemarkpb.PolicyListRequest;
 import io.tidemark.api.tidemarkpb.PolicyRequest;
 import io.tidemark.api.tidemarkpb.RevisionTimeRequest;
+import io.tidemark.api.tidemarkpb.WatcherQuery;
 import io.tidemark.it.security.rpc.RpcCases.RequiredAccess;
 import io.tidemark.it.security.rpc.RpcCases.RpcCase;
 import java.util.List;
@@ -177,6 +178,14 @@ final class ClusterRpcCases {
             ConsoleGrpc.getMembersMethod(),
             MembersRequest.getDefaultInstance(),
             RequiredAccess.ANY_USER,
+            OK),
+        new RpcCase(
+            "Members with watchers",
+            ConsoleGrpc.getMembersMethod(),
+            MembersRequest.newBuilder()
+                .setWatchers(WatcherQuery.newBuilder().setKey(bytes("k")))
+                .build(),
+            RequiredAccess.ROOT,
             OK),
         new RpcCase(
             "Children",

@@ -1,6 +1,7 @@
 package io.tidemark.server.service.console;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.tidemarkpb.ChildrenRequest;
@@ -8,11 +9,13 @@ import io.tidemark.api.tidemarkpb.ConsoleGrpc;
 import io.tidemark.api.tidemarkpb.HistoryRequest;
 import io.tidemark.api.tidemarkpb.HistoryResponse;
 import io.tidemark.api.tidemarkpb.KeyVersion;
+import io.tidemark.api.tidemarkpb.MemberStatus;
 import io.tidemark.api.tidemarkpb.MemberView;
 import io.tidemark.api.tidemarkpb.MembersRequest;
 import io.tidemark.api.tidemarkpb.MembersResponse;
 import io.tidemark.api.tidemarkpb.RevisionTimeRequest;
 import io.tidemark.api.tidemarkpb.RevisionTimeResponse;
+import io.tidemark.api.tidemarkpb.WatcherQuery;
 import io.tidemark.common.concurrent.StepoutClock;
 import io.tidemark.member.status.StatusReporter;
 import io.tidemark.mvcc.ReadView;
@@ -62,7 +65,10 @@ public record ConsoleService(
    * see the clients, and which keys are watched.
    */
   private void members(MembersRequest request, Responder responder) {
-
+    if (request.hasWatchers()) {
+      context.asRoot(this::watchers).handle(request.getWatchers(), responder);
+      return;
+    }
     boolean isRoot =
         context.authorizer().authorize(responder, RequiredPermission.ADMIN).rejection() == null;
     responder.startOperation(
@@ -73,13 +79,34 @@ public record ConsoleService(
     MembersResponse.Builder response =
         MembersResponse.newBuilder().setHeader(context.header(context.store().revision()));
     views.forEach(view -> response.addMembers(isRoot ? view : redact(view)));
-    return response.build();
+    return response.setLeaderRevision(leaderRevision(views)).build();
   }
 
-  private static MemberView redact(MemberView view) {
+  private void watchers(WatcherQuery query, Responder responder) {
+    responder.startOperation(
+        () -> statusReporter.clusterWatchers(new KeyRange(query.getKey(), query.getRangeEnd())),
+        views -> responder.sendAndClose(members(views, true)));
+  }
+
+  /** Returns the revision of the leader of the highest term, or 0 if no such leader responded. */
+  static long leaderRevision(List<MemberView> views) {
+    long term = views.stream().mapToLong(view -> view.getStatus().getTerm()).max().orElse(0);
+    return views.stream()
+        .map(MemberView::getStatus)
+        .filter(status -> status.getTerm() == term && status.getLeaderId() == status.getMemberId())
+        .mapToLong(MemberStatus::getRevision)
+        .max()
+        .orElse(0);
+  }
+
+  static MemberView redact(MemberView view) {
     MemberView.Builder copy = view.toBuilder();
     if (view.hasStatus()) {
-      copy.getStatusBuilder().clearClients().getWatchersBuilder().clearSlowest();
+      // A member of release 0.2 sends watched keys in a field that is unknown to this release.
+      copy.getStatusBuilder()
+          .clearClients()
+          .getWatchersBuilder()
+          .setUnknownFields(UnknownFieldSet.getDefaultInstance());
     }
     return copy.build();
   }

@@ -45,7 +45,7 @@ export class Cluster {
   applyResponse(response) {
     this.self = response.header.member_id;
     this.id = response.header.cluster_id;
-    this.members = (response.members ?? []).map(parseMember).sort((a, b) => a.name.localeCompare(b.name));
+    this.members = parseMembers(response);
     const highestCommit = Math.max(0, ...this.members.map((member) => member.commit ?? 0));
     for (const member of this.members) {
       member.lag = member.reachable ? Math.max(0, lagTarget(member, highestCommit) - member.applied) : null;
@@ -103,6 +103,11 @@ function lagTarget(member, highestCommit) {
   return member.leader !== "0" && member.age < STALE_MS ? Math.max(member.commit, member.leaderCommit) : highestCommit;
 }
 
+/** Returns the members of a response, sorted by name. */
+export function parseMembers(response) {
+  return (response.members ?? []).map(parseMember).sort((a, b) => a.name.localeCompare(b.name));
+}
+
 // Converts one member of the response. Counters become numbers; 64-bit IDs stay strings to keep
 // their precision.
 function parseMember({ member, status, is_read_replica: readReplica = false, round_trip_micros: roundTrip = "0" }) {
@@ -136,7 +141,7 @@ function parseMember({ member, status, is_read_replica: readReplica = false, rou
       pending: Number(watchers.pending_events ?? 0),
       events: Number(watchers.events ?? 0),
       dispatched: Number(watchers.dispatched_revision ?? 0),
-      slowest: watchers.slowest ?? [],
+      list: status.watcher_list,
     },
   });
 }

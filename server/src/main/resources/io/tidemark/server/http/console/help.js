@@ -17,6 +17,7 @@ const GROUPS = [
     ],
   ],
   ["Watch", [["/", "Edit the prefix"], ["p", "Pause or resume"]]],
+  ["Watchers", [["/", "Edit the key"]]],
 ];
 
 export function helpDialog() {

@@ -1,8 +1,16 @@
-// The Watchers view: each member's watchers by state, and the slowest watchers.
+// The Watchers view: each member's watchers by state, and who watches a key.
 
-import { fromBase64, bytesEqual, prefixEnd, renderBytes } from "./bytes.js";
+import { call } from "./api.js";
+import { fromBase64, bytesEqual, parseInput, prefixEnd, renderBytes, toBase64, utf8 } from "./bytes.js";
+import { parseMembers } from "./cluster.js";
 import { count, empty, h, heading, short, show, size } from "./dom.js";
 
+const POLL_MS = 1000;
+// The serving member waits one second for the others.
+const TIMEOUT_MS = 3000;
+const PERMISSION_DENIED = 7;
+const COLUMNS = ["Member", "Client", "User", "Key range", "State", "Pending events", "Next revision", "Lag behind leader"];
+const PILLS = { synced: "good", unsynced: "warn", victim: "bad" };
 const STATES = [
   ["synced", "Up to date with the current revision"],
   ["unsynced", "Catching up on earlier revisions"],
@@ -20,6 +28,10 @@ function bar(watchers) {
 
 function card(member) {
   const { watchers } = member;
+  if (!watchers) {
+    const header = h("header", {}, h("h2", {}, member.name), h("span", { class: "pill bad" }, "unknown"));
+    return h("article", { class: "card unreachable", "data-member": member.name }, header, h("p", { class: "muted" }, "No response. Its watchers may be receiving nothing."));
+  }
   const stat = (name, text) => h("div", {}, h("dt", {}, name), h("dd", {}, text));
   return h(
     "article",
@@ -31,9 +43,9 @@ function card(member) {
   );
 }
 
-function range(slow) {
-  const key = fromBase64(slow.key);
-  const end = fromBase64(slow.range_end);
+function range(watcher) {
+  const key = fromBase64(watcher.key);
+  const end = fromBase64(watcher.range_end);
   if (end.length === 0) return renderBytes(key, { maxBytes: 200 });
   const open = end.length === 1 && end[0] === 0;
   if (open && (key.length === 0 || (key.length === 1 && key[0] === 0))) return h("em", {}, "all keys");
@@ -41,37 +53,85 @@ function range(slow) {
   return [renderBytes(key, { maxBytes: 100 }), " … ", open ? "" : renderBytes(end, { maxBytes: 100 })];
 }
 
-function row({ member, slow, lag }) {
+function row({ member, watcher }, leaderRevision) {
+  const next = Number(watcher.next_revision);
   return h(
     "tr",
     {},
-    h("td", { class: "number" }, h("b", {}, count(lag))),
-    h("td", {}, h("span", { class: `pill ${slow.victim ? "bad" : "warn"}` }, slow.victim ? "victim" : "unsynced")),
-    h("td", { class: "key" }, range(slow)),
-    h("td", {}, slow.owner || h("em", {}, "internal")),
-    h("td", { class: "number" }, slow.watch_id ?? "0"),
-    h("td", { class: "number" }, count(Number(slow.next_revision))),
     h("td", {}, member.name),
+    h("td", { title: `Watch ID ${watcher.watch_id ?? 0}` }, watcher.client || h("em", {}, "internal")),
+    h("td", {}, watcher.user ? renderBytes(utf8(watcher.user), { maxBytes: 100 }) : "-"),
+    h("td", { class: "key" }, range(watcher), watcher.range_truncated ? h("em", {}, " (truncated)") : null),
+    h("td", {}, h("span", { class: `pill ${PILLS[watcher.state]}` }, watcher.state)),
+    h("td", { class: "number" }, count(watcher.pending_events ?? 0)),
+    h("td", { class: "number" }, count(next)),
+    h("td", { class: "number" }, h("b", {}, leaderRevision ? count(Math.max(0, leaderRevision + 1 - next)) : "unknown")),
   );
+}
+
+function unknownRow(member) {
+  const cause = member.reachable ? "Too busy, or older than release 0.3" : "No response";
+  const state = h("span", { class: "pill bad" }, "unknown");
+  return h("tr", { class: "unknown" }, h("td", {}, member.name), h("td", { colspan: 3, class: "muted" }, cause), h("td", { colspan: 4 }, state));
+}
+
+function listing(members, leaderRevision) {
+  const known = members.filter((member) => member.watchers?.list);
+  const unknown = members.filter((member) => !known.includes(member));
+  const total = known.reduce((sum, { watchers }) => sum + (watchers.list.count ?? 0), 0);
+  if (!total && !unknown.length) return empty("No watchers", "No member has a watcher of these keys.");
+  const rows = known.flatMap((member) => (member.watchers.list.slowest ?? []).map((watcher) => ({ member, watcher })));
+  rows.sort((a, b) => a.watcher.next_revision - b.watcher.next_revision);
+  const head = h("thead", {}, h("tr", {}, COLUMNS.map((name) => h("th", {}, name))));
+  return [
+    h("p", { class: "status" }, `Showing ${count(rows.length)} of ${count(total)} watchers on ${known.length} of ${members.length} members, slowest first.`),
+    h("table", { class: "watchers" }, head, h("tbody", {}, unknown.map(unknownRow), rows.map((entry) => row(entry, leaderRevision)))),
+  ];
 }
 
 export function create({ cluster }) {
   const cards = h("div", { class: "cards" });
-  const slowest = h("div", {});
-  const element = h("div", {}, heading("Watchers", "Each watcher is served by the member that its client is connected to."), cards, h("h2", { class: "section-title" }, "Slow watchers"), slowest);
-  function update() {
-    const reachableMembers = cluster.members.filter((member) => member.reachable);
-    show(cards, reachableMembers.map(card));
-    const slow = reachableMembers
-      .flatMap((member) => member.watchers.slowest.map((watcher) => ({ member, slow: watcher, lag: Math.max(0, member.revision - Number(watcher.next_revision ?? 0) + 1) })))
-      .sort((a, b) => b.lag - a.lag)
-      .slice(0, 30);
-    const lagging = reachableMembers.reduce((all, { watchers }) => all + watchers.unsynced + watchers.victims, 0);
-    if (slow.length) {
-      const names = ["Lag (revisions)", "State", "Key range", "Client", "Watch ID", "Next revision", "Member"];
-      show(slowest, h("table", { class: "slowest" }, h("thead", {}, h("tr", {}, names.map((name) => h("th", {}, name)))), h("tbody", {}, slow.map(row))));
-    } else if (lagging) show(slowest, empty("Watcher details require the root role", `${count(lagging)} watchers are behind.`));
-    else show(slowest, empty("No slow watchers", "All watchers are synced."));
+  const results = h("div", {});
+  const key = h("input", { type: "text", class: "prefix", placeholder: "Key (empty for all keys)", "aria-label": "Key", spellcheck: "false", autocomplete: "off" });
+  const prefix = h("input", { type: "checkbox", onchange: submit });
+  const form = h("form", { class: "toolbar", onsubmit: submit }, key, h("label", {}, prefix, "Prefix"), h("button", { type: "submit" }, "Find"));
+  const element = h("div", {}, heading("Watchers", "Each watcher is served by the member that its client is connected to."), cards, h("h2", { class: "section-title" }, "Who watches a key"), form, results);
+  let request;
+  let timer;
+
+  function submit(event) {
+    event?.preventDefault();
+    const bytes = parseInput(key.value);
+    poll({ watchers: { key: toBase64(bytes), range_end: prefix.checked || !bytes.length ? toBase64(prefixEnd(bytes)) : "" } });
   }
-  return { element, start: update, stop() {}, update };
+
+  // This view polls by itself, so that members list their watchers only while it is open.
+  async function poll(sent) {
+    clearTimeout(timer);
+    request = sent;
+    if (!document.hidden) {
+      const response = await call("/console/api/members", sent, AbortSignal.timeout(TIMEOUT_MS)).catch((failure) => ({ failure }));
+      if (request !== sent) return;
+      if (sent.watchers && response.failure?.code === PERMISSION_DENIED) return poll({});
+      render(response);
+    }
+    timer = setTimeout(() => poll(sent), POLL_MS);
+  }
+
+  function render(response) {
+    const members = response.failure ? cluster.members.map(({ name }) => ({ name })) : parseMembers(response);
+    show(cards, members.map(card));
+    if (response.failure) show(results, empty("The watchers are unknown", response.failure.message));
+    else if (request.watchers) show(results, listing(members, Number(response.leader_revision ?? 0)));
+    else show(results, empty("Listing watchers requires the root role", "The list reveals keys and users."));
+  }
+
+  function stop() {
+    clearTimeout(timer);
+    request = null;
+    show(cards);
+    show(results);
+  }
+
+  return { element, start: () => submit(), stop, update() {}, keys: { "/": () => key.select() } };
 }

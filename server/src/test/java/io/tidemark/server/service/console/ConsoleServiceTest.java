@@ -20,6 +20,7 @@ import io.tidemark.api.tidemarkpb.HistoryRequest;
 import io.tidemark.api.tidemarkpb.HistoryResponse;
 import io.tidemark.api.tidemarkpb.KeyVersion;
 import io.tidemark.api.tidemarkpb.MemberStatus;
+import io.tidemark.api.tidemarkpb.MemberView;
 import io.tidemark.api.tidemarkpb.MembersRequest;
 import io.tidemark.api.tidemarkpb.MembersResponse;
 import io.tidemark.server.testing.SingleMemberCluster;
@@ -251,7 +252,39 @@ class ConsoleServiceTest {
     assertEquals(revision, status.getRevision());
     assertEquals(-1, status.getCompactRevision());
     assertEquals(status.getCommitIndex(), status.getAppliedIndex());
-    assertEquals(List.of(), status.getWatchers().getSlowestList());
+    assertEquals(revision, response.getLeaderRevision());
+    assertFalse(status.hasWatcherList());
+  }
+
+  @Test
+  void leaderRevisionIsThatOfTheLeaderOfTheHighestTerm() {
+    MemberView deposed = view(1, 1, 4, 10);
+    MemberView follower = view(2, 3, 5, 20);
+    MemberView silent = MemberView.getDefaultInstance();
+    assertEquals(30, ConsoleService.leaderRevision(List.of(deposed, follower, view(3, 3, 5, 30))));
+    assertEquals(0, ConsoleService.leaderRevision(List.of(deposed, follower, silent)));
+    assertEquals(0, ConsoleService.leaderRevision(List.of(view(1, 0, 5, 10), silent, silent)));
+  }
+
+  private static MemberView view(long id, long leader, long term, long revision) {
+    return MemberView.newBuilder()
+        .setStatus(
+            MemberStatus.newBuilder()
+                .setMemberId(id)
+                .setLeaderId(leader)
+                .setTerm(term)
+                .setRevision(revision))
+        .build();
+  }
+
+  @Test
+  void redactsTheWatchedKeysThatAnOlderMemberSends() throws Exception {
+    MemberView.Builder view = MemberView.newBuilder();
+    view.getStatusBuilder().getWatchersBuilder().setVictims(1);
+    MemberView withoutKeys = view.build();
+    // Field 9 of release 0.2, with one watcher of the key "k".
+    view.getStatusBuilder().getWatchersBuilder().mergeFrom(new byte[] {0x4a, 3, 0x1a, 1, 'k'});
+    assertEquals(withoutKeys, ConsoleService.redact(view.build()));
   }
 
   @Test
