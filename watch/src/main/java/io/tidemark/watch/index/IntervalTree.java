@@ -51,17 +51,25 @@ final class IntervalTree<M> {
     stab(root, key, found);
   }
 
-  /** Visits all nodes in order. */
-  void forEach(Consumer<IntervalNode<M>> visitor) {
-    forEach(root, visitor);
+  /** Visits, in order, the nodes whose ranges overlap {@code range}, which must not be empty. */
+  void forEach(KeyRange range, Consumer<IntervalNode<M>> visitor) {
+    forEach(root, range.key(), range.isUnbounded() ? null : range.exclusiveEnd(), visitor);
   }
 
   private static <M> void forEach(
-      @Nullable IntervalNode<M> node, Consumer<IntervalNode<M>> visitor) {
-    if (node != null) {
-      forEach(node.left, visitor);
-      visitor.accept(node);
-      forEach(node.right, visitor);
+      @Nullable IntervalNode<M> node,
+      ByteString start,
+      @Nullable ByteString end,
+      Consumer<IntervalNode<M>> visitor) {
+    if (node == null || !isBeforeEnd(node.maxEnd, start)) {
+      return;
+    }
+    forEach(node.left, start, end, visitor);
+    if (isBeforeEnd(end, node.range.key())) {
+      if (isBeforeEnd(node.end, start)) {
+        visitor.accept(node);
+      }
+      forEach(node.right, start, end, visitor);
     }
   }
 

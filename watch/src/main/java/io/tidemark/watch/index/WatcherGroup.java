@@ -174,19 +174,13 @@ public final class WatcherGroup<M> implements EventFilter {
             ? keyWatchers.tailMap(range.key())
             : keyWatchers.subMap(range.key(), range.exclusiveEnd());
     keys.values().forEach(chain -> visitChain(chain, visitor));
-    ranges.forEach(
-        node -> {
-          WatcherSet<M> chain = Objects.requireNonNull(node.sets);
-          if (chain.range.intersects(range)) {
-            visitChain(chain, visitor);
-          }
-        });
+    ranges.forEach(range, node -> visitChain(Objects.requireNonNull(node.sets), visitor));
   }
 
   /** Returns, for each watched key and range, the head of its linked list of watcher sets. */
   private List<WatcherSet<M>> chains() {
     List<WatcherSet<M>> chains = new ArrayList<>(keyWatchers.values());
-    ranges.forEach(node -> chains.add(Objects.requireNonNull(node.sets)));
+    ranges.forEach(KeyRange.ALL, node -> chains.add(Objects.requireNonNull(node.sets)));
     return chains;
   }
 

@@ -97,8 +97,14 @@ final class IntervalTreeTest {
         nodes.values().stream().filter(node -> node.range.contains(key)).toList();
     assertEquals(new HashSet<>(expected), new HashSet<>(found));
     assertEquals(expected.size(), found.size());
-    List<IntervalNode<String>> all = new ArrayList<>();
-    tree.forEach(all::add);
-    assertEquals(new HashSet<>(nodes.values()), new HashSet<>(all));
+    for (KeyRange range :
+        List.of(KeyRange.ALL, KeyRange.single(key), KeyRange.prefix(key), KeyRange.from(key))) {
+      List<IntervalNode<String>> visited = new ArrayList<>();
+      tree.forEach(range, visited::add);
+      assertEquals(
+          new HashSet<>(
+              nodes.values().stream().filter(node -> node.range.intersects(range)).toList()),
+          new HashSet<>(visited));
+    }
   }
 }
