@@ -14,27 +14,24 @@
  * <p>A revision that is too large for the heap is <em>streamed</em>: the watcher stays unsynced and
  * reads one fragment per catch-up task, and its stream sends nothing else until the last fragment.
  *
- * <p>Stream requests and catch-up tasks are scheduled fairly among clients and priorities, and each
- * client gets only its share of the memory limits. A watcher with the coalesce option has the same
- * states and limits as any other. Coalescing ({@code NewestEvents}) only removes events from the
- * batches that it reads from history, and from the backlog in its send queue.
+ * <p>Catch-up tasks are scheduled fairly among clients and priorities, and each client gets only
+ * its share of the memory limits. A watcher with the coalesce option has the same states and limits
+ * as any other. Coalescing ({@code NewestEvents}) only removes events from the batches that it
+ * reads from history, and from the backlog in its send queue.
  *
  * <h2>Threads</h2>
  *
  * <ul>
  *   <li>The <b>apply thread</b> calls {@code notify(batches)}, {@code onCompaction}, {@code
- *       permissionsChanged} and {@code restore}. These calls take no lock and touch no watcher, so
+ *       permissionsChanged} and {@code restore}. These calls do not block and touch no watcher, so
  *       their cost does not depend on the number of watchers.
- *   <li>Streams are assigned in turn to shards ({@code WatchShard}), whose number follows the
- *       processors. Shards share the ring, the encoded events, the memory limits and the counters.
- *   <li>Each shard's <b>dispatcher thread</b> ({@code WatchDispatcher}) owns the watchers of its
- *       streams. Each iteration handles stream requests, collects completed catch-up tasks,
- *       notifies synced watchers, starts new catch-up tasks and sends periodic progress
- *       notifications. It never reads from disk.
- *   <li>Two <b>catch-up threads</b> ({@code CatchUpWorker}) per shard each run one {@code
- *       CatchUpTask} at a time, which reads the ring or the store, and return it to the dispatcher.
- *   <li><b>Transport threads</b> submit requests to a {@code WatchStream} and poll its {@code
- *       WatchSendQueue}. The request queue and the send queue each have their own lock.
+ *   <li>The streams of each <b>event loop</b> form a shard ({@code WatchShard}). Shards share the
+ *       ring, the encoded events, the memory limits and the counters.
+ *   <li>That loop is the shard's <b>dispatcher thread</b>, and owns its streams, send queues and
+ *       watchers. It handles requests as it reads them. Each iteration of {@code WatchDispatcher}
+ *       does a bounded amount of the other work. It never reads from disk.
+ *   <li>The <b>catch-up threads</b> run up to two {@code CatchUpTask}s of each shard at a time,
+ *       which read the ring or the store.
  * </ul>
  *
  * <h2>Subpackages</h2>
@@ -44,7 +41,6 @@
  *   <li>{@code index}: matching of events to watchers, by key and by interval tree.
  *   <li>{@code queue}: the per-stream send queue and the memory budget that all streams share.
  *   <li>{@code history}: the ring of recent revisions, and access to older ones in the store.
- *   <li>{@code runtime}: the thread loop and the invariant checks.
  * </ul>
  *
  * <h2>Mapping to etcd</h2>
@@ -63,7 +59,7 @@
  *     <td>{@code WatchableStore.notify(batches)}, {@code SyncedWatcherNotifier.notifySynced()}</td>
  *     <td>etcd matches and sends at the end of the write transaction. Here the apply thread only
  *         appends to {@code RevisionRing}. The dispatcher matches up to 64 revisions per iteration
- *         and queues one batch per watcher, which reduces the number of responses under load.
+ *         and queues one batch per watcher, which is sent as one response per revision.
  *         If a revision has left the ring, the synced watchers that it may affect become
  *         unsynced.</td>
  *   </tr>
@@ -90,8 +86,8 @@
  *     <td>{@code victims}</td>
  *     <td>{@code StreamWatchers.victims}, {@code WatcherRegistry.markVictim}</td>
  *     <td>etcd keeps the undelivered events with the victim. Here a victim keeps only its {@code
- *         minRev} and reads the events again, which bounds the memory of a slow client. A compaction
- *         can therefore cancel a victim.</td>
+ *         minRev} and reads the events again, which bounds the memory of a slow client. Those that
+ *         are compacted meanwhile come from {@code RetainedHistory}.</td>
  *   </tr>
  *   <tr>
  *     <td>{@code moveVictims}, {@code syncVictimsLoop}</td>
@@ -131,12 +127,11 @@
  *   </tr>
  *   <tr>
  *     <td>{@code progressAll}</td>
- *     <td>{@code WatchStream.requestProgressAll()}, {@code WatchRequestHandler}, {@code
+ *     <td>{@code WatchStream.requestProgressAll()}, {@code ProgressNotifier}, {@code
  *         WatchSendQueue.enqueueProgressAll}</td>
- *     <td>Also sent only if every watcher of the stream is synced, and {@code notifiedRevision} has
- *         reached both its start revision and the revision at which it was created.
+ *     <td>Waits until the revision at which it was requested has been queued for every watcher.
  *         It is a barrier in the send queue ({@code ProgressBarriers}), because watchers
- *         are served round-robin. If the condition fails, the watchers that do meet it get
+ *         are served round-robin. If a watcher has never been synced, the others get
  *         individual progress responses, at most once per 100 ms; etcd sends nothing.</td>
  *   </tr>
  *   <tr>
