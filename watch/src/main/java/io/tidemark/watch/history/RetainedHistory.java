@@ -1,6 +1,5 @@
 package io.tidemark.watch.history;
 
-
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
