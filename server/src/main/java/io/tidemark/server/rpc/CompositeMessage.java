@@ -1,5 +1,6 @@
 package io.tidemark.server.rpc;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteOutput;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
@@ -9,7 +10,7 @@ import com.google.protobuf.WireFormat;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -20,10 +21,10 @@ public final class CompositeMessage {
 
   private static final long MAX_UNSENT_MESSAGES = 24;
 
-  private final List<ByteString> parts;
+  private final ByteString[] parts;
   private final int size;
 
-  private CompositeMessage(List<ByteString> parts, int size) {
+  private CompositeMessage(ByteString[] parts, int size) {
     this.parts = parts;
     this.size = size;
   }
@@ -33,12 +34,12 @@ public final class CompositeMessage {
     return of(message.toByteString());
   }
 
-  public static CompositeMessage of(ByteString... parts) {
-    return of(List.of(parts));
+  public static CompositeMessage of(List<ByteString> parts) {
+    return of(parts.toArray(ByteString[]::new));
   }
 
-  /** Wraps the list without copying it. The caller must not modify it afterwards. */
-  public static CompositeMessage of(List<ByteString> parts) {
+  /** Wraps the array without copying it. The caller must not modify it afterwards. */
+  public static CompositeMessage of(ByteString... parts) {
     long size = 0;
     for (ByteString part : parts) {
       size += part.size();
@@ -48,10 +49,7 @@ public final class CompositeMessage {
 
   /** Returns a new message that consists of {@code part} followed by this message. */
   public CompositeMessage prepend(ByteString part) {
-    List<ByteString> all = new ArrayList<>(parts.size() + 1);
-    all.add(part);
-    all.addAll(parts);
-    return of(all);
+    return of(Lists.asList(part, parts));
   }
 
   /** Returns the tag and the length that precede a nested message. The field number is below 16. */
@@ -82,10 +80,17 @@ public final class CompositeMessage {
 
   /** Returns the concatenation of all parts, copying as little as possible. */
   public ByteString toByteString() {
-    return ByteString.copyFrom(parts);
+    return ByteString.copyFrom(Arrays.asList(parts));
   }
 
-  public void writeTo(OutputStream out) throws IOException {
+  /** Copies the message into a buffer that has room for it. */
+  public void copyTo(ByteBuffer target) {
+    for (ByteString part : parts) {
+      part.copyTo(target);
+    }
+  }
+
+  void writeTo(OutputStream out) throws IOException {
     ByteOutput sink = new StreamOutput(out);
     for (ByteString part : parts) {
       UnsafeByteOperations.unsafeWriteTo(part, sink);

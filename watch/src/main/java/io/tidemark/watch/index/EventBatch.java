@@ -3,7 +3,6 @@ package io.tidemark.watch.index;
 import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchLimits;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EventBatch {
   private final ArrayList<EncodedEvent> events = new ArrayList<>(4);
-  private final List<EncodedEvent> unmodifiableEvents = Collections.unmodifiableList(events);
+  private @Nullable List<EncodedEvent> shared;
   private long bytes;
   private int revisions;
 
@@ -48,6 +47,7 @@ public final class EventBatch {
 
   public void add(List<EncodedEvent> revisionEvents, long additionalBytes) {
     events.addAll(revisionEvents);
+    shared = null;
     bytes += additionalBytes;
     revisions++;
   }
@@ -84,8 +84,9 @@ public final class EventBatch {
         end = middle;
       }
     }
-    return first == 0
-        ? unmodifiableEvents
-        : List.copyOf(unmodifiableEvents.subList(first, events.size()));
+    if (shared == null) {
+      shared = List.copyOf(events);
+    }
+    return first == 0 ? shared : List.copyOf(events.subList(first, events.size()));
   }
 }

@@ -107,7 +107,7 @@ public sealed interface WatchMessage {
 
     /** Returns the responses in which the client receives these events. */
     public List<Events> responses() {
-      if (!perRevision) {
+      if (!perRevision || events.get(0).revision() == revision) {
         return List.of(this);
       }
       List<Events> responses = new ArrayList<>(1);

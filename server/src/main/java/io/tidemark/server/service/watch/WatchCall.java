@@ -255,13 +255,11 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private long writeBuffer() {
     mustPoll = false;
     reservedBytes = unlimitedBytes;
+    long nowNanos = System.nanoTime();
     List<CompositeMessage> responses = new ArrayList<>();
     for (WatchMessage message = poll(); message != null; message = poll()) {
-      int first = responses.size();
-      service.encode(message, responses);
-      for (int i = first; i < responses.size(); i++) {
-        bufferBytes += responses.get(i).size();
-      }
+      bufferBytes += scheduler.encoder().encode(message, responses);
+      service.recordDelay(message, nowNanos);
     }
     if (closed || responses.isEmpty()) {
       bufferBytes = 0;

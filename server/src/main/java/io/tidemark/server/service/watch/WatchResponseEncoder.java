@@ -1,31 +1,46 @@
 package io.tidemark.server.service.watch;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchMessage;
-import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes the messages of a watch stream as WatchResponses. Events are already serialized once for
- * all watchers, so this class only prepends the other fields.
+ * all watchers, so this class only prepends the other fields. Confined to one event loop.
  */
-record WatchResponseEncoder(ResponseHeaders responseHeaders)
-    implements WatchMessage.Visitor<CompositeMessage> {
+final class WatchResponseEncoder implements WatchMessage.Visitor<CompositeMessage> {
   private static final long INVALID_WATCH_ID = -1;
 
-  /** Appends the responses for a message. */
-  void encode(WatchMessage message, List<CompositeMessage> responses) {
-    if (message instanceof WatchMessage.Events batch) {
-      for (WatchMessage.Events response : batch.responses()) {
-        responses.add(events(response));
-      }
-    } else {
-      responses.add(message.accept(this));
+  private record Header(long revision, long term, ByteString field) {}
+
+  private final ResponseHeaders responseHeaders;
+
+  /** The headers of recent revisions, which all watchers of a revision share. */
+  private final @Nullable Header[] headers = new @Nullable Header[64];
+
+  WatchResponseEncoder(ResponseHeaders responseHeaders) {
+    this.responseHeaders = responseHeaders;
+  }
+
+  /** Appends the responses for a message, and returns their size. */
+  long encode(WatchMessage message, List<CompositeMessage> out) {
+    List<? extends WatchMessage> responses =
+        message instanceof WatchMessage.Events batch ? batch.responses() : List.of(message);
+    long bytes = 0;
+    for (int i = 0; i < responses.size(); i++) {
+      CompositeMessage response = responses.get(i).accept(this);
+      out.add(response);
+      bytes += response.size();
     }
+    return bytes;
   }
 
   @Override
@@ -79,25 +94,48 @@ record WatchResponseEncoder(ResponseHeaders responseHeaders)
   @Override
   public CompositeMessage events(WatchMessage.Events message) {
     List<EncodedEvent> events = message.events();
-    List<ByteString> parts = new ArrayList<>(events.size() + 2);
-    parts.add(responseHeaders.encodeField(message.revision()));
-    ByteString fields =
-        WatchResponse.newBuilder()
-            .setWatchId(message.watchId())
-            .setFragment(message.fragment())
-            .build()
-            .toByteString();
-    if (!fields.isEmpty()) {
-      parts.add(fields);
-    }
-    for (EncodedEvent event : events) {
-      parts.add(event.field());
+    ByteString[] parts = new ByteString[2 + events.size()];
+    parts[0] = header(message.revision());
+    parts[1] =
+        message.fragment()
+            ? WatchResponse.newBuilder()
+                .setWatchId(message.watchId())
+                .setFragment(true)
+                .build()
+                .toByteString()
+            : watchIdField(message.watchId());
+    for (int i = 0; i < events.size(); i++) {
+      parts[2 + i] = events.get(i).field();
     }
     return CompositeMessage.of(parts);
   }
 
+  /** This is all that is encoded for each watcher, and a builder would cost more than the rest. */
+  private static ByteString watchIdField(long id) {
+    if (id == 0) {
+      return ByteString.EMPTY;
+    }
+    byte[] field = new byte[1 + CodedOutputStream.computeInt64SizeNoTag(id)];
+    field[0] = WatchResponse.WATCH_ID_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_VARINT;
+    long rest = id;
+    for (int i = 1; i < field.length; i++, rest >>>= 7) {
+      field[i] = (byte) (i < field.length - 1 ? rest | 0x80 : rest);
+    }
+    return UnsafeByteOperations.unsafeWrap(field);
+  }
+
+  private ByteString header(long revision) {
+    int slot = (int) (revision % headers.length);
+    long term = responseHeaders.term();
+    Header header = headers[slot];
+    if (header == null || header.revision != revision || header.term != term) {
+      header = new Header(revision, term, responseHeaders.encodeField(revision));
+      headers[slot] = header;
+    }
+    return header.field;
+  }
+
   private CompositeMessage withHeader(WatchMessage message, WatchResponse.Builder fields) {
-    return CompositeMessage.of(
-        responseHeaders.encodeField(message.revision()), fields.build().toByteString());
+    return CompositeMessage.of(header(message.revision()), fields.build().toByteString());
   }
 }

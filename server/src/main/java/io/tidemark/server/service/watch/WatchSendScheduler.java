@@ -23,13 +23,20 @@ final class WatchSendScheduler {
   static final int MAX_CALLS_PER_RUN = 128;
 
   private final ScheduledExecutorService eventLoop;
+  private final WatchResponseEncoder encoder;
   private final FairQueue<WatchCall> readyCalls = new FairQueue<>();
   private final List<WatchCall> served = new ArrayList<>();
   private final Runnable run = this::run;
   private boolean runScheduled;
 
-  WatchSendScheduler(ScheduledExecutorService eventLoop) {
+  WatchSendScheduler(ScheduledExecutorService eventLoop, WatchResponseEncoder encoder) {
     this.eventLoop = eventLoop;
+    this.encoder = encoder;
+  }
+
+  /** Returns the encoder that the calls of this event loop share. */
+  WatchResponseEncoder encoder() {
+    return encoder;
   }
 
   /** Queues a call, which must not be queued already. */

@@ -22,7 +22,6 @@ import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.model.WatchMessage;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
@@ -36,7 +35,7 @@ public final class WatchService implements AutoCloseable {
   private final WatchableStore watchableStore;
   private final Authorizer authorizer;
   private final MethodRegistry methodRegistry;
-  private final WatchResponseEncoder encoder;
+  private final ResponseHeaders responseHeaders;
 
   private final Set<WatchCall> openCalls = ConcurrentHashMap.newKeySet();
   private final LeaderLossMonitor leaderLossMonitor;
@@ -55,7 +54,7 @@ public final class WatchService implements AutoCloseable {
     this.authorizer = authorizer;
     this.leaderLossMonitor = leaderLossMonitor;
     this.methodRegistry = methodRegistry;
-    this.encoder = new WatchResponseEncoder(responseHeaders);
+    this.responseHeaders = responseHeaders;
   }
 
   /**
@@ -113,12 +112,10 @@ public final class WatchService implements AutoCloseable {
     return new StreamAuthorizer(authorizer, headers, attributes);
   }
 
-  /** Appends the responses for a message that is about to be sent. */
-  void encode(WatchMessage message, List<CompositeMessage> responses) {
-    encoder.encode(message, responses);
+  void recordDelay(WatchMessage message, long nowNanos) {
     if (message instanceof WatchMessage.Events batch
         && batch.publishedNanos() != WatchMessage.Events.FROM_HISTORY) {
-      sendDelaySeconds.observe((System.nanoTime() - batch.publishedNanos()) / 1e9);
+      sendDelaySeconds.observe((nowNanos - batch.publishedNanos()) / 1e9);
     }
   }
 
@@ -133,7 +130,8 @@ public final class WatchService implements AutoCloseable {
   }
 
   private WatchSendScheduler schedulerFor(ScheduledExecutorService eventLoop) {
-    return schedulers.computeIfAbsent(eventLoop, WatchSendScheduler::new);
+    return schedulers.computeIfAbsent(
+        eventLoop, key -> new WatchSendScheduler(key, new WatchResponseEncoder(responseHeaders)));
   }
 
   void unregister(WatchCall call) {
