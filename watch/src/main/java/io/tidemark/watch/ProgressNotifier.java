@@ -121,7 +121,9 @@ final class ProgressNotifier {
   /** Notifies the synced watchers of a stream that gets no stream-wide notification. */
   private void progressEach(WatchStream stream, long nowNanos) {
     long notifiedRevision = registry.notifiedRevision();
-    if (stream.watchers.tryAcquirePerWatcherProgress(nowNanos, MIN_PER_WATCHER_INTERVAL_NANOS)) {
+    // A round visits every watcher on the event loop, so a very large stream gets fewer.
+    long interval = MIN_PER_WATCHER_INTERVAL_NANOS * (1 + stream.watchers.activeCount() / 10_000);
+    if (stream.watchers.tryAcquirePerWatcherProgress(nowNanos, interval)) {
       stream.watchers.forEach(
           watcher -> {
             if (watcher.canReportProgress(notifiedRevision)) {

@@ -42,6 +42,7 @@ public final class WatchStream implements AutoCloseable {
   WatcherMemory memory = WatcherMemory.UNLIMITED;
   private boolean halfClosed;
   private boolean closed;
+  private boolean awaitsBuffer;
 
   /** The client, and the highest priority of the watchers that the stream has requested. */
   private Flow flow;
@@ -196,6 +197,18 @@ public final class WatchStream implements AutoCloseable {
    */
   public @Nullable WatchMessage poll(LongPredicate hasCapacity) {
     return sendQueue.poll(hasCapacity);
+  }
+
+  /**
+   * Sets whether the transport waits for memory and not for the client, which then does not count
+   * as having stopped reading.
+   */
+  public void setAwaitsBuffer(boolean awaitsBuffer) {
+    this.awaitsBuffer = awaitsBuffer;
+  }
+
+  boolean isStalled(long nowNanos) {
+    return !awaitsBuffer && sendQueue.isStalled(nowNanos);
   }
 
   /** Returns whether the queued events take memory for which other streams are waiting. */

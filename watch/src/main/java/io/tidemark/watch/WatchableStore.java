@@ -9,6 +9,7 @@ import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.HistorySource;
 import io.tidemark.watch.history.MvccWatchHistory;
+import io.tidemark.watch.history.RetainedHistory;
 import io.tidemark.watch.history.RevisionRing;
 import io.tidemark.watch.history.WatchHistory;
 import io.tidemark.watch.index.RevisionEventsCache;

@@ -85,7 +85,7 @@ final class WatcherRegistry {
     if (nanosUntilStallCheck(nowNanos) <= 0) {
       lastStallCheckNanos = nowNanos;
       for (Watcher watcher : unsynced.watchersBelow(watchHistory.compactRevision())) {
-        if (watcher.stream.sendQueue().isStalled(nowNanos)) {
+        if (watcher.stream.isStalled(nowNanos)) {
           cancelCompacted(watcher);
         }
       }

@@ -56,8 +56,10 @@ final class PromptWatcherTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"false, 30", "true, 300"})
-  void compactedHistoryIsRetainedForABoundedTime(boolean reading, int seconds) {
+  @CsvSource({"false, false, 30", "true, false, 300", "false, true, 300"})
+  void compactedHistoryIsRetainedForABoundedTime(
+      boolean reading, boolean awaitsBuffer, int seconds) {
+    client.stream().setAwaitsBuffer(awaitsBuffer);
     client.create(WatchTestHarness.watch(KEYS, 0));
     harness.putRepeatedly("a", 3_000);
     harness.runUntilIdle();

@@ -57,6 +57,12 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private static final Logger LOG = LoggerFactory.getLogger(WatchCall.class);
   private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[] {0});
 
+  /** The requests after which a stream waits for its next turn in the scheduler. */
+  static final int REQUESTS_PER_TURN = 64;
+
+  /** The bytes that the scheduler charges for handling a request. */
+  private static final long REQUEST_COST = 1024;
+
   /** The size beyond which no further response joins a buffer. */
   private static final int MAX_BUFFER_BYTES = 128 * 1024;
 
@@ -97,6 +103,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private Function<KeyRange, ClientOptions> options = range -> ClientOptions.NONE;
 
   private boolean requestsPaused;
+  private int requestsInTurn;
   private boolean sendScheduled;
 
   /** Whether the stream may have responses for which it will not signal. */
@@ -181,6 +188,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
       return;
     }
     requestsPaused = true;
+    requestsInTurn++;
     // Netty flushes the connection when it has finished reading, and the response joins that write.
     if (sendScheduled) {
       send();
@@ -211,16 +219,24 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
 
   private void scheduleSend() {
     mustPoll = true;
-    if (!sendScheduled && bufferBytes == 0 && !closed) {
+    if (bufferBytes == 0) {
+      enqueue();
+    }
+  }
+
+  private void enqueue() {
+    if (!sendScheduled && !closed) {
       sendScheduled = true;
       scheduler.enqueue(this);
     }
   }
 
-  /** Called by the scheduler, which then calls {@link #flush}. Returns the bytes written. */
+  /** Called by the scheduler, which then calls {@link #flush}. Returns the cost in bytes. */
   long runSend() {
     sendScheduled = false;
-    return send();
+    requestsInTurn = 0;
+    long written = send();
+    return written + requestsInTurn * REQUEST_COST;
   }
 
   /** Flushes the connection, unless the socket has taken this call's buffer already. */
@@ -261,6 +277,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
       bufferBytes += scheduler.encoder().encode(message, responses);
       service.recordDelay(message, nowNanos);
     }
+    stream.setAwaitsBuffer(mustPoll && responses.isEmpty());
     if (closed || responses.isEmpty()) {
       bufferBytes = 0;
       if (!mustPoll) {
@@ -320,9 +337,13 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
 
   /** Charges the requests that await a response, and reads another if there is room for it. */
   private void checkRequests() {
+    if (requestsInTurn >= REQUESTS_PER_TURN) {
+      enqueue();
+    }
     if (!closed
         && requestLimiter.tryHold(flow(), stream.pendingRequestBytes())
         && requestsPaused
+        && requestsInTurn < REQUESTS_PER_TURN
         && stream.acceptsRequests()) {
       requestsPaused = false;
       call.request(1);

@@ -366,6 +366,22 @@ final class WatchCallTest {
   }
 
   @Test
+  void createRequestOvertakesThoseOfAClientWithManyStreams() {
+    WatchRequest create =
+        WatchRequest.newBuilder().setCreateRequest(WatchCreateRequest.getDefaultInstance()).build();
+    for (int i = 0; i < 50; i++) {
+      open(new Metadata()).flood(create);
+    }
+    assertEquals(50 * WatchCall.REQUESTS_PER_TURN, store.stats().watchers());
+    loop.step();
+    assertEquals(50 * WatchCall.REQUESTS_PER_TURN + 1024, store.stats().watchers());
+
+    SteppedServerCall quiet = open(new Metadata());
+    quiet.create("a");
+    assertTrue(quiet.received.get(0).getCreated());
+  }
+
+  @Test
   void largeFanOutYieldsToOtherTasks() {
     List<SteppedServerCall> many = watch("a", 3 * WatchSendScheduler.MAX_CALLS_PER_RUN);
     put("a", 10);
