@@ -10,7 +10,7 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 
 /**
- * Answers progress requests, and sends periodic progress notifications to idle, synced watchers
+ * Responds to progress requests, and sends periodic progress notifications to idle, synced watchers
  * that set {@code progress_notify}. Each stream has its own timer. As in etcd, the interval has up
  * to 10% jitter, so that streams opened together are not notified together.
  *
@@ -28,7 +28,7 @@ final class ProgressNotifier {
    * A progress request.
    *
    * @param revision the store's revision when it arrived
-   * @param streamWide whether etcd would answer it
+   * @param streamWide whether etcd would respond to it
    */
   private record Request(WatchStream stream, long revision, boolean streamWide) {}
 
@@ -71,11 +71,11 @@ final class ProgressNotifier {
 
   /** Handles a progress request that has arrived while the store was at {@code revision}. */
   void request(WatchStream stream, long revision, long nowNanos) {
-    boolean streamWide = stream.watchers.answersProgressRequest(revision);
+    boolean streamWide = stream.watchers.respondsToProgressRequest(revision);
     (streamWide ? counters.progressAllSent : counters.progressAllSkipped).increment();
     stream.pendingProgressRequests++;
     requests.add(new Request(stream, revision, streamWide));
-    answerRequests(nowNanos);
+    handleDueRequests(nowNanos);
   }
 
   /** Sends a number of stream-wide notifications once they are valid for the whole stream. */
@@ -88,13 +88,13 @@ final class ProgressNotifier {
   /** Queues the notifications that are due. */
   void run(long nowNanos) {
     if (registry.notifications.isEmpty()) {
-      answerRequests(nowNanos);
+      handleDueRequests(nowNanos);
       deferred.entrySet().removeIf(entry -> tryProgressAll(entry.getKey(), entry.getValue()));
       runDueTicks(nowNanos);
     }
   }
 
-  private void answerRequests(long nowNanos) {
+  private void handleDueRequests(long nowNanos) {
     while (!requests.isEmpty()
         && requests.element().revision <= registry.notifiedRevision()
         && registry.notifications.isEmpty()) {

@@ -1,6 +1,7 @@
 package io.tidemark.watch;
 
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -19,7 +20,7 @@ final class StreamWatchers {
 
   private final WatcherIdMap byId;
   private final Set<Watcher> progressNotifyWatchers = new LinkedHashSet<>(2);
-  private Set<Watcher> victims = new LinkedHashSet<>(2);
+  private final Set<Watcher> victims = new LinkedHashSet<>(2);
 
   private long nextId;
   private long bytes;
@@ -116,8 +117,8 @@ final class StreamWatchers {
     return activeCount;
   }
 
-  /** Returns whether etcd would answer a progress request that arrives at this revision. */
-  boolean answersProgressRequest(long revision) {
+  /** Returns whether etcd would respond to a progress request that arrives at this revision. */
+  boolean respondsToProgressRequest(long revision) {
     return activeCount > 0 && replayingCount == 0 && futureStarts.higherKey(revision) == null;
   }
 
@@ -151,9 +152,9 @@ final class StreamWatchers {
   }
 
   /** Returns the victims that no earlier call has returned since their last transition. */
-  Set<Watcher> takeVictims() {
-    Set<Watcher> taken = victims;
-    victims = new LinkedHashSet<>(2);
+  List<Watcher> takeVictims() {
+    List<Watcher> taken = List.copyOf(victims);
+    victims.clear();
     return taken;
   }
 

@@ -142,7 +142,10 @@ public final class WatchableStore implements AutoCloseable {
         };
   }
 
-  /** Each shard bounds the tasks that it queues. Those that follow a shutdown run in the caller. */
+  /**
+   * The queue has room for all scans and retained snapshots of all shards. A task that does not
+   * fit, or follows the shutdown, runs in the caller.
+   */
   private static ThreadPoolExecutor newCatchUpThreads(String memberName) {
     int threads = ThreadCounts.current().watchCatchUpThreads();
     return new ThreadPoolExecutor(
@@ -150,7 +153,7 @@ public final class WatchableStore implements AutoCloseable {
         threads,
         0,
         TimeUnit.SECONDS,
-        new LinkedBlockingQueue<>(),
+        new LinkedBlockingQueue<>(1 << 18),
         DaemonThreads.numberedFactory("tidemark-" + memberName + "-watch-catch-up-"),
         (task, stopped) -> task.run());
   }

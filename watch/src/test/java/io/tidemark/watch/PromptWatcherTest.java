@@ -45,7 +45,7 @@ final class PromptWatcherTest {
       harness.compact(harness.model.revision());
     }
     harness.runUntilIdle();
-    assertTrue(client.stream().watchers.answersProgressRequest(harness.model.revision()));
+    assertTrue(client.stream().watchers.respondsToProgressRequest(harness.model.revision()));
     client.progress();
 
     harness.checkComplete();

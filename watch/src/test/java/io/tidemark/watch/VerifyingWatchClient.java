@@ -75,7 +75,7 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
    */
   private volatile boolean readable;
 
-  /** The member's revision at each unanswered progress request that etcd would answer. */
+  /** The member's revision at each pending progress request that etcd would respond to. */
   private final Deque<Long> pendingProgress = new ArrayDeque<>();
 
   /** The header revision of each response with events. */
@@ -132,7 +132,7 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
   }
 
   void progress() {
-    if (stream.watchers.answersProgressRequest(member.revision())) {
+    if (stream.watchers.respondsToProgressRequest(member.revision())) {
       pendingProgress.add(member.revision());
     }
     stream.requestProgressAll();

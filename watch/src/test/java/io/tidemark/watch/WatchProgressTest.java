@@ -149,7 +149,7 @@ final class WatchProgressTest {
   }
 
   @Test
-  void everyRequestIsAnswered() {
+  void everyRequestGetsAResponse() {
     stream.create(WatchTestHarness.watch(A, 0));
     responses();
     for (int i = 0; i < 50; i++) {
@@ -164,7 +164,7 @@ final class WatchProgressTest {
   }
 
   @Test
-  void everyRequestBehindEventsIsAnswered() {
+  void everyRequestBehindEventsGetsAResponse() {
     stream.create(WatchTestHarness.watch(A, 0));
     responses();
     harness.put("a", "1");

@@ -67,7 +67,9 @@ final class WatchResponseScenario {
     }
   }
 
-  /** Asserts that each progress request is answered, and covers the put acknowledged before it. */
+  /**
+   * Asserts that each progress request gets a response that covers the put acknowledged before it.
+   */
   static void assertProgressCoversPuts(MemberClient member) {
     List<String> stale = new ArrayList<>();
     try (WatchProbe stream = open(member)) {

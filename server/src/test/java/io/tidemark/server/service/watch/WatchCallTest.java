@@ -356,7 +356,7 @@ final class WatchCallTest {
   }
 
   @Test
-  void requestIsAnsweredWhileItIsRead() {
+  void responseIsWrittenWhileItsRequestIsRead() {
     SteppedServerCall call = open(new Metadata());
     call.create("a");
     assertEquals(1, call.writes);
