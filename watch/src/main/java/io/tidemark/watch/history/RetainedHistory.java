@@ -87,6 +87,7 @@ public final class RetainedHistory {
 
   @GuardedBy("this")
   private void releaseOldest() {
-    closer.execute(compactions.remove().uncompacted::close);
+    WatchHistory.Snapshot oldest = compactions.remove().uncompacted;
+    closer.execute(oldest::close);
   }
 }
