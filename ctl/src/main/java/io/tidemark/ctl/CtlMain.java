@@ -80,6 +80,9 @@ public final class CtlMain {
     System.setProperty("slf4j.internal.verbosity", "ERROR");
     // Registering Netty's Flight Recorder events would slow down every command.
     System.setProperty("io.netty.jfr.enabled", "false");
+    // Try the next endpoint while a frozen member holds up the handshake (gRFC A61).
+    System.setProperty("GRPC_EXPERIMENTAL_ENABLE_NEW_PICK_FIRST", "true");
+    System.setProperty("GRPC_PF_USE_HAPPY_EYEBALLS", "true");
     // A command may wait for a host name that does not exist yet.
     Security.setProperty("networkaddress.cache.negative.ttl", "1");
     PrintStream out =

@@ -20,6 +20,9 @@ import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Result;
 import io.tidemark.tools.process.ExternalCommand.Running;
 import io.tidemark.tools.process.Product;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -74,6 +77,14 @@ class TidemarkctlIT {
     assertPrints("1\n", ctl((member + 2) % 3, "get", "--print-value-only", "--prefix", key));
     assertPrints("1\n", ctl(member, "del", key));
     assertPrints("", ctl((member + 1) % 3, "get", key));
+  }
+
+  @Test
+  void frozenFirstEndpointIsSkipped() throws IOException {
+    try (ServerSocket frozen = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+      String endpoints = "127.0.0.1:" + frozen.getLocalPort() + "," + cluster.endpoint(0);
+      assertPrints("", ctl("--endpoints=" + endpoints, "get", "absent"));
+    }
   }
 
   @Test
