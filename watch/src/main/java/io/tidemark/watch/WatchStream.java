@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WatchStream implements AutoCloseable {
 
-  /** The heap of a request that awaits its response, or of that response. */
+  /** The heap of the response to a request. */
   private static final int REQUEST_BYTES = 256;
 
   private final String owner;
@@ -167,14 +167,18 @@ public final class WatchStream implements AutoCloseable {
     return halfClosed && watchers.activeCount() == 0;
   }
 
-  /** Returns whether the transport may submit another request now. */
+  /**
+   * Returns whether the transport may submit another request now. None may overtake a progress
+   * request, or a cancellation would discard the events that precede its response.
+   */
   public boolean acceptsRequests() {
-    return pendingRequestBytes() < WatchSendQueue.MAX_UNSENT_REPLIES * REQUEST_BYTES;
+    return pendingProgressRequests == 0
+        && pendingRequestBytes() < WatchSendQueue.MAX_UNSENT_REPLIES * REQUEST_BYTES;
   }
 
   /** Returns the heap of the requests whose responses have not been polled. */
   public long pendingRequestBytes() {
-    return (long) (pendingProgressRequests + sendQueue.controlMessageCount()) * REQUEST_BYTES;
+    return (long) sendQueue.controlMessageCount() * REQUEST_BYTES;
   }
 
   /**
@@ -205,6 +209,29 @@ public final class WatchStream implements AutoCloseable {
    */
   public void setAwaitsBuffer(boolean awaitsBuffer) {
     this.awaitsBuffer = awaitsBuffer;
+  }
+
+  /**
+   * Declares that the transport takes no message until the client has read the previous ones. It
+   * must then poll without waiting for a callback.
+   */
+  public void onUnwritable() {
+    sendQueue.onUnwritable();
+  }
+
+  /**
+   * Sets whether the client reads slowly. All such streams together get the share of one client
+   * with low priority, so that they cannot take the memory that the others need.
+   */
+  public void setSlowReader(boolean slow) {
+    sendQueue.setSlowReader(slow);
+  }
+
+  /** Returns the flow to which the transport must charge its buffers. */
+  public Flow memoryFlow() {
+    return sendQueue.sharingClient() == client()
+        ? flow
+        : new Flow(sendQueue.sharingClient(), Priority.LOW);
   }
 
   boolean isStalled(long nowNanos) {

@@ -3,7 +3,11 @@ package io.tidemark.watch;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.common.flow.Flow;
+import io.tidemark.common.flow.Priority;
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
 import java.time.Duration;
@@ -75,6 +79,29 @@ final class PromptWatcherTest {
     assertEquals(0, harness.model.openSnapshots());
     harness.checkComplete();
     assertEquals(3_000, client.watcher(0).compactRevision);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"slow, 100000", "unwritable, 100000", "waiting for a buffer, 5000"})
+  void manyClientsThatDoNotReadLeaveRoomInTheSendQueues(String others, int valueBytes) {
+    for (int i = 0; i < 50; i++) {
+      WatchStream stream = harness.newStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
+      stream.setFlow(new Flow(new ClientAccount("client " + i), Priority.NORMAL));
+      stream.create(WatchTestHarness.watch(WatchTestHarness.key("z"), 0));
+      while (stream.poll() != null) {}
+      stream.setSlowReader(others.equals("slow"));
+      if (others.equals("unwritable")) {
+        stream.onUnwritable();
+      }
+    }
+    client.create(WatchTestHarness.watch(KEYS, 0));
+    harness.put("z", "x".repeat(100_000));
+    harness.runAndRead();
+    assertTrue(harness.store.stats().victims() > 0);
+
+    harness.put("a", "x".repeat(valueBytes));
+
+    harness.checkComplete();
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.tidemark.watch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.mvcc.model.KeyRange;
@@ -57,8 +58,10 @@ final class WatchProgressTest {
     RevisionBatch unpublished = harness.model.write(List.of(new InMemoryWatchHistory.Op("a", "1")));
     stream.progress();
     assertEquals(List.of(), responses());
+    assertFalse(stream.stream().acceptsRequests());
     harness.store.notify(List.of(Objects.requireNonNull(unpublished)));
     assertEquals(List.of("events 0 @3 x1", "progress -1 @3"), responses());
+    assertTrue(stream.stream().acceptsRequests());
   }
 
   @Test

@@ -21,6 +21,7 @@ import io.tidemark.tools.client.WatchProbe;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
@@ -76,7 +77,8 @@ final class WatchResponseScenario {
       for (int i = 0; i < PROGRESS_REQUESTS; i++) {
         List<ListenableFuture<PutResponse>> puts =
             burst(member, i % 2 == 0 ? "watch/a" : "unwatched", 4);
-        long acknowledged = Futures.getUnchecked(puts.get(0)).getHeader().getRevision();
+        long acknowledged =
+            Objects.requireNonNull(Futures.getUnchecked(puts.get(0))).getHeader().getRevision();
         stream.requestProgress();
         long reported = awaitProgress(stream, i).getHeader().getRevision();
         if (reported < acknowledged) {

@@ -13,7 +13,8 @@ import java.time.Duration;
  * @param chanBufBytes bytes queued for one stream, above which its watchers become victims
  * @param maxTotalQueueBytes soft limit on the heap bytes queued for all streams. Above it, only a
  *     stream whose queue is empty and whose transport is waiting may queue one batch; for a batch
- *     above {@link #SMALL_BATCH_BYTES}, the total must also be within 150% of the limit
+ *     above {@link #SMALL_BATCH_BYTES}, the total must also be within 150% of the limit, or 200%
+ *     for a modest batch
  * @param maxBatchBytes bytes in one event batch; a single revision may exceed this
  * @param maxBatchRevisions distinct revisions in one event batch; also the number of queued events
  *     at which a watcher with the coalesce option is behind

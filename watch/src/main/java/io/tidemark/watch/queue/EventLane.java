@@ -41,6 +41,9 @@ final class EventLane {
   private final ProgressBarriers progressBarriers = new ProgressBarriers();
 
   /** The account that is charged for the queued bytes. Changes only while the lane is empty. */
+  ClientAccount owner;
+
+  /** The account whose share applies: the owner, or that of all slow readers. */
   ClientAccount client;
 
   private long bytes;
@@ -91,7 +94,21 @@ final class EventLane {
     this.maxBytes = limits.maxBytes();
     this.maxCoalescedBytes = Math.min(MAX_COALESCED_BYTES, limits.maxBatchBytes());
     this.budget = limits.budget();
-    this.client = limits.defaultClient();
+    this.owner = limits.defaultClient();
+    this.client = owner;
+  }
+
+  void moveTo(ClientAccount other) {
+    charge(-bytes, -events);
+    client = other;
+    charge(bytes, events);
+  }
+
+  private void charge(long additionalBytes, long additionalEvents) {
+    budget.add(client, additionalBytes, additionalEvents);
+    if (client != owner) {
+      SendQueueBudget.count(owner, additionalBytes, additionalEvents);
+    }
   }
 
   long bytes() {
@@ -180,6 +197,7 @@ final class EventLane {
       return budget.fits(client, batchBytes, additionalEvents)
           || (consumerWaiting
               && (batchBytes <= WatchLimits.SMALL_BATCH_BYTES
+                  || budget.fitsReserve(client, batchBytes, additionalEvents)
                   || budget.tryOvercommit(client, onCapacity)));
     }
     if (bytes + batchBytes > maxBytes || !budget.fits(client, batchBytes, additionalEvents)) {
@@ -223,7 +241,7 @@ final class EventLane {
     responses += item.responses;
     bytes += item.bytes;
     events += item.events;
-    budget.add(client, item.bytes, item.events);
+    charge(item.bytes, item.events);
   }
 
   /** Queues stream-wide progress notifications after all queued messages. */
@@ -346,7 +364,7 @@ final class EventLane {
     responses -= queue.coalesce(maxResponseBytes, sendingFragments == queue);
     bytes += queue.bytes - bytesBefore;
     events += queue.events - eventsBefore;
-    budget.add(client, queue.bytes - bytesBefore, queue.events - eventsBefore);
+    charge(queue.bytes - bytesBefore, queue.events - eventsBefore);
   }
 
   /** Discards the queued messages of one watcher. */
@@ -375,7 +393,7 @@ final class EventLane {
 
   /** Discards all queued messages and barriers. */
   void clear() {
-    budget.add(client, -bytes, -events);
+    charge(-bytes, -events);
     bytes = 0;
     events = 0;
     responses = 0;
@@ -397,6 +415,6 @@ final class EventLane {
     responses -= item.responses;
     bytes -= item.bytes;
     events -= item.events;
-    budget.add(client, -item.bytes, -item.events);
+    charge(-item.bytes, -item.events);
   }
 }

@@ -2,6 +2,7 @@ package io.tidemark.watch.queue;
 
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientAccount.Usage;
+import io.tidemark.common.flow.Priority;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
@@ -14,11 +15,14 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>The limit is soft: a stream whose queue is empty may still queue one batch while usage is
  * within 150% of the limit. Blocked streams are notified when usage falls to the low watermark of
  * 125%. A client gets only {@linkplain ClientAccount#isWithinShare its share} of the limit and of
- * the low watermark. Thread-safe.
+ * the low watermark. Modest batches have a reserve beyond that. Thread-safe.
  */
 public final class SendQueueBudget {
   /** The heap overhead of an event beyond its encoded bytes: three objects and a list slot. */
   public static final int EVENT_OVERHEAD_BYTES = 68;
+
+  /** The account whose share all streams with a slow client use together. */
+  final ClientAccount slowReaders = new ClientAccount("slow readers");
 
   private final long maxBytes;
   private final AtomicLong bytes = new AtomicLong();
@@ -95,6 +99,16 @@ public final class SendQueueBudget {
     return waiters.keySet().stream().anyMatch(other -> other.get(Usage.WATCH_QUEUE_BYTES) <= held);
   }
 
+  /**
+   * Returns whether a client that has nothing queued may queue a modest batch ahead of those that
+   * wait: up to 1/32 of what remains below twice the limit.
+   */
+  boolean fitsReserve(ClientAccount client, long additionalBytes, long additionalEvents) {
+    return client.get(Usage.WATCH_QUEUE_BYTES) == 0
+        && additionalBytes + EVENT_OVERHEAD_BYTES * additionalEvents
+            <= (2 * maxBytes - heapBytes()) / 32;
+  }
+
   /** Returns whether any stream is blocked on the budget. */
   boolean hasWaiters() {
     return !waiters.isEmpty();
@@ -108,8 +122,9 @@ public final class SendQueueBudget {
     return isWithinShare(client, Math.floorDiv(lowWatermark() - heapBytes(), 2));
   }
 
-  private static boolean isWithinShare(ClientAccount client, long freeBytes) {
-    return ClientAccount.isWithinShare(client.get(Usage.WATCH_QUEUE_BYTES), freeBytes);
+  private boolean isWithinShare(ClientAccount client, long freeBytes) {
+    return (client == slowReaders ? Priority.LOW : Priority.NORMAL)
+        .isWithinShare(client.get(Usage.WATCH_QUEUE_BYTES), freeBytes);
   }
 
   private long lowWatermark() {
@@ -121,9 +136,13 @@ public final class SendQueueBudget {
   }
 
   void add(ClientAccount client, long additionalBytes, long additionalEvents) {
-    client.add(Usage.WATCH_QUEUE_BYTES, additionalBytes + EVENT_OVERHEAD_BYTES * additionalEvents);
+    count(client, additionalBytes, additionalEvents);
     bytes.addAndGet(additionalBytes);
     events.addAndGet(additionalEvents);
+  }
+
+  static void count(ClientAccount client, long bytes, long events) {
+    client.add(Usage.WATCH_QUEUE_BYTES, bytes + EVENT_OVERHEAD_BYTES * events);
   }
 
   public long bytes() {

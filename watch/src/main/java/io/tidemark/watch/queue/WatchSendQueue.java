@@ -82,7 +82,29 @@ public final class WatchSendQueue {
 
   /** Sets the client that is charged for this queue. Must be called before anything is queued. */
   public void setClient(ClientAccount client) {
+    lane.owner = client;
     lane.client = client;
+  }
+
+  /** Moves this queue into or out of the share of the slow readers. */
+  public void setSlowReader(boolean slow) {
+    ClientAccount client = slow ? budget.slowReaders : lane.owner;
+    if (client != lane.client && !closed) {
+      budget.removeWaiter(lane.client, onDrained);
+      lane.moveTo(client);
+      budget.notifyWaiters();
+      onDrained.run();
+    }
+  }
+
+  /** Returns the account whose share of the budget this queue uses. */
+  public ClientAccount sharingClient() {
+    return lane.client;
+  }
+
+  /** Records that the transport will not take the next message at once. */
+  public void onUnwritable() {
+    consumerWaiting = false;
   }
 
   /** Queues the response to a request ahead of all queued events. */

@@ -63,6 +63,11 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   /** The bytes that the scheduler charges for handling a request. */
   private static final long REQUEST_COST = 1024;
 
+  // A client is a slow reader if it takes longer for a buffer than half a second plus a second per
+  // megabyte.
+  private static final long SLOW_READ_NANOS = 500_000_000;
+  private static final long SLOW_READ_NANOS_PER_BYTE = 1_000;
+
   /** The size beyond which no further response joins a buffer. */
   private static final int MAX_BUFFER_BYTES = 128 * 1024;
 
@@ -105,6 +110,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private boolean requestsPaused;
   private int requestsInTurn;
   private boolean sendScheduled;
+  private boolean slowReader;
 
   /** Whether the stream may have responses for which it will not signal. */
   private boolean mustPoll;
@@ -114,6 +120,8 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
 
   /** The size up to which that buffer may grow without asking the limiter again. */
   private long reservedBytes;
+
+  private long bufferStartNanos;
 
   /** Whether a watcher was rejected for its credentials, on which jetcd opens another stream. */
   private boolean denied;
@@ -245,6 +253,8 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
       writer.flush();
     }
     if (bufferBytes > 0) {
+      mustPoll = true;
+      stream.onUnwritable();
       limiter.onUnsent(bufferBytes + BUFFER_OVERHEAD_BYTES, stream::delaysOtherStreams);
     }
   }
@@ -271,11 +281,11 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private long writeBuffer() {
     mustPoll = false;
     reservedBytes = unlimitedBytes;
-    long nowNanos = System.nanoTime();
+    bufferStartNanos = System.nanoTime();
     List<CompositeMessage> responses = new ArrayList<>();
     for (WatchMessage message = poll(); message != null; message = poll()) {
       bufferBytes += scheduler.encoder().encode(message, responses);
-      service.recordDelay(message, nowNanos);
+      service.recordDelay(message, bufferStartNanos);
     }
     stream.setAwaitsBuffer(mustPoll && responses.isEmpty());
     if (closed || responses.isEmpty()) {
@@ -297,8 +307,19 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   }
 
   private void onWritten() {
+    boolean slow =
+        limiter.hasUnsent()
+            && System.nanoTime() - bufferStartNanos
+                > SLOW_READ_NANOS + bufferBytes * SLOW_READ_NANOS_PER_BYTE;
+    // A small buffer proves nothing while more waits: it may just have fitted the window.
+    boolean prompt = bufferBytes >= MAX_BUFFER_BYTES || !mustPoll;
     bufferBytes = 0;
     limiter.release();
+    if (slow != slowReader && (slow || prompt)) {
+      slowReader = slow;
+      stream.setSlowReader(slow);
+      limiter.setFlow(stream.memoryFlow());
+    }
     if (mustPoll) {
       scheduleSend();
     }
@@ -396,7 +417,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     service.methodRegistry().audit(call, authorizer.credentials(), request, rejection);
     if (rejection == null) {
       stream.create(spec);
-      limiter.setFlow(flow());
+      limiter.setFlow(stream.memoryFlow());
     } else {
       stream.reject(RpcStatus.toGoErrorString(rejection));
     }
