@@ -83,7 +83,7 @@ class TidemarkctlIT {
   void frozenFirstEndpointIsSkipped() throws IOException {
     try (ServerSocket frozen = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
       String endpoints = "127.0.0.1:" + frozen.getLocalPort() + "," + cluster.endpoint(0);
-      Result result = ctl("--endpoints=" + endpoints, "get", "absent").asProcess().run();
+      Result result = ctl("--endpoints=" + endpoints, "get", "absent").asProcess().run(TIMEOUT);
       assertEquals(0, result.exitCode(), result::describe);
     }
   }
