@@ -173,7 +173,7 @@ public final class WatchStream implements AutoCloseable {
    */
   public boolean acceptsRequests() {
     return pendingProgressRequests == 0
-        && pendingRequestBytes() < WatchSendQueue.MAX_UNSENT_REPLIES * REQUEST_BYTES;
+        && sendQueue.controlMessageCount() < WatchSendQueue.MAX_UNSENT_REPLIES;
   }
 
   /** Returns the heap of the requests whose responses have not been polled. */
@@ -227,11 +227,13 @@ public final class WatchStream implements AutoCloseable {
     sendQueue.setSlowReader(slow);
   }
 
+  public boolean isSlowReader() {
+    return sendQueue.sharingClient() != client();
+  }
+
   /** Returns the flow to which the transport must charge its buffers. */
   public Flow memoryFlow() {
-    return sendQueue.sharingClient() == client()
-        ? flow
-        : new Flow(sendQueue.sharingClient(), Priority.LOW);
+    return isSlowReader() ? new Flow(sendQueue.sharingClient(), Priority.LOW) : flow;
   }
 
   boolean isStalled(long nowNanos) {

@@ -316,7 +316,7 @@ public final class WatchSendQueue {
     }
   }
 
-  private static long bytesOf(WatchMessage.Events batch) {
+  static long bytesOf(WatchMessage.Events batch) {
     long sum = MESSAGE_OVERHEAD_BYTES;
     for (EncodedEvent event : batch.events()) {
       sum += event.size();

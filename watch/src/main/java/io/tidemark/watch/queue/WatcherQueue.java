@@ -26,21 +26,23 @@ public final class WatcherQueue {
     Item(WatchMessage message, LaneSegment laneSegment) {
       this.message = message;
       this.laneSegment = laneSegment;
-      List<EncodedEvent> list =
-          message instanceof WatchMessage.Events batch ? batch.events() : List.of();
-      long size = WatchSendQueue.MESSAGE_OVERHEAD_BYTES;
-      int revisions = 0;
-      long revision = 0;
-      for (int i = 0; i < list.size(); i++) {
-        EncodedEvent event = list.get(i);
-        size += event.size();
-        revisions += event.revision() == revision ? 0 : 1;
-        revision = event.revision();
+      if (message instanceof WatchMessage.Events batch) {
+        this.bytes = WatchSendQueue.bytesOf(batch);
+        this.events = batch.events().size();
+        this.responses = batch.perRevision() ? revisions(batch.events()) : 1;
+      } else {
+        this.bytes = WatchSendQueue.MESSAGE_OVERHEAD_BYTES;
+        this.events = 0;
+        this.responses = 1;
       }
-      this.bytes = size;
-      this.events = list.size();
-      this.responses =
-          message instanceof WatchMessage.Events batch && batch.perRevision() ? revisions : 1;
+    }
+
+    private static int revisions(List<EncodedEvent> events) {
+      int revisions = 1;
+      for (int i = 1; i < events.size(); i++) {
+        revisions += events.get(i).revision() == events.get(i - 1).revision() ? 0 : 1;
+      }
+      return revisions;
     }
 
     /** Returns the bytes of its responses, each of which has a header. */

@@ -110,7 +110,6 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private boolean requestsPaused;
   private int requestsInTurn;
   private boolean sendScheduled;
-  private boolean slowReader;
 
   /** Whether the stream may have responses for which it will not signal. */
   private boolean mustPoll;
@@ -315,8 +314,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     boolean prompt = bufferBytes >= MAX_BUFFER_BYTES || !mustPoll;
     bufferBytes = 0;
     limiter.release();
-    if (slow != slowReader && (slow || prompt)) {
-      slowReader = slow;
+    if (slow != stream.isSlowReader() && (slow || prompt)) {
       stream.setSlowReader(slow);
       limiter.setFlow(stream.memoryFlow());
     }
