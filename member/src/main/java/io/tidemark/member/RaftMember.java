@@ -152,7 +152,11 @@ public final class RaftMember implements AutoCloseable {
             new WatchableStore(
                 config.name(), replica, config.watchLimits(), fatal("serving watchers")));
     replica.authStore().setChangeListener(watchableStore::permissionsChanged);
-    replica.setCompactionHandler(watchableStore::onCompaction);
+    replica.initializeStores(
+        store -> {
+          store.setCompactionHandler(watchableStore::onCompaction);
+          store.setPrevKvWatched(watchableStore::isPrevKvWatched);
+        });
     this.appliedIndex = new AppliedIndexTracker(replica.applied().index(), executors.completion);
 
     TimelineHeader timelineHeader =

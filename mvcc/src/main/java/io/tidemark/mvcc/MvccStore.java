@@ -26,6 +26,7 @@ import io.tidemark.mvcc.txn.TxnBatchWriter;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -87,6 +88,7 @@ public final class MvccStore implements AutoCloseable {
   private long deletionBatchBytes = DELETION_BATCH_BYTES;
   private Runnable onDeletionBatch = () -> {};
   private ObjLongConsumer<ReadView> compactionHandler = (view, revision) -> {};
+  private BooleanSupplier prevKvWatched = () -> true;
 
   private MvccStore(
       Path directory,
@@ -248,6 +250,18 @@ public final class MvccStore implements AutoCloseable {
    */
   public void setCompactionHandler(ObjLongConsumer<ReadView> handler) {
     compactionHandler = handler;
+  }
+
+  /**
+   * Sets what each transaction asks whether to read the large values that it replaces, which it
+   * does by default; see {@link io.tidemark.mvcc.model.RevisionBatch#lacksPrevKv}.
+   */
+  public void setPrevKvWatched(BooleanSupplier watched) {
+    prevKvWatched = watched;
+  }
+
+  boolean isPrevKvWatched() {
+    return prevKvWatched.getAsBoolean();
   }
 
   /** Returns the number of open views. */

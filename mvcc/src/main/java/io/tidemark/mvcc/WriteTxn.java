@@ -51,6 +51,7 @@ public final class WriteTxn implements AutoCloseable {
   private final long maxSupersededBytes;
   private final StoreReader base;
   private final StoreState baseState;
+  private final boolean loadsPrevKv;
   private final long term;
   private final long index;
   private final KeyOverlay keys;
@@ -79,6 +80,7 @@ public final class WriteTxn implements AutoCloseable {
     this.maxSupersededBytes = maxSupersededBytes;
     this.base = base;
     this.baseState = base.state();
+    this.loadsPrevKv = store.isPrevKvWatched();
     this.term = term;
     this.index = index;
     this.keys = new KeyOverlay(base, store.recentWrites());
@@ -137,6 +139,17 @@ public final class WriteTxn implements AutoCloseable {
     return newest == null ? null : newest.toKeyValue(key);
   }
 
+  /** Like {@link #get}, but is not {@linkplain #countWork counted as work}. */
+  public @Nullable KeyValue peek(ByteString key) {
+    VersionedValue newest = keys.peek(key, KeyOverlay.LATEST);
+    return newest == null ? null : newest.toKeyValue(key);
+  }
+
+  /** Returns the size of the value that {@link #get} would read, or 0, and counts the same work. */
+  public int valueBytes(ByteString key) {
+    return keys.valueBytes(key);
+  }
+
   /**
    * Executes a range query. A revision of 0 or less also sees the current command's writes.
    *
@@ -168,7 +181,7 @@ public final class WriteTxn implements AutoCloseable {
   /**
    * Puts a key as part of the current command.
    *
-   * @return the replaced key-value, or null if the key did not exist
+   * @return the replaced key-value without its value, or null if the key did not exist
    */
   public @Nullable KeyValue put(ByteString key, ByteString value, long lease) {
     ensureKeysWritable();
@@ -183,7 +196,7 @@ public final class WriteTxn implements AutoCloseable {
     long createRevision = old == null ? main : old.createRevision();
     long version = old == null ? 1 : old.version() + 1;
     recordWrite(key, chain, newVersion(main, createRevision, version, lease, value));
-    return old == null ? null : keys.withValue(key, old).toKeyValue(key);
+    return old == null ? null : old.toKeyOnly(key);
   }
 
   private VersionedValue newVersion(
@@ -334,7 +347,8 @@ public final class WriteTxn implements AutoCloseable {
     commands++;
     if (hasChanges()) {
       keys.setRevision(keys.revision() + 1);
-      batches.add(RevisionBatchFactory.create(keys.revision(), commandEvents, deferredSpan));
+      batches.add(
+          RevisionBatchFactory.create(keys.revision(), commandEvents, deferredSpan, loadsPrevKv));
       deferredSpan = null;
       nextSub = 0;
       finishedEvents.addAll(commandEvents);
@@ -446,6 +460,9 @@ public final class WriteTxn implements AutoCloseable {
           SystemTable.LEASE_KEY, LeaseAttachments.encode(version.lease(), key), ByteString.EMPTY);
     }
     long main = version.modRevision();
+    if (loadsPrevKv) {
+      keys.cacheValue(chain, main - 1);
+    }
     // In a revision that spans transactions, an earlier one may have changed the key already.
     VersionedValue stored = chain.base();
     boolean changedEarlier =

@@ -193,7 +193,9 @@ class DeferredDeletionTest {
         case 0 -> {
           long lease = random.nextInt(3);
           puts.add(range.key());
-          ops.add(txn -> String.valueOf(txn.put(range.key(), utf8("w"), lease)));
+          ops.add(
+              txn ->
+                  String.valueOf(StoreTestUtils.putWithPrevKv(txn, range.key(), utf8("w"), lease)));
         }
         case 1, 2 ->
             ops.add(

@@ -1,6 +1,7 @@
 package io.tidemark.mvcc;
 
 import static io.tidemark.mvcc.StoreInspector.utf8;
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
@@ -9,8 +10,10 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.RevisionBatch;
+import io.tidemark.mvcc.rocksdb.OffHeapWriteBatch;
 import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
 import io.tidemark.mvcc.schema.ColumnFamily;
+import io.tidemark.mvcc.schema.KeyCodec;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -66,7 +69,7 @@ class LargeWriteTxnTest {
     long last = store.revision();
     List<RevisionBatch> committed;
     try (WriteTxn batch = store.begin(1, KEYS + 1)) {
-      assertEquals(before.get(0), batch.put(key(0), utf8("new"), 0));
+      assertEquals(before.get(0), StoreTestUtils.putWithPrevKv(batch, key(0), utf8("new"), 0));
       batch.finishCommand();
       List<ByteString> deleted = new ArrayList<>();
       assertEquals(
@@ -155,6 +158,36 @@ class LargeWriteTxnTest {
   }
 
   /** A put returns the previous key-value whether or not its value is still cached. */
+  /** The sizes surround the limits of the off-heap batch, which each entry reuses or replaces. */
+  @Test
+  void separatedValuesOfEverySizeAreReadBack(@TempDir Path other) {
+    int largest = OffHeapWriteBatch.MAX_ROW_BYTES - KeyCodec.EVENT_KEY_BYTES;
+    List<ByteString> written = new ArrayList<>();
+    try (MvccStore fresh = MvccStore.open(other, MvccLimits.defaults())) {
+      fresh.setPrevKvWatched(() -> false);
+      for (int size : new int[] {16_000, 17_000, 500_000, largest, 17_000, largest + 1, 17_000}) {
+        try (WriteTxn txn = fresh.begin(1, written.size() + 1)) {
+          txn.separateLargeValues();
+          for (int bytes : new int[] {size, 10, 3_000, size}) {
+            byte[] random = new byte[1 + bytes];
+            new Random(written.size()).nextBytes(random);
+            ByteString value = ByteString.copyFrom(random).substring(1);
+            written.add(value);
+            txn.put(StoreInspector.utf8("k"), value, 0);
+            txn.finishCommand();
+          }
+          txn.commit();
+        }
+      }
+      try (ReadView view = fresh.view()) {
+        for (int i = 0; i < written.size(); i++) {
+          assertEquals(
+              written.get(i), requireNonNull(view.get(StoreInspector.utf8("k"), i + 2)).getValue());
+        }
+      }
+    }
+  }
+
   @Test
   void overwritesReturnPrevKvBeyondTheCacheLimit() {
     long last = store.revision();
@@ -162,7 +195,7 @@ class LargeWriteTxnTest {
       batch.prefetch(before.stream().map(KeyValue::getKey).toList());
       for (int i = 0; i < KEYS; i++) {
         assertEquals(before.get(i), batch.get(key(i)));
-        assertEquals(before.get(i), batch.put(key(i), utf8("v" + i), 0));
+        assertEquals(before.get(i), StoreTestUtils.putWithPrevKv(batch, key(i), utf8("v" + i), 0));
         batch.finishCommand();
       }
       batch.commit();

@@ -381,7 +381,13 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
     @Override
     public Void put(ModelStep.Put op) {
       KeyValue expected = reference.put(op.key(), op.value(), op.lease());
-      assertEquals(expected, txn.put(op.key(), op.value(), op.lease()));
+      assertEquals(expected == null ? 0 : expected.getValue().size(), txn.valueBytes(op.key()));
+      if (op.value().size() % 2 == 0) { // Otherwise the put finds a value that is not cached.
+        assertEquals(expected, txn.peek(op.key()));
+      }
+      assertEquals(
+          expected == null ? null : expected.toBuilder().clearValue().build(),
+          txn.put(op.key(), op.value(), op.lease()));
       KeyValue now = txn.get(op.key());
       assertNotNull(now);
       assertEquals(op.value(), now.getValue());

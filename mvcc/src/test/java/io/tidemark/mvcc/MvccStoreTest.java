@@ -85,7 +85,7 @@ class MvccStoreTest {
         assertEquals(1, batch.deleteRange(KeyRange.single(key), kv -> {}));
         assertNull(batch.get(key));
         assertNull(batch.put(key, utf8("two"), 0));
-        KeyValue replaced = batch.put(key, utf8("three"), 5);
+        KeyValue replaced = StoreTestUtils.putWithPrevKv(batch, key, utf8("three"), 5);
         assertEquals(keyValue("k", "two", 3, 3, 1, 0), replaced);
         assertEquals(3, batch.finishCommand());
         live = batch.commit();

@@ -1,6 +1,7 @@
 package io.tidemark.mvcc;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.RevisionRow;
@@ -12,6 +13,10 @@ import java.util.function.BiConsumer;
 /** Reads the raw RocksDB rows of a store, for tests. */
 public final class StoreInspector {
   private StoreInspector() {}
+
+  public static RocksDbBackend backend(MvccStore store) {
+    return store.backend();
+  }
 
   static void forEachRow(MvccStore store, ColumnFamily family, BiConsumer<byte[], byte[]> visitor) {
     if (!store.backend().hasColumnFamily(family)) {

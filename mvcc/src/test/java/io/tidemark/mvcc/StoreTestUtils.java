@@ -8,6 +8,7 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.history.EventFilter;
 import io.tidemark.mvcc.history.HistoryCursor;
 import io.tidemark.mvcc.model.MvccLimits;
+import org.jspecify.annotations.Nullable;
 
 /** Test helpers for single-command entries and simple reads. */
 public final class StoreTestUtils {
@@ -79,6 +80,14 @@ public final class StoreTestUtils {
       txn.finishCommand();
       txn.commit();
     }
+  }
+
+  /** Puts a key and returns the replaced key-value, like a put with {@code prev_kv}. */
+  static @Nullable KeyValue putWithPrevKv(
+      WriteTxn txn, ByteString key, ByteString value, long lease) {
+    KeyValue previous = txn.peek(key);
+    txn.put(key, value, lease);
+    return previous;
   }
 
   public static void compact(MvccStore store, long index, long revision) {

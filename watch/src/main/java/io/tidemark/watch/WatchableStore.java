@@ -299,6 +299,14 @@ public final class WatchableStore implements AutoCloseable {
     return result;
   }
 
+  /**
+   * Returns whether any watcher asks for {@code prev_kv}. If not, the batches for {@link #notify}
+   * may lack it; a later watcher reads those from the store. Thread-safe.
+   */
+  public boolean isPrevKvWatched() {
+    return ring.isPrevKvWatched();
+  }
+
   /** Returns the current statistics. Thread-safe. */
   public WatchStats stats() {
     int synced = counters.synced();

@@ -2,6 +2,7 @@ package io.tidemark.watch;
 
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.history.RetainedHistory;
+import io.tidemark.watch.history.RevisionRing;
 import io.tidemark.watch.history.WatchHistory;
 import io.tidemark.watch.index.WatcherGroup;
 import io.tidemark.watch.index.WatcherSet;
@@ -25,6 +26,7 @@ final class WatcherRegistry {
 
   private final WatchHistory watchHistory;
   private final RetainedHistory retained;
+  private final RevisionRing ring;
   private final WatchCounters counters;
   private final WatcherGroup<Watcher> synced = new WatcherGroup<>();
   private final UnsyncedWatcherGroup unsynced = new UnsyncedWatcherGroup();
@@ -48,7 +50,8 @@ final class WatcherRegistry {
     this.lastStallCheckNanos = nowNanos;
     this.watchHistory = dependencies.watchHistory();
     this.counters = dependencies.counters();
-    this.notifiedRevision = dependencies.ring().newestRevision();
+    this.ring = dependencies.ring();
+    this.notifiedRevision = ring.newestRevision();
     this.oldestRevision = retained.oldestRevision();
   }
 
@@ -209,6 +212,9 @@ final class WatcherRegistry {
     watcher.advanceMinRev(minRev);
     watcher.catchUpTask = null;
     watcher.setState(to);
+    if (watcher.spec.prevKv() && (from == WatcherState.ENDED) != (to == WatcherState.ENDED)) {
+      ring.addPrevKvWatchers(to == WatcherState.ENDED ? -1 : 1);
+    }
     counters.onStateChange(watcher.stream.client(), from, to);
     watcher.stream.watchers.onStateChange(watcher, from, to);
     watcher.wasSynced |= to == WatcherState.SYNCED;

@@ -1,6 +1,7 @@
 package io.tidemark.watch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -27,11 +28,13 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -80,6 +83,7 @@ final class WatchReplayFromDiskTest {
             });
     shard = watch.shard(unusedLoop);
     store.setCompactionHandler(watch::onCompaction);
+    store.setPrevKvWatched(watch::isPrevKvWatched);
   }
 
   @AfterEach
@@ -230,6 +234,48 @@ final class WatchReplayFromDiskTest {
         });
     compact(10);
     assertEquals(expected, readAll(stream));
+  }
+
+  private static ByteString largeValue(long revision) {
+    return WatchTestHarness.bytes(Long.toString(revision).repeat(20_000));
+  }
+
+  private static void putLargeValue(WriteTxn entry) {
+    entry.separateLargeValues();
+    entry.put(WatchTestHarness.bytes("key"), largeValue(entry.revision() + 1), 0);
+    entry.finishCommand();
+  }
+
+  /** The watcher arrives while revision 4 is applied, and starts before it or is synced. */
+  @ParameterizedTest
+  @CsvSource({"3, false", "3, true", "4, false", "4, true"})
+  void firstWatcherWithPrevKvGetsTheValuesThatWereNotRead(long start, boolean compacts)
+      throws Exception {
+    Consumer<WriteTxn> put = WatchReplayFromDiskTest::putLargeValue;
+    apply(put);
+    assertTrue(apply(put).get(0).lacksPrevKv());
+    assertEquals(2, replay(spec(ALL, 2, false)).size());
+    assertEquals(0, watch.stats().revisionsReadFromDisk());
+    WatchStream stream = watch.newWatchStream(unusedLoop, "", WatchAuthorizer.ALLOW_ALL, () -> {});
+    Consumer<WriteTxn> arrive =
+        entry -> {
+          stream.create(spec(ALL, start, true));
+          shard.stepDispatcher();
+        };
+    assertTrue(apply(put.andThen(arrive)).get(0).lacksPrevKv());
+    assertFalse(apply(put).get(0).lacksPrevKv());
+    if (compacts) {
+      compact(5);
+      store.defragment().get();
+    }
+
+    assertEquals(
+        LongStream.range(start - 1, 5).mapToObj(WatchReplayFromDiskTest::largeValue).toList(),
+        readAll(stream).stream().map(event -> event.getPrevKv().getValue()).toList());
+
+    stream.close();
+    while (shard.stepDispatcher() > 0) {}
+    assertTrue(apply(put).get(0).lacksPrevKv());
   }
 
   /** The deletion exceeds the ring, and the history is gone from disk before the watcher reads. */

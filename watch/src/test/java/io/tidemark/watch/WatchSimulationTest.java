@@ -145,7 +145,7 @@ final class WatchSimulationTest {
           entry.add(batch);
         }
       }
-      harness.store.notify(entry);
+      harness.publish(entry);
     }
 
     private void readSome() {

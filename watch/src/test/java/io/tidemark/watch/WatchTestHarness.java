@@ -82,8 +82,25 @@ final class WatchTestHarness {
   void write(InMemoryWatchHistory.Op... ops) {
     RevisionBatch batch = model.write(Arrays.asList(ops));
     if (batch != null) {
-      store.notify(List.of(batch));
+      publish(List.of(batch));
     }
+  }
+
+  /** Publishes revisions. Some lack prev_kv while no watcher asks for it, as with large values. */
+  void publish(List<RevisionBatch> batches) {
+    store.notify(
+        batches.stream()
+            .map(
+                batch ->
+                    store.isPrevKvWatched() || batch.revision() % 3 != 0
+                        ? batch
+                        : new RevisionBatch(
+                            batch.revision(),
+                            batch.withoutPrevKv().changes(),
+                            batch.bytes(),
+                            batch.span(),
+                            true))
+            .toList());
   }
 
   void putRepeatedly(String key, int times) {

@@ -40,7 +40,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.ObjLongConsumer;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -68,7 +68,7 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
   private final CommandReporter reporter =
       new CommandReporter(
           new OperationHistograms((op, success) -> applyDurations.labels(op, success, "v3")));
-  private ObjLongConsumer<ReadView> compactionHandler = (view, revision) -> {};
+  private Consumer<MvccStore> storeInitializer = opened -> {};
   private volatile MvccStore store;
   private volatile KvStateMachine stateMachine;
   private volatile List<Member> members = List.of();
@@ -123,10 +123,13 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
     return applied;
   }
 
-  /** See {@link MvccStore#setCompactionHandler}. Must be called before the first entry. */
-  public void setCompactionHandler(ObjLongConsumer<ReadView> handler) {
-    compactionHandler = handler;
-    store.setCompactionHandler(handler);
+  /**
+   * Runs {@code initializer} on this store and on each restored one. Must be called before the
+   * first entry.
+   */
+  public void initializeStores(Consumer<MvccStore> initializer) {
+    storeInitializer = initializer;
+    initializer.accept(store);
   }
 
   private void loadMembers() {
@@ -229,7 +232,7 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
     stateMachine =
         new KvStateMachine(
             restored, initialCluster, authStore, SupportedLevels.OF_PROCESS, counters, reporter);
-    restored.setCompactionHandler(compactionHandler);
+    storeInitializer.accept(restored);
     store = restored;
     loadMembers();
     old.close();

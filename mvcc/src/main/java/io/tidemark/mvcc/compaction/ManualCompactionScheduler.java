@@ -31,6 +31,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
   private static final int SPACE_TIMEOUT_SECONDS = 60;
 
   private final RocksDbBackend backend;
+  private final ValueGarbageCollector garbage;
   private final long thresholdBytes;
   private final LongSupplier logicalBytes;
   private final Consumer<Throwable> failureHandler;
@@ -58,6 +59,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
       String memberName,
       Consumer<Throwable> failureHandler) {
     this.backend = backend;
+    this.garbage = new ValueGarbageCollector(backend);
     this.thresholdBytes = thresholdBytes;
     this.logicalBytes = logicalBytes;
     this.failureHandler = failureHandler;
@@ -126,6 +128,11 @@ final class ManualCompactionScheduler implements AutoCloseable {
   private boolean awaitRequest() throws InterruptedException {
     synchronized (lock) {
       while (!stopped && !requested) {
+        if (garbage.isPending()) {
+          // Poll until the views that can read the deleted values are closed.
+          TimeUnit.SECONDS.timedWait(lock, 1);
+          break;
+        }
         lock.wait();
       }
       requested = false;
@@ -146,8 +153,11 @@ final class ManualCompactionScheduler implements AutoCloseable {
     // Collecting rewrites the live values. Waiting until the garbage is as large bounds both the
     // bytes rewritten per written byte and the wasted space.
     long minGarbageBytes = force ? 1 : Math.max(thresholdBytes, logicalBytes.getAsLong());
-    return ValueGarbageCollector.garbageBytes(backend) < minGarbageBytes
-        || ValueGarbageCollector.collect(backend, options, logicalBytes, this::awaitSpace);
+    if ((force || !garbage.isPending())
+        && ValueGarbageCollector.garbageBytes(backend) >= minGarbageBytes) {
+      garbage.delete();
+    }
+    return garbage.reclaim(options, logicalBytes, this::awaitSpace);
   }
 
   /** Waits until {@code bytes} can be written and half of the free disk space remains. */

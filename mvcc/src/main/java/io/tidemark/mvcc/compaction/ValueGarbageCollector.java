@@ -7,8 +7,10 @@ import io.tidemark.mvcc.schema.BigEndian;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.KeyCodec;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -19,14 +21,25 @@ import org.rocksdb.CompactRangeOptions;
  *
  * <p>New values are appended in key order, so RocksDB moves their SST files down the levels without
  * rewriting them. A tombstone would make a file overlap the older ones and end that. Physical
- * compaction therefore only lists the garbage, in metadata rows, and {@link #collect} deletes it in
- * bulk. Methods block on disk I/O.
+ * compaction therefore only lists the garbage, in metadata rows, and {@link #delete} deletes it in
+ * bulk. Methods block on disk I/O. Not thread-safe.
  */
 final class ValueGarbageCollector {
   private static final byte[] ROW_PREFIX = "garbage/".getBytes(StandardCharsets.US_ASCII);
   private static final int KEY_BYTES = KeyCodec.EVENT_KEY_BYTES;
 
-  private ValueGarbageCollector() {}
+  private final RocksDbBackend backend;
+
+  /** The keys of the list's rows whose values are deleted, but still in the files. */
+  private final List<byte[]> pendingRows = new ArrayList<>();
+
+  private long deletedSequence;
+  private long oldestRevision;
+  private long newestRevision;
+
+  ValueGarbageCollector(RocksDbBackend backend) {
+    this.backend = backend;
+  }
 
   /**
    * Adds a row that lists garbage to a batch of physical compaction.
@@ -57,53 +70,72 @@ final class ValueGarbageCollector {
     return bytes;
   }
 
+  /** Deletes the listed values. Views that are already open can still read them. */
+  void delete() {
+    pendingRows.clear();
+    try (RowIterator rows = openList(backend)) {
+      for (; rows.isValid(); rows.next()) {
+        pendingRows.add(rows.key());
+      }
+    }
+    writeTombstones();
+    deletedSequence = backend.latestSequence();
+  }
+
+  private void writeTombstones() {
+    oldestRevision = Long.MAX_VALUE;
+    newestRevision = 0;
+    SerializedWriteBatch tombstones = new SerializedWriteBatch(0);
+    for (byte[] rowKey : pendingRows) {
+      byte[] row = Objects.requireNonNull(backend.get(ColumnFamily.META, rowKey));
+      tombstones.clear();
+      for (int at = Long.BYTES; at < row.length; at += KEY_BYTES) {
+        byte[] key = Arrays.copyOfRange(row, at, at + KEY_BYTES);
+        oldestRevision = Math.min(oldestRevision, KeyCodec.mainRevision(key));
+        newestRevision = Math.max(newestRevision, KeyCodec.mainRevision(key));
+        tombstones.delete(backend.columnFamilyId(ColumnFamily.VALUES), key);
+      }
+      backend.write(tombstones.toBytes());
+    }
+  }
+
+  /** Returns whether deleted values wait for {@link #reclaim}. */
+  boolean isPending() {
+    return !pendingRows.isEmpty();
+  }
+
   /**
-   * Deletes the listed values and rewrites their SST files. Views that are already open can still
-   * read the values. They stay listed if the rewrite fails or is cancelled, so that it is repeated.
+   * Rewrites the SST files of the deleted values, unless a view can still read those, for which
+   * RocksDB would copy them. They stay listed if the rewrite fails or is cancelled, so that it is
+   * repeated.
    *
    * @param logicalBytes the size of the store without its garbage
    * @param awaitSpace waits for the supplied bytes of free disk space, and returns false if it
    *     gives up
-   * @return whether the files were rewritten
+   * @return false if the rewrite failed
    */
-  static boolean collect(
-      RocksDbBackend backend,
-      CompactRangeOptions options,
-      LongSupplier logicalBytes,
-      Predicate<LongSupplier> awaitSpace) {
-    long oldest = Long.MAX_VALUE;
-    long newest = 0;
-    SerializedWriteBatch tombstones = new SerializedWriteBatch(0);
-    SerializedWriteBatch unlisting = new SerializedWriteBatch(0);
-    try (RowIterator rows = openList(backend)) {
-      for (; rows.isValid(); rows.next()) {
-        byte[] row = rows.value();
-        tombstones.clear();
-        for (int at = Long.BYTES; at < row.length; at += KEY_BYTES) {
-          byte[] key = Arrays.copyOfRange(row, at, at + KEY_BYTES);
-          oldest = Math.min(oldest, KeyCodec.mainRevision(key));
-          newest = Math.max(newest, KeyCodec.mainRevision(key));
-          tombstones.delete(backend.columnFamilyId(ColumnFamily.VALUES), key);
-        }
-        backend.write(tombstones.toBytes());
-        unlisting.delete(backend.columnFamilyId(ColumnFamily.META), rows.key());
-      }
+  boolean reclaim(
+      CompactRangeOptions options, LongSupplier logicalBytes, Predicate<LongSupplier> awaitSpace) {
+    if (!isPending() || backend.hasSnapshotBefore(deletedSequence)) {
+      return true;
     }
-    long deleted = backend.latestSequence();
+
+    // RocksDB may have merged the first tombstones into the last level, and kept the values for a
+    // view.
+    // A manual compaction rewrites that level only where newer rows overlap it.
+    writeTombstones();
     backend.flush();
-    // Files that are mostly garbage can be rewritten on an almost full disk, unless an older view
-    // makes RocksDB copy the garbage too.
+    // Files that are mostly garbage can be rewritten on an almost full disk.
     LongPredicate awaitSpaceToRewrite =
-        fileBytes ->
-            awaitSpace.test(
-                () ->
-                    backend.hasSnapshotBefore(deleted)
-                        ? fileBytes
-                        : Math.min(fileBytes, logicalBytes.getAsLong()));
-    boolean rewritten = rewrite(backend, oldest, newest + 1, options, awaitSpaceToRewrite);
+        fileBytes -> awaitSpace.test(() -> Math.min(fileBytes, logicalBytes.getAsLong()));
+    boolean rewritten =
+        rewrite(backend, oldestRevision, newestRevision + 1, options, awaitSpaceToRewrite);
     if (rewritten) {
+      SerializedWriteBatch unlisting = new SerializedWriteBatch(0);
+      pendingRows.forEach(key -> unlisting.delete(backend.columnFamilyId(ColumnFamily.META), key));
       backend.write(unlisting.toBytes());
     }
+    pendingRows.clear();
     return rewritten;
   }
 

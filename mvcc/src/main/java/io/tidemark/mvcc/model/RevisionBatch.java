@@ -10,8 +10,10 @@ import java.util.List;
  *     #NOT_LOADED} if the revision is too large; {@code changes} is then empty and must be read
  *     from the store
  * @param span a range that encloses the changed keys of a batch that is not loaded
+ * @param lacksPrevKv whether a previous key-value was left out, because no watcher asked for it
  */
-public record RevisionBatch(long revision, List<Change> changes, long bytes, KeyRange span) {
+public record RevisionBatch(
+    long revision, List<Change> changes, long bytes, KeyRange span, boolean lacksPrevKv) {
   /**
    * The {@code bytes} value that marks a revision whose changes are too large to hold in memory. It
    * exceeds every memory limit, but leaves headroom against overflow in sums.
@@ -24,7 +26,7 @@ public record RevisionBatch(long revision, List<Change> changes, long bytes, Key
 
   /** Creates a batch that holds its changes in memory. */
   public RevisionBatch(long revision, List<Change> changes, long bytes) {
-    this(revision, changes, bytes, KeyRange.ALL);
+    this(revision, changes, bytes, KeyRange.ALL, false);
   }
 
   /**
@@ -32,7 +34,7 @@ public record RevisionBatch(long revision, List<Change> changes, long bytes, Key
    * within {@code span}, must be read from the store.
    */
   public static RevisionBatch notLoaded(long revision, KeyRange span) {
-    return new RevisionBatch(revision, List.of(), NOT_LOADED, span);
+    return new RevisionBatch(revision, List.of(), NOT_LOADED, span, false);
   }
 
   public boolean isLoaded() {
@@ -45,7 +47,7 @@ public record RevisionBatch(long revision, List<Change> changes, long bytes, Key
         changes.stream()
             .map(change -> new Change(change.deletion(), change.current(), null))
             .toList();
-    return new RevisionBatch(revision, stripped, bytes, span);
+    return new RevisionBatch(revision, stripped, bytes, span, lacksPrevKv);
   }
 
   /** Returns a batch without the changes, which readers must then fetch from the store. */

@@ -1,23 +1,32 @@
 package io.tidemark.mvcc.rocksdb;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.function.IntFunction;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
 /**
- * A write batch in native memory, for an entry whose rows are too large for the heap. Not
- * thread-safe.
+ * A reusable write batch in native memory, for an entry with large values or many rows. A {@link
+ * SerializedWriteBatch} is copied four times on its way into RocksDB. Not thread-safe.
  */
-public final class OffHeapWriteBatch implements AutoCloseable {
+public final class OffHeapWriteBatch {
   /** Growing would copy the batch, whereas pages that are never written take no memory. */
   private static final int RESERVED_BYTES = 64 << 20;
 
+  private static final int MAX_RETAINED_BYTES = 2 << 20;
+
+  /** The limit of {@link #put} for a key and its value: the default limit on a request. */
+  public static final int MAX_ROW_BYTES = 1536 << 10;
+
   private final IntFunction<ColumnFamilyHandle> families;
-  private final WriteBatch batch = new WriteBatch(RESERVED_BYTES);
+  private WriteBatch batch = new WriteBatch(RESERVED_BYTES);
+
+  /** JNI reads a direct buffer in place, but copies an array, and takes no part of one. */
+  private ByteBuffer row = ByteBuffer.allocateDirect(0);
 
   /**
    * Creates an empty batch.
@@ -28,8 +37,26 @@ public final class OffHeapWriteBatch implements AutoCloseable {
     this.families = families;
   }
 
-  /** Appends records in the format of {@link SerializedWriteBatch}. */
-  void add(CodedInputStream records) throws RocksDBException {
+  /** Appends a put of at most {@link #MAX_ROW_BYTES}. */
+  public void put(int columnFamilyId, byte[] key, ByteString value) {
+    int bytes = key.length + value.size();
+    if (row.capacity() < bytes) {
+      row = ByteBuffer.allocateDirect(Math.min(2 * bytes, MAX_ROW_BYTES));
+    }
+    value.copyTo(row.clear().put(key));
+    try {
+      batch.put(
+          families.apply(columnFamilyId),
+          row.slice(0, key.length),
+          row.slice(key.length, value.size()));
+    } catch (RocksDBException e) {
+      throw RocksDbBackend.storageException("building a write batch", e);
+    }
+  }
+
+  /** Appends the records of {@code serialized}. */
+  public void add(SerializedWriteBatch serialized) {
+    CodedInputStream records = serialized.records();
     try {
       while (!records.isAtEnd()) {
         byte tag = records.readRawByte();
@@ -44,8 +71,8 @@ public final class OffHeapWriteBatch implements AutoCloseable {
           default -> throw new IllegalArgumentException("unknown write batch record type: " + tag);
         }
       }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    } catch (IOException | RocksDBException e) {
+      throw RocksDbBackend.storageException("building a write batch", e);
     }
   }
 
@@ -57,8 +84,17 @@ public final class OffHeapWriteBatch implements AutoCloseable {
     return batch;
   }
 
-  @Override
-  public void close() {
+  /** Empties the batch, and frees its memory if it was large. */
+  void clear() {
+    if (batch.getDataSize() > MAX_RETAINED_BYTES) {
+      batch.close();
+      batch = new WriteBatch(RESERVED_BYTES);
+    } else {
+      batch.clear();
+    }
+  }
+
+  void close() {
     batch.close();
   }
 }

@@ -80,6 +80,12 @@ public final class RocksDbBackend {
   /** Confined to the apply thread. */
   private boolean formatUpgraded;
 
+  /** Saves a JNI call for each row. */
+  private final Map<ColumnFamily, Integer> ids = new ConcurrentHashMap<>();
+
+  private final Map<Integer, ColumnFamilyHandle> handlesById = new ConcurrentHashMap<>();
+  private final OffHeapWriteBatch offHeapBatch =
+      new OffHeapWriteBatch(id -> Objects.requireNonNull(handlesById.get(id)));
   private final WriteOptions writeOptions;
   private final ReadOptions readOptions;
   private final FlushOptions flushOptions;
@@ -105,6 +111,7 @@ public final class RocksDbBackend {
     this.indexConfig = indexConfig;
     this.db = db;
     this.handles = handles;
+    handles.forEach(this::registerId);
     this.fileBoundaries = new FileBoundaries(db, this::handleList);
     this.longKeys = new LongKeyCounter(this, limits);
     this.writeOptions = new WriteOptions().setDisableWAL(true);
@@ -195,11 +202,17 @@ public final class RocksDbBackend {
           family,
           db.createColumnFamily(
               new ColumnFamilyDescriptor(family.nameBytes(), options.forColumnFamily(family))));
+      extended.forEach(this::registerId);
       handles = extended;
       return true;
     } finally {
       columnFamiliesLock.writeLock().unlock();
     }
+  }
+
+  private void registerId(ColumnFamily family, ColumnFamilyHandle handle) {
+    ids.put(family, handle.getID());
+    handlesById.put(handle.getID(), handle);
   }
 
   /** Returns whether the column family exists; only {@code values} may not. */
@@ -225,6 +238,7 @@ public final class RocksDbBackend {
     stallingFlushOptions.close();
     readOptions.close();
     writeOptions.close();
+    offHeapBatch.close();
     handleList().forEach(ColumnFamilyHandle::close);
     db.close();
     options.close();
@@ -352,7 +366,7 @@ public final class RocksDbBackend {
   }
 
   public int columnFamilyId(ColumnFamily family) {
-    return handle(family).getID();
+    return Objects.requireNonNull(ids.get(family));
   }
 
   public byte @Nullable [] get(ColumnFamily family, byte[] key) {
@@ -473,23 +487,16 @@ public final class RocksDbBackend {
     }
   }
 
-  public OffHeapWriteBatch newOffHeapBatch() {
-    return new OffHeapWriteBatch(
-        id -> handleList().stream().filter(each -> each.getID() == id).findFirst().orElseThrow());
+  /** Empties and returns the only off-heap batch. Must be called on the apply thread. */
+  public OffHeapWriteBatch beginOffHeapBatch() {
+    offHeapBatch.clear();
+    return offHeapBatch;
   }
 
-  /** Appends the records of {@code batch} to {@code offHeapBatch}. */
-  public void add(OffHeapWriteBatch offHeapBatch, SerializedWriteBatch batch) {
+  public void write(OffHeapWriteBatch batch) {
     try {
-      offHeapBatch.add(batch.records());
-    } catch (RocksDBException e) {
-      throw storageException("building a write batch", e);
-    }
-  }
-
-  public void write(OffHeapWriteBatch offHeapBatch) {
-    try {
-      db.write(writeOptions, offHeapBatch.batch());
+      db.write(writeOptions, batch.batch());
+      batch.clear();
     } catch (RocksDBException e) {
       throw storageException("write", e);
     }
@@ -620,7 +627,7 @@ public final class RocksDbBackend {
     return Objects.requireNonNull(handles.get(family));
   }
 
-  private static StorageException storageException(String operation, Exception e) {
+  static StorageException storageException(String operation, Exception e) {
     return new StorageException("storage engine: " + operation + " failed: " + e.getMessage(), e);
   }
 }

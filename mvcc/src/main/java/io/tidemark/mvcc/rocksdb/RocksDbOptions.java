@@ -253,6 +253,13 @@ final class RocksDbOptions implements AutoCloseable {
     // Count a file's index towards its size. A compaction keeps that index in memory, and with long
     // keys it can be far larger than the compressed data.
     properties.setProperty("target_file_size_is_upper_bound", "true");
+    if (family == ColumnFamily.VALUES) {
+      // RocksDB would rewrite every file that has no older data below it, only to clear its
+      // sequence
+      // numbers. ValueGarbageCollector rewrites those with garbage.
+      properties.setProperty(
+          "bottommost_file_compaction_delay", Integer.toString(Integer.MAX_VALUE));
+    }
     ColumnFamilyOptions options =
         Objects.requireNonNull(ColumnFamilyOptions.getColumnFamilyOptionsFromProps(properties));
     if (family == ColumnFamily.LATEST) {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * transaction's own versions in ascending order.
  */
 public final class VersionChain {
-  private final @Nullable VersionedValue base;
+  private @Nullable VersionedValue base;
 
   private final List<VersionedValue> versions = new ArrayList<>(1);
 
@@ -19,6 +19,11 @@ public final class VersionChain {
 
   public @Nullable VersionedValue base() {
     return base;
+  }
+
+  /** Replaces the base with the same version, whose value has been loaded. */
+  public void setLoadedBase(VersionedValue loaded) {
+    base = loaded;
   }
 
   public void add(VersionedValue version) {

@@ -185,13 +185,22 @@ public record VersionedValue(
       throw new IllegalStateException("the value is not loaded");
     }
 
+    return toKeyValue(key, value);
+  }
+
+  private KeyValue toKeyValue(ByteString key, ByteString shownValue) {
     return KeyValue.newBuilder()
         .setKey(key)
         .setCreateRevision(createRevision)
         .setModRevision(modRevision)
         .setVersion(version)
-        .setValue(value)
+        .setValue(shownValue)
         .setLease(lease)
         .build();
+  }
+
+  /** Converts this version to its API form with an empty value. */
+  public KeyValue toKeyOnly(ByteString key) {
+    return toKeyValue(key, ByteString.EMPTY);
   }
 }

@@ -85,7 +85,7 @@ public final class KeyOverlay implements RevisionReader {
       }
       VersionedValue cached = recentWrites.get(key);
       if (cached != null) {
-        cache.put(key, newChain(cached));
+        cache.put(key, new VersionChain(cached));
       } else {
         missing.add(key);
         stored.add(key.toByteArray());
@@ -141,26 +141,48 @@ public final class KeyOverlay implements RevisionReader {
   }
 
   private @Nullable VersionedValue applyCacheLimit(@Nullable VersionedValue stored) {
-    if (stored == null) {
-      return null;
-    }
-    cachedValueBytes += stored.valueBytes();
-    return cachedValueBytes > MAX_CACHED_VALUE_BYTES
-        ? stored.withoutValue()
-        : base.withValue(stored);
+    return stored == null || !stored.isValueLoaded() || tryReserve(stored)
+        ? stored
+        : stored.withoutValue();
   }
 
-  private VersionChain newChain(VersionedValue recentlyWritten) {
-    return new VersionChain(
-        recentlyWritten.isValueLoaded() ? recentlyWritten : applyCacheLimit(recentlyWritten));
+  private boolean tryReserve(VersionedValue stored) {
+    cachedValueBytes += stored.valueBytes();
+    return cachedValueBytes <= MAX_CACHED_VALUE_BYTES;
   }
 
   /**
-   * Returns {@code version} of {@code key} with its value, which is read from the store again if it
-   * was dropped to save memory.
+   * Loads the separated value of the chain's committed version, if it is visible at {@code
+   * revision} and the cache has capacity.
    */
-  public VersionedValue withValue(ByteString key, VersionedValue version) {
-    return version.isValueLoaded() ? version : Objects.requireNonNull(base.find(key, LATEST));
+  public void cacheValue(VersionChain chain, long revision) {
+    // The transaction's own versions always have their values.
+    VersionedValue visible = chain.visibleAt(revision);
+    if (visible != null && !visible.isValueLoaded() && visible.separated() && tryReserve(visible)) {
+      chain.setLoadedBase(base.withValue(visible));
+    }
+  }
+
+  /** Like {@link #find} at an uncommitted revision, but reports no work. */
+  public @Nullable VersionedValue peek(ByteString key, long resolved) {
+    if (resolved == LATEST && isDeferred(key)) {
+      return null;
+    }
+    VersionChain chain = chain(key);
+    cacheValue(chain, resolved);
+    VersionedValue visible = chain.visibleAt(resolved);
+    return visible == null || visible.isValueLoaded()
+        ? visible
+        : Objects.requireNonNull(base.find(key, LATEST));
+  }
+
+  /** Returns the size of the latest value, or 0. Reports the same work as {@link #find}. */
+  public int valueBytes(ByteString key) {
+    base.meter().add(WorkUnits.SEEK, 0);
+    VersionedValue newest = isDeferred(key) ? null : chain(key).newest();
+    int bytes = newest == null ? 0 : newest.valueBytes();
+    base.meter().add(0, bytes);
+    return bytes;
   }
 
   public VersionChain chain(ByteString key) {
@@ -169,7 +191,7 @@ public final class KeyOverlay implements RevisionReader {
       VersionedValue cached = recentWrites.get(key);
       chain =
           cached != null
-              ? newChain(cached)
+              ? new VersionChain(cached)
               : new VersionChain(applyCacheLimit(base.findRow(key, LATEST)));
       cache.put(key, chain);
     }
@@ -233,11 +255,7 @@ public final class KeyOverlay implements RevisionReader {
       }
       return base.find(key, resolved);
     }
-    if (resolved == LATEST && isDeferred(key)) {
-      return null;
-    }
-    VersionedValue visible = chain(key).visibleAt(resolved);
-    return visible == null ? null : withValue(key, visible);
+    return peek(key, resolved);
   }
 
   @Override

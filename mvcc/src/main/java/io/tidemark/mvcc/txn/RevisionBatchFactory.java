@@ -27,9 +27,13 @@ public final class RevisionBatchFactory {
    *
    * @param deferredSpan encloses the keys that the revision deletes through {@link
    *     DeferredDeletion}s, which are not in {@code events}; null if it has none
+   * @param needsPrevKv whether the changes are useless without all previous key-values
    */
   public static RevisionBatch create(
-      long revision, List<WriteEvent> events, @Nullable KeyRange deferredSpan) {
+      long revision,
+      List<WriteEvent> events,
+      @Nullable KeyRange deferredSpan,
+      boolean needsPrevKv) {
     if (deferredSpan != null) {
       KeyRange span =
           events.isEmpty()
@@ -38,13 +42,15 @@ public final class RevisionBatchFactory {
       return RevisionBatch.notLoaded(revision, span);
     }
     List<Change> changes = new ArrayList<>(Math.min(events.size(), MAX_CHANGES));
+    boolean lacksPrevKv = false;
     for (WriteEvent event : events) {
-      if (events.size() > MAX_CHANGES || !event.isLoaded()) {
+      lacksPrevKv |= !event.isLoaded();
+      if (events.size() > MAX_CHANGES || (lacksPrevKv && needsPrevKv)) {
         return RevisionBatch.notLoaded(revision, KeyRange.enclosing(events, WriteEvent::key));
       }
       changes.add(event.toChange());
     }
-    return create(revision, changes, 0);
+    return new RevisionBatch(revision, changes, estimateBytes(changes), KeyRange.ALL, lacksPrevKv);
   }
 
   /**
@@ -54,6 +60,10 @@ public final class RevisionBatchFactory {
    *     estimate
    */
   public static RevisionBatch create(long revision, List<Change> changes, long readBytes) {
+    return new RevisionBatch(revision, changes, Math.max(estimateBytes(changes), readBytes));
+  }
+
+  private static long estimateBytes(List<Change> changes) {
     long bytes = BATCH_OVERHEAD_BYTES;
     for (Change change : changes) {
       bytes +=
@@ -61,7 +71,7 @@ public final class RevisionBatchFactory {
               + estimateBytes(change.current())
               + estimateBytes(change.previous());
     }
-    return new RevisionBatch(revision, changes, Math.max(bytes, readBytes));
+    return bytes;
   }
 
   private static long estimateBytes(@Nullable KeyValue kv) {

@@ -29,6 +29,9 @@ public final class TxnBatchWriter {
   /** A larger batch spills to native memory. */
   private static final long MAX_HEAP_BYTES = MemoryBudget.Heap.current().applyBufferBytes();
 
+  /** Copying a smaller value costs less than the JNI call for each row of an off-heap batch. */
+  private static final int MIN_OFF_HEAP_ROW_BYTES = 16 * 1024;
+
   /** The size of the values that one batch copies to {@code history}. */
   private static final int MAX_COPIED_BYTES = 2 * 1024 * 1024;
 
@@ -163,11 +166,7 @@ public final class TxnBatchWriter {
           version.separated()
               && Objects.requireNonNull(changed.get(event.key())).isLastInRevision(version);
       if (separated) {
-        batch.beginPut(
-            backend.columnFamilyId(ColumnFamily.VALUES),
-            version.revisionKey(),
-            version.valueBytes());
-        batch.append(version.value());
+        putValueRow(version);
       }
       putEventRow(event, separated);
       spillIfFull();
@@ -272,9 +271,7 @@ public final class TxnBatchWriter {
     }
     spill();
     offHeapBatch = null;
-    try (spilled) {
-      backend.write(spilled);
-    }
+    backend.write(spilled);
   }
 
   private void spillIfFull() {
@@ -283,15 +280,31 @@ public final class TxnBatchWriter {
     }
   }
 
-  private void spill() {
-    OffHeapWriteBatch target = offHeapBatch;
-    if (target == null) {
-      target = backend.newOffHeapBatch();
-      offHeapBatch = target;
+  private OffHeapWriteBatch offHeapBatch() {
+    if (offHeapBatch == null) {
+      offHeapBatch = backend.beginOffHeapBatch();
     }
-    backend.add(target, batch);
+    return offHeapBatch;
+  }
+
+  private void spill() {
+    offHeapBatch().add(batch);
     spilledBytes += batch.size();
     batch.clear();
+  }
+
+  private void putValueRow(VersionedValue version) {
+    int valuesId = backend.columnFamilyId(ColumnFamily.VALUES);
+    byte[] key = version.revisionKey();
+    int bytes = key.length + version.valueBytes();
+    if (bytes >= MIN_OFF_HEAP_ROW_BYTES && bytes <= OffHeapWriteBatch.MAX_ROW_BYTES) {
+      // No other row has this key, so it may overtake the rows on the heap.
+      offHeapBatch().put(valuesId, key, version.value());
+      spilledBytes += bytes;
+    } else {
+      batch.beginPut(valuesId, key, version.valueBytes());
+      batch.append(version.value());
+    }
   }
 
   private void putLatestRow(ByteString key, VersionedValue newest) {

@@ -30,7 +30,7 @@ public record WriteEvent(
 
   Change toChange() {
     VersionedValue visible = visiblePrevious();
-    KeyValue prevKv = visible == null ? null : visible.toKeyValue(key);
+    KeyValue prevKv = visible == null || !visible.isValueLoaded() ? null : visible.toKeyValue(key);
     return new Change(version.tombstone(), version.toKeyValue(key), prevKv);
   }
 

@@ -27,6 +27,7 @@ import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.mvcc.schema.ColumnFamily;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -46,6 +47,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rocksdb.CompactRangeOptions;
 
 /** Tests which rows compaction removes and retains, including across restarts. */
 class CompactionTest {
@@ -338,12 +340,7 @@ class CompactionTest {
     try (MvccStore store = MvccStore.open(db, limits)) {
       for (int i = 1; i <= 40; i++) {
         new Random(i).nextBytes(value);
-        try (WriteTxn txn = store.begin(1, i)) {
-          txn.separateLargeValues();
-          txn.put(utf8("k" + i % 10), ByteString.copyFrom(value), 0);
-          txn.finishCommand();
-          txn.commit();
-        }
+        putSeparated(store, i, "k" + i % 10, value);
       }
       store.flush();
       assertEquals(40, sstBytes(db) / value.length);
@@ -366,6 +363,67 @@ class CompactionTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @Timeout(30)
+  void collectsSeparatedValuesWhenAnOlderViewIsClosed(boolean mergedMeanwhile) throws Exception {
+    Path db = directory.resolve("db");
+    byte[] value = new byte[100_000];
+    new Random(1).nextBytes(value);
+    try (MvccStore store = MvccStore.open(db, MvccLimits.defaults());
+        CompactRangeOptions options = new CompactRangeOptions()) {
+      for (int i = 1; i <= 10; i++) {
+        putSeparated(store, i, "k", value);
+      }
+      try (ReadView view = store.view()) {
+        compact(store, 11, 11);
+        store.defragment().join();
+        store.flush();
+        if (mergedMeanwhile) {
+          StoreInspector.backend(store).compactRange(ColumnFamily.VALUES, null, null, options);
+        }
+        assertEquals(ByteString.copyFrom(value), requireNonNull(view.get(utf8("k"), 2)).getValue());
+      }
+      awaitSstBytesAtMost(db, 2L * value.length - 1);
+    }
+  }
+
+  /**
+   * Releasing a snapshot is what makes RocksDB look for files whose sequence numbers it can clear.
+   */
+  @Test
+  void doesNotRewriteFilesOfLiveValues() throws Exception {
+    Path db = directory.resolve("db");
+    byte[] value = new byte[100_000];
+    new Random(1).nextBytes(value);
+    try (MvccStore store = MvccStore.open(db, MvccLimits.defaults());
+        CompactRangeOptions options =
+            new CompactRangeOptions().setExclusiveManualCompaction(true)) {
+      putSeparated(store, 1, "k", value);
+      StoreInspector.backend(store).compactRange(ColumnFamily.VALUES, null, null, options);
+      File[] files =
+          requireNonNull(
+              db.toFile()
+                  .listFiles(
+                      file -> file.getName().endsWith(".sst") && file.length() > value.length));
+      assertEquals(1, files.length);
+      put(store, 2, "other", "");
+      store.view().close();
+      // An exclusive compaction waits for those that are scheduled.
+      StoreInspector.backend(store).compactRange(ColumnFamily.LATEST, null, null, options);
+      assertTrue(files[0].exists());
+    }
+  }
+
+  private static void putSeparated(MvccStore store, long index, String key, byte[] value) {
+    try (WriteTxn txn = store.begin(1, index)) {
+      txn.separateLargeValues();
+      txn.put(utf8(key), ByteString.copyFrom(value), 0);
+      txn.finishCommand();
+      txn.commit();
+    }
+  }
+
   /**
    * 300 MB of files are rewritten in several parts, each of which holds live values and garbage.
    */
@@ -379,12 +437,7 @@ class CompactionTest {
         MvccStore.open(db, withCompactionThresholds(MvccLimits.defaults(), 7, 1L << 30))) {
       for (int i = 1; i <= 300; i++) {
         new Random(i).nextBytes(value);
-        try (WriteTxn txn = store.begin(1, i)) {
-          txn.separateLargeValues();
-          txn.put(utf8(i % 3 == 0 ? "k" + i : "overwritten"), ByteString.copyFrom(value), 0);
-          txn.finishCommand();
-          txn.commit();
-        }
+        putSeparated(store, i, i % 3 == 0 ? "k" + i : "overwritten", value);
       }
       compact(store, 301, 301);
       store.physicalCompaction(301).join();

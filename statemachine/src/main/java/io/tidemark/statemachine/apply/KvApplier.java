@@ -116,9 +116,10 @@ final class KvApplier implements TxnPlan.Step.Visitor<ByteString> {
       value = request.getIgnoreValue() ? existing.getValue() : value;
       lease = request.getIgnoreLease() ? existing.getLease() : lease;
     }
+    KeyValue prevKv = request.getPrevKv() ? txn.peek(request.getKey()) : null;
     KeyValue previous = txn.put(request.getKey(), value, lease);
     leases.reattachKey(request.getKey(), previous == null ? 0 : previous.getLease(), lease);
-    return ResponseEncoder.put(kvView.revision(), request.getPrevKv() ? previous : null);
+    return ResponseEncoder.put(kvView.revision(), prevKv);
   }
 
   /** Executes a range deletion and returns the serialized {@code DeleteRangeResponse}. */

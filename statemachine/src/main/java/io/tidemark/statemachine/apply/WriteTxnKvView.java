@@ -43,6 +43,11 @@ record WriteTxnKvView(WriteTxn txn, long maxResponseBytes, ApplyBudget budget) i
   }
 
   @Override
+  public long valueBytes(ByteString key) {
+    return txn.valueBytes(key);
+  }
+
+  @Override
   public RangeResult range(RangeQuery query) {
     // Halve the limit for sorted ranges: sorting buffers the rows as read, and a large row can
     // occupy twice its size.

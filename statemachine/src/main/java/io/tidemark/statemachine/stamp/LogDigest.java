@@ -1,13 +1,18 @@
 package io.tidemark.statemachine.stamp;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.command.EntryCodec;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
+import java.util.zip.CheckedOutputStream;
 
 /**
  * Summarizes the entries that a store has applied at feature level 2 or later: a row of the META
@@ -84,12 +89,15 @@ public record LogDigest(long checksum, long timeMillis, long orderedIndex, long 
       return 0;
     }
     CRC32C crc = new CRC32C();
-    // Given a read-only buffer, CRC32C would allocate a larger array than most entries need.
-    byte[] chunk = new byte[Math.min(entry.size(), 256)];
-    for (ByteBuffer in = entry.asReadOnlyByteBuffer(); in.hasRemaining(); ) {
-      int length = Math.min(chunk.length, in.remaining());
-      in.get(chunk, 0, length);
-      crc.update(chunk, 0, length);
+    // Unlike ByteString.writeTo and a read-only buffer, this passes on the entry's own array.
+    CodedOutputStream out =
+        CodedOutputStream.newInstance(
+            new CheckedOutputStream(OutputStream.nullOutputStream(), crc), 64);
+    try {
+      out.writeRawBytes(entry);
+      out.flush();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
     // The finalizer of SplitMix64, so that the differences of two entries do not cancel out.
     long mixed = (index << Integer.SIZE) + crc.getValue();

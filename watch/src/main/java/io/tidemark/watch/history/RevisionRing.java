@@ -3,6 +3,7 @@ package io.tidemark.watch.history;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.model.WatchInvariants;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +41,11 @@ public final class RevisionRing {
   private volatile long bytes;
   private volatile long loadedFromRevision;
   private long notifiedRevision;
+
+  /** The revision after the last one that {@linkplain RevisionBatch#lacksPrevKv lacks prev_kv}. */
+  private volatile long prevKvFromRevision;
+
+  private final AtomicInteger prevKvWatchers = new AtomicInteger();
 
   public RevisionRing(long maxBytes, int maxRevisions, long revision) {
     this.maxBytes = maxBytes;
@@ -79,6 +85,8 @@ public final class RevisionRing {
     bytes = total;
     if (!batch.isLoaded()) {
       loadedFromRevision = revision + 1;
+    } else if (batch.lacksPrevKv()) {
+      prevKvFromRevision = revision + 1;
     }
     newestRevision = revision;
   }
@@ -91,16 +99,31 @@ public final class RevisionRing {
   /** Empties the ring. The next revision appended must be {@code revision + 1}. */
   public void reset(long revision) {
     slots = new AtomicReferenceArray<>(mask + 1);
+    prevKvFromRevision = 0;
     bytes = 0;
     oldestRevision = revision + 1;
     loadedFromRevision = revision + 1;
     newestRevision = revision;
   }
 
+  /**
+   * Counts the watchers with {@code prev_kv}, each before it reads the ring. While there is one, a
+   * revision that lacks a previous key-value counts as stored without its changes.
+   */
+  public void addPrevKvWatchers(int delta) {
+    prevKvWatchers.addAndGet(delta);
+  }
+
+  public boolean isPrevKvWatched() {
+    return prevKvWatchers.get() > 0;
+  }
+
   /** Returns the batch of a revision, or null if it is absent or stored without its changes. */
   public @Nullable RevisionBatch get(long revision) {
     RevisionBatch batch = find(revision);
-    return batch != null && batch.isLoaded() ? batch : null;
+    return batch != null && batch.isLoaded() && !(batch.lacksPrevKv() && isPrevKvWatched())
+        ? batch
+        : null;
   }
 
   /**
@@ -137,7 +160,7 @@ public final class RevisionRing {
    * last reset. Later revisions may still have been evicted.
    */
   public long loadedFromRevision() {
-    return loadedFromRevision;
+    return Math.max(loadedFromRevision, isPrevKvWatched() ? prevKvFromRevision : 0);
   }
 
   /** Returns the latest published revision, whether or not the ring holds it. */
