@@ -121,8 +121,7 @@ final class ValueGarbageCollector {
     }
 
     // RocksDB may have merged the first tombstones into the last level, and kept the values for a
-    // view.
-    // A manual compaction rewrites that level only where newer rows overlap it.
+    // view. A manual compaction rewrites that level only where newer rows overlap it.
     writeTombstones();
     backend.flush();
     // Files that are mostly garbage can be rewritten on an almost full disk.

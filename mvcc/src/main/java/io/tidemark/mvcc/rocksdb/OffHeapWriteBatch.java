@@ -40,17 +40,32 @@ public final class OffHeapWriteBatch {
   /** Appends a put of at most {@link #MAX_ROW_BYTES}. */
   public void put(int columnFamilyId, byte[] key, ByteString value) {
     int bytes = key.length + value.size();
-    if (row.capacity() < bytes) {
-      row = ByteBuffer.allocateDirect(Math.min(2 * bytes, MAX_ROW_BYTES));
-    }
-    value.copyTo(row.clear().put(key));
     try {
+      if (!ensureCapacity(bytes)) {
+        batch.put(families.apply(columnFamilyId), key, value.toByteArray());
+        return;
+      }
+      value.copyTo(row.clear().put(key));
       batch.put(
           families.apply(columnFamilyId),
           row.slice(0, key.length),
           row.slice(key.length, value.size()));
     } catch (RocksDBException e) {
       throw RocksDbBackend.storageException("building a write batch", e);
+    }
+  }
+
+  /**
+   * Returns false if the network buffers have taken all direct memory, which must not fail apply.
+   */
+  private boolean ensureCapacity(int bytes) {
+    try {
+      if (row.capacity() < bytes) {
+        row = ByteBuffer.allocateDirect(Math.min(2 * bytes, MAX_ROW_BYTES));
+      }
+      return true;
+    } catch (OutOfMemoryError e) {
+      return false;
     }
   }
 

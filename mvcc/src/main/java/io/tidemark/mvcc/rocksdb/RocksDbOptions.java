@@ -255,8 +255,7 @@ final class RocksDbOptions implements AutoCloseable {
     properties.setProperty("target_file_size_is_upper_bound", "true");
     if (family == ColumnFamily.VALUES) {
       // RocksDB would rewrite every file that has no older data below it, only to clear its
-      // sequence
-      // numbers. ValueGarbageCollector rewrites those with garbage.
+      // sequence numbers. ValueGarbageCollector rewrites those with garbage.
       properties.setProperty(
           "bottommost_file_compaction_delay", Integer.toString(Integer.MAX_VALUE));
     }
