@@ -4,32 +4,31 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
-import io.grpc.Drainable;
-import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.protobuf.ProtoUtils;
 import io.tidemark.common.memory.MessageParser;
-import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 
 /**
- * Marshals a peer message with fewer copies than gRPC's own marshaller, and without unknown fields.
- * A malformed message fails the call with INTERNAL.
+ * Parses a peer message with fewer copies than gRPC's own marshaller, and without unknown fields. A
+ * malformed message fails the call with INTERNAL.
  */
 final class ProtoMarshaller<T extends Message> implements MethodDescriptor.Marshaller<T> {
   private final T prototype;
+  private final MethodDescriptor.Marshaller<T> generated;
 
   ProtoMarshaller(T prototype) {
     this.prototype = prototype;
+    this.generated = ProtoUtils.marshaller(prototype);
   }
 
   @Override
   public InputStream stream(T message) {
-    return new KnownLengthInputStream(message.toByteArray());
+    return generated.stream(message);
   }
 
   @Override
@@ -66,21 +65,5 @@ final class ProtoMarshaller<T extends Message> implements MethodDescriptor.Marsh
         .withDescription("malformed peer message")
         .withCause(cause)
         .asRuntimeException();
-  }
-
-  private static final class KnownLengthInputStream extends ByteArrayInputStream
-      implements KnownLength, Drainable {
-    KnownLengthInputStream(byte[] value) {
-      super(value);
-    }
-
-    /** Spares gRPC a copy through a temporary buffer. */
-    @Override
-    public int drainTo(OutputStream target) throws IOException {
-      int length = available();
-      target.write(buf, pos, length);
-      pos = count;
-      return length;
-    }
   }
 }

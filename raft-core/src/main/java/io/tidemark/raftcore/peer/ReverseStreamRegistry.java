@@ -11,6 +11,7 @@ import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.tidemark.api.peerpb.ReverseRequest;
 import io.tidemark.api.peerpb.ReverseResponse;
+import io.tidemark.common.memory.MessageEncoder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -96,7 +97,7 @@ public final class ReverseStreamRegistry {
     // An idle member may not have closed a dead stream yet.
     return stream == null || stream.isSilent(System.nanoTime())
         ? null
-        : stream.call(request.toByteString(), timeoutNanos);
+        : stream.call(MessageEncoder.encode(request), timeoutNanos);
   }
 
   /** Fails overdue requests and closes dead streams. */

@@ -2,6 +2,7 @@ package io.tidemark.server.rpc;
 
 import com.google.common.io.ByteStreams;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Codec;
@@ -10,6 +11,7 @@ import io.grpc.DecompressorRegistry;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.common.memory.MessageParser;
@@ -75,7 +77,17 @@ public final class RequestParser implements MethodDescriptor.Marshaller<RawReque
   /** Parses a request that {@link #heapBytes} has accepted. */
   <T extends Message> T parse(RawRequest request, T prototype) throws InvalidMessageException {
     try {
-      return MessageParser.parse(prototype, decompress(request).newCodedInput());
+      ByteString bytes = decompress(request);
+      if (prototype instanceof PutRequest || prototype instanceof TxnRequest) {
+        // The values share the request's array, unless that would also retain discarded fields.
+        CodedInputStream input = bytes.newCodedInput();
+        input.enableAliasing(true);
+        T message = MessageParser.parse(prototype, input);
+        if (message.getSerializedSize() >= bytes.size() - bytes.size() / 16) {
+          return message;
+        }
+      }
+      return MessageParser.parse(prototype, bytes.newCodedInput());
     } catch (IOException e) {
       throw new InvalidMessageException(RpcStatus.malformed(String.valueOf(e.getMessage())));
     }

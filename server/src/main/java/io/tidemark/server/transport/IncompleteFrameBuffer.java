@@ -65,10 +65,15 @@ final class IncompleteFrameBuffer extends ChannelInboundHandlerAdapter {
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     ByteBuf in = (ByteBuf) message;
-    int complete = scan(in);
     int heldBefore = heldBytes();
-    ByteBuf earlier = complete > 0 ? incomplete : null;
-    incomplete = complete > 0 ? null : incomplete;
+    // Pass a split unit on in one buffer, or the decoder would append the whole read to its start.
+    ByteBuf earlier = null;
+    int complete = scan(in, /* firstOnly= */ incomplete != null);
+    if (incomplete != null && complete > 0) {
+      earlier = incomplete.capacity(incomplete.writerIndex() + complete).writeBytes(in, complete);
+      incomplete = null;
+      complete = scan(in, /* firstOnly= */ false);
+    }
     int rest = in.readableBytes() - complete;
     if (rest > 0) {
       incomplete = incomplete != null ? incomplete : Unpooled.buffer(rest);
@@ -102,10 +107,10 @@ final class IncompleteFrameBuffer extends ChannelInboundHandlerAdapter {
     return incomplete == null ? 0 : incomplete.capacity();
   }
 
-  /** Returns how many of the bytes may be passed on. */
-  private int scan(ByteBuf in) {
+  /** Returns how many of the bytes may be passed on, or only those of the first unit. */
+  private int scan(ByteBuf in, boolean firstOnly) {
     int complete = 0;
-    for (int offset = 0; offset < in.readableBytes(); ) {
+    for (int offset = 0; offset < in.readableBytes() && !(firstOnly && complete > 0); ) {
       if (payloadBytes > 0) {
         int skipped = Math.min(payloadBytes, in.readableBytes() - offset);
         offset += skipped;

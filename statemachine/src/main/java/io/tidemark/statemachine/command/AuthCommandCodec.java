@@ -49,13 +49,10 @@ final class AuthCommandCodec implements AuthChange.Visitor<ByteString> {
     byte[] user = authInfo.user().getBytes(StandardCharsets.UTF_8);
     byte kind = command.byteAt(0);
     ByteString message = command.substring(CommandCodec.HEADER_BYTES);
-    int length = Long.BYTES + Integer.BYTES + user.length + 1 + message.size();
-    byte[] bytes = new byte[CommandCodec.HEADER_BYTES + length];
-    ByteBuffer out = ByteBuffer.wrap(bytes);
-    out.put(AUTHENTICATED).putInt(length);
-    out.putLong(authInfo.authRevision()).putInt(user.length).put(user).put(kind);
-    message.copyTo(out);
-    return UnsafeByteOperations.unsafeWrap(bytes);
+    ByteBuffer header = ByteBuffer.allocate(Long.BYTES + Integer.BYTES + user.length + 1);
+    header.putLong(authInfo.authRevision()).putInt(user.length).put(user).put(kind);
+    return CommandCodec.encode(
+        AUTHENTICATED, UnsafeByteOperations.unsafeWrap(header.array()).concat(message));
   }
 
   /** Returns the kind of the command that {@link #encode(AuthInfo, ByteString)} has wrapped. */

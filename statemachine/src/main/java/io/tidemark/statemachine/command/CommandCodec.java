@@ -2,9 +2,8 @@ package io.tidemark.statemachine.command;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.MessageLite;
+import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.etcdserverpb.AlarmMember;
@@ -18,10 +17,9 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.tidemarkpb.Policy;
+import io.tidemark.common.memory.MessageEncoder;
 import io.tidemark.statemachine.lease.LeaseExpiry;
 import io.tidemark.statemachine.lease.LeaseRenewals;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 
 /**
@@ -70,18 +68,8 @@ final class CommandCodec {
 
   private CommandCodec() {}
 
-  static ByteString encode(byte kind, MessageLite message) {
-    int length = message.getSerializedSize();
-    byte[] bytes = new byte[HEADER_BYTES + length];
-    ByteBuffer.wrap(bytes).put(kind).putInt(length);
-    CodedOutputStream out = CodedOutputStream.newInstance(bytes, HEADER_BYTES, length);
-    try {
-      message.writeTo(out);
-    } catch (IOException e) {
-      throw new UncheckedIOException("message is larger than its computed serialized size", e);
-    }
-    out.checkNoSpaceLeft();
-    return UnsafeByteOperations.unsafeWrap(bytes);
+  static ByteString encode(byte kind, Message message) {
+    return encode(kind, MessageEncoder.encode(message));
   }
 
   static ByteString encode(byte kind, ByteString message) {
