@@ -8,7 +8,6 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.util.MutableHandlerRegistry;
-import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.ServerChannel;
@@ -79,6 +78,11 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     return blockingExecutor;
   }
 
+  /** Returns the event loop of all incoming connections. */
+  Executor eventLoop() {
+    return eventLoop;
+  }
+
   /** Sets the services. Must be called after the server is built and before it is started. */
   void setServices(RaftService raft, List<ServerServiceDefinition> others) {
     raftService = raft;
@@ -115,7 +119,6 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
       builder.withChildOption(ChannelOption.SO_KEEPALIVE, null); // avoids a Netty warning
     }
     return withEventLoop(builder)
-        .withChildOption(ChannelOption.ALLOCATOR, ByteBufAllocator.DEFAULT)
         .protocolNegotiator(connectionLimiter)
         .permitKeepAliveTime(5, TimeUnit.SECONDS) // etcd's --grpc-keepalive-min-time
         .permitKeepAliveWithoutCalls(true)

@@ -48,6 +48,7 @@ import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import io.tidemark.raftcore.ratis.transport.RaftTransport;
 import io.tidemark.raftcore.ratis.transport.TimelineHeader;
+import io.tidemark.raftcore.ratis.workaround.AppendResponseExecutor;
 import io.tidemark.raftcore.ratis.workaround.RatisServerCloser;
 import io.tidemark.raftcore.ratis.workaround.SegmentFileChannel;
 import io.tidemark.raftcore.ratis.workaround.TruncationFlushIndexGuard;
@@ -265,10 +266,11 @@ public final class RatisNode {
             electionTimer::onLeaderContact);
     List<ServerServiceDefinition> others = new ArrayList<>(services.publicServices());
     groupServices.forEach(service -> others.add(ServerInterceptors.intercept(service, timeline)));
-    peerServer.setServices(
+    RaftService service =
         new RaftService(
-            validator, appendEntries, votes, snapshotChunks, peerServer.blockingExecutor()),
-        others);
+            validator, appendEntries, votes, snapshotChunks, peerServer.blockingExecutor());
+    peerServer.setServices(service, others);
+    AppendResponseExecutor.install(division, service.responseExecutor(peerServer.eventLoop()));
 
     log.open(server::start);
     truncationGuard.install();

@@ -6,7 +6,6 @@ import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.netty.NettyChannelBuilder;
-import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
@@ -132,7 +131,6 @@ final class PeerChannel extends ManagedChannel {
             .executor(CALLBACKS)
             .eventLoopGroup(eventLoop)
             .channelFactory(() -> newSocket(scheme))
-            .withOption(ChannelOption.ALLOCATOR, ByteBufAllocator.DEFAULT)
             .proxyDetector(address -> null)
             .disableRetry()
             .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
