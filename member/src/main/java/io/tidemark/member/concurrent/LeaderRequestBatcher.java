@@ -59,9 +59,14 @@ public abstract class LeaderRequestBatcher<R, W extends LeaderRequestBatcher.Wai
 
     int operations;
 
-    /** Completes the operation unless it has completed before. Call on the completion executor. */
+    /** Completes the operation unless it has completed before. Call without a lock. */
     public final void complete(R result) {
       future.complete(result);
+    }
+
+    /** Returns the number of operations that share the result. */
+    public final int operations() {
+      return operations;
     }
 
     final boolean isDoneOrExpired(long nowNanos) {

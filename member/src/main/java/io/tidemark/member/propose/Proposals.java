@@ -20,7 +20,8 @@ public interface Proposals {
   /**
    * Proposes a command in a client's flow.
    *
-   * @param callbackExecutor completes the future if the command is applied
+   * @param callbackExecutor sends the command if the proposer is idle, and completes the future if
+   *     the command is applied
    * @param scope holds the command while it waits, so the caller must bound that memory. Closing it
    *     drops the command, unless it is in an entry already.
    */

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -41,10 +42,11 @@ import org.slf4j.LoggerFactory;
  * Batches commands into Raft entries, submits each entry until it has been applied exactly once,
  * and completes the callers' futures from this member's own apply.
  *
- * <p>An idle proposer sends immediately; while entries are in flight, the next batch fills up (see
- * {@link BatchingPolicy}). After a failed attempt or a leader change, an entry is resent as soon as
- * there is a leader. The state machine's {@link ProposalDeduplicator} discards duplicates, and the
- * proposer limits the sequence numbers in flight to the range that it remembers. A command that
+ * <p>A caller that finds the proposer idle sends its command itself, in a task on its executor.
+ * While entries are in flight, the next batch fills up (see {@link BatchingPolicy}), and the
+ * proposer thread sends it. After a failed attempt or a leader change, an entry is resent as soon
+ * as there is a leader. The state machine's {@link ProposalDeduplicator} discards duplicates, and
+ * the proposer limits the sequence numbers in flight to the range that it remembers. A command that
  * times out completes as {@code NotStarted} if it cannot be in any log, and as {@code Unknown}
  * otherwise. A command that was rejected only because its entry exceeded the limit on apply work
  * ({@code ApplyBudget}) is proposed again.
@@ -99,6 +101,10 @@ public final class Proposer implements Proposals {
   @GuardedBy("lock")
   private boolean lingering;
 
+  /** Whether a thread is sending a batch. One does so at a time, which keeps them in order. */
+  @GuardedBy("lock")
+  private boolean sending;
+
   @GuardedBy("lock")
   private long nextSequence = 1;
 
@@ -110,7 +116,7 @@ public final class Proposer implements Proposals {
   private boolean closed;
 
   @GuardedBy("lock")
-  private boolean stopped;
+  private boolean running;
 
   /**
    * Creates a proposer, which sends nothing until {@link #start} is called.
@@ -123,8 +129,7 @@ public final class Proposer implements Proposals {
    *     that uses its features follows the raise in the log.
    * @param compactionPressure supplies how far RocksDB compactions are behind, from 0 to 1
    * @param requestTick arranges for a call of {@link #tick} within a fraction of a second
-   * @param errorHandler notified if the proposer thread dies; later commands are accepted but never
-   *     sent
+   * @param errorHandler notified if forming or encoding a batch throws
    */
   public Proposer(
       String name,
@@ -159,6 +164,12 @@ public final class Proposer implements Proposals {
 
   /** Starts the proposer thread. */
   public void start() {
+    lock.lock();
+    try {
+      running = !closed;
+    } finally {
+      lock.unlock();
+    }
     thread.start();
   }
 
@@ -172,6 +183,8 @@ public final class Proposer implements Proposals {
       Command command, Flow flow, Executor callbackExecutor, CallScope scope) {
     ByteString encoded = command.encode();
     ApplyWork work = ApplyWork.of(command);
+    PendingProposal proposal =
+        new PendingProposal(command, encoded.size(), work, flow, callbackExecutor, scope);
     lock.lock();
     try {
       if (closed) {
@@ -188,8 +201,6 @@ public final class Proposer implements Proposals {
       if (throttled) {
         metrics.recordThrottled();
       }
-      PendingProposal proposal =
-          new PendingProposal(command, encoded.size(), work, flow, callbackExecutor, scope);
       if (queue.bytes() < limits.batchBytes()) {
         proposal.encoded = encoded; // A backlog is encoded again, so that it takes no second copy.
       }
@@ -197,11 +208,20 @@ public final class Proposer implements Proposals {
       proposal.bypassesThrottle = throttle.isActive() && !throttled;
       queue.add(proposal);
       requestTick.run();
-      signalIfReady();
-      return proposal.future;
+      if (queue.size() > 1 || inFlight.count() > 0) {
+        signalIfReady();
+        return proposal.future;
+      }
     } finally {
       lock.unlock();
     }
+    // Not on this stack: sending takes Ratis's locks, and the caller may hold others.
+    try {
+      callbackExecutor.execute(this::sendNext);
+    } catch (RejectedExecutionException stopping) {
+      completionExecutor.execute(this::sendNext);
+    }
+    return proposal.future;
   }
 
   public ProposerStats stats() {
@@ -342,7 +362,7 @@ public final class Proposer implements Proposals {
           sendable.add(batch);
         }
       }
-      workAvailable.signal();
+      signalIfReady();
     } finally {
       lock.unlock();
     }
@@ -389,7 +409,7 @@ public final class Proposer implements Proposals {
     lock.lock();
     try {
       closed = true;
-      stopped = true;
+      running = false;
       for (PendingProposal proposal : deadlines.all()) {
         expire(proposal, completions, EtcdError.STOPPED);
       }
@@ -402,25 +422,37 @@ public final class Proposer implements Proposals {
 
   private void run() {
     try {
-      while (true) {
-        ProposalBatch batch;
-        lock.lock();
-        try {
-          for (batch = nextBatch(); batch == null; batch = nextBatch()) {
-            if (stopped) {
-              return;
-            }
-            awaitWork();
-          }
-        } finally {
-          lock.unlock();
-        }
-        send(batch);
+      while (awaitWork()) {
+        sendNext();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (RuntimeException | Error e) {
       errorHandler.accept(e);
+    }
+  }
+
+  /** Sends one batch, if one is due, and leaves any further ones to the proposer thread. */
+  private void sendNext() {
+    lock.lock();
+    try {
+      ProposalBatch batch = nanosUntilNextBatch() == 0 ? nextBatch() : null;
+      if (batch != null) {
+        sending = true;
+        lock.unlock();
+        try {
+          send(batch);
+        } finally {
+          lock.lock();
+          sending = false;
+        }
+      }
+      signalIfReady();
+    } catch (RuntimeException | Error e) {
+      running = false;
+      errorHandler.accept(e);
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -436,24 +468,35 @@ public final class Proposer implements Proposals {
 
   @GuardedBy("lock")
   private long nanosUntilNextBatch() {
+    if (sending || !running) {
+      return BatchingPolicy.BLOCKED;
+    }
+    if (!sendable.isEmpty()) {
+      return 0;
+    }
     return undeliveredEntries > 0
         ? BatchingPolicy.BLOCKED
         : batchingPolicy.nanosUntilNextBatch(nextSequence);
   }
 
-  /** Blocks until there may be something to send. */
-  @GuardedBy("lock")
-  private void awaitWork() throws InterruptedException {
-    long nanos = nanosUntilNextBatch();
-    if (nanos == BatchingPolicy.BLOCKED) {
-      workAvailable.await();
-      return;
-    }
-    lingering = true;
+  /** Blocks until a batch is due. Returns false instead if the proposer has stopped. */
+  private boolean awaitWork() throws InterruptedException {
+    lock.lock();
     try {
-      long unused = workAvailable.awaitNanos(nanos);
-    } finally {
+      for (long nanos = nanosUntilNextBatch();
+          running && nanos > 0;
+          nanos = nanosUntilNextBatch()) {
+        lingering = nanos != BatchingPolicy.BLOCKED;
+        if (lingering) {
+          long unused = workAvailable.awaitNanos(nanos);
+        } else {
+          workAvailable.await();
+        }
+      }
       lingering = false;
+      return running;
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -553,7 +596,7 @@ public final class Proposer implements Proposals {
 
   /**
    * Returns the batch as a Raft entry, which is encoded on first use and cached for retries. Only
-   * the proposer thread calls this, so no other call can be halfway through encoding it.
+   * the thread that is {@link #sending} calls this.
    */
   private ByteString encode(ProposalBatch batch) {
     List<ByteString> encoded;

@@ -106,8 +106,10 @@ public final class ReadIndexBatcher
 
   private void passWhenApplied(List<Waiter<ReadBarrierResult>> reads, long index) {
     ReadBarrierResult passed = new ReadBarrierResult.Passed(index);
-    Runnable pass =
-        () -> completionExecutor.execute(() -> reads.forEach(read -> read.complete(passed)));
+    // This may be a peer event loop, which has time for one read but not for any number of them.
+    Executor executor =
+        reads.size() == 1 && reads.get(0).operations() == 1 ? Runnable::run : completionExecutor;
+    Runnable pass = () -> executor.execute(() -> reads.forEach(read -> read.complete(passed)));
     appliedIndex.whenReached(index, pass, timeoutNanos);
   }
 

@@ -233,6 +233,24 @@ class ProposerTest {
   }
 
   @Test
+  void busyExecutorOfOneCallerDelaysNoOther() throws Exception {
+    Proposer proposer = start(Duration.ofSeconds(30));
+    List<Runnable> busy = new ArrayList<>();
+    var unused = proposer.propose(put("first"), Flow.INTERNAL, busy::add, new CallScope());
+    CompletableFuture<ProposalResult> other = proposer.propose(put("other"));
+    List<Command> sent = new ArrayList<>();
+    while (!other.isDone()) {
+      SentEntry entry = fakeLeader.next();
+      sent.addAll(entry.commandBatch.commands());
+      entry.applyAndRespond(proposer);
+    }
+    assertDone(other);
+    assertEquals(List.of(put("first"), put("other")), sent);
+    busy.forEach(Runnable::run);
+    assertNull(fakeLeader.sent.poll());
+  }
+
+  @Test
   void completesProposalsOfOneExecutorInOneTask() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
     Executor stopped =
@@ -274,6 +292,7 @@ class ProposerTest {
             new Flow(new ClientAccount("other"), Priority.NORMAL),
             tasks::add,
             new CallScope());
+    tasks.remove(0).run(); // sends the command
     CommandResult large = new CommandResult.Success(ByteString.copyFrom(new byte[4 << 20]), 1);
     long now = System.nanoTime();
     proposer.onApplied(

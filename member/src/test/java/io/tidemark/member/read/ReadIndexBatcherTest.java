@@ -47,6 +47,20 @@ class ReadIndexBatcherTest {
   }
 
   @Test
+  void onlyASingleReadCompletesOnTheThreadOfTheResponse() {
+    List<Runnable> tasks = new ArrayList<>();
+    ReadIndexBatcher queueing =
+        new ReadIndexBatcher(this::readIndex, applied, Duration.ofMinutes(1), () -> {}, tasks::add);
+    CompletableFuture<ReadBarrierResult> one = queueing.readBarrier();
+    CompletableFuture<ReadBarrierResult> two = queueing.readBarrier(2);
+    requests.get(0).complete(4L);
+    requests.get(1).complete(4L);
+    assertEquals(List.of(true, false), List.of(one.isDone(), two.isDone()));
+    tasks.forEach(Runnable::run);
+    assertEquals(new ReadBarrierResult.Passed(4), two.join());
+  }
+
+  @Test
   void waitingReadsAreLimitedUntilTheyComplete() {
     CompletableFuture<ReadBarrierResult> many =
         batcher.readBarrier(MemoryBudget.Heap.current().leaderRequests());

@@ -2,11 +2,21 @@ package io.tidemark.member.replication;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.common.concurrent.CallScope;
+import io.tidemark.common.flow.Flow;
+import io.tidemark.member.RaftMember;
 import io.tidemark.member.testing.TestCluster;
+import io.tidemark.statemachine.command.Command;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadInfo;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -15,35 +25,69 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Limits the context switches per write in a three-member cluster. They dominate the cost of a
- * single write, and can be counted reliably where timings cannot.
+ * Limits the context switches per write and per read in a three-member cluster. They dominate the
+ * cost of a single request, and can be counted reliably where timings cannot.
  */
 @Timeout(120)
 @EnabledOnOs(value = OS.LINUX, disabledReason = "reads context switch counts from /proc")
 final class ContextSwitchesTest {
-  private static final int WRITES = 400;
+  private static final int REQUESTS = 400;
 
-  /** A write takes about 30, more on a busy machine, and about 73 with unmodified Ratis. */
-  private static final long MAX_SWITCHES_PER_WRITE = 60;
+  /** A put takes 26, of which 8 wait for the disk, and more on a busy machine. */
+  private static final int MAX_PER_PUT = 48;
+
+  /** A read barrier takes 4, and more on a busy machine. */
+  private static final int MAX_PER_READ = 14;
+
+  /** Threads that have no work of their own in a single request. */
+  private static final Pattern HAND_OFFS = Pattern.compile("-propose|-complete|-server-thread");
 
   @TempDir Path directory;
 
   @Test
-  void aWriteWakesFewThreads() throws Exception {
+  void aRequestWakesFewThreads() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
       int leader = cluster.awaitLeader(-1);
-      for (int n = 0; n < WRITES; n++) {
-        cluster.putSync(leader, "warm", "v" + n);
-      }
-      long before = contextSwitches();
-      assertTrue(before > 0, "the kernel counts context switches");
-      for (int n = 0; n < WRITES; n++) {
-        cluster.putSync(leader, "k", "v" + n);
-      }
-      long perWrite = (contextSwitches() - before) / WRITES;
-      assertTrue(
-          perWrite <= MAX_SWITCHES_PER_WRITE, () -> perWrite + " context switches per write");
+      int follower = (leader + 1) % 3;
+      assertSwitches("put on the leader", MAX_PER_PUT, () -> put(cluster.member(leader)));
+      assertSwitches("put on a follower", MAX_PER_PUT, () -> put(cluster.member(follower)));
+      assertSwitches("read on the leader", MAX_PER_READ, () -> cluster.committedIndex(leader));
+      assertSwitches("read on a follower", MAX_PER_READ, () -> cluster.committedIndex(follower));
     }
+  }
+
+  private static long put(RaftMember member) {
+    Command put =
+        new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build());
+    return TestCluster.revision(
+        member.proposals().propose(put, Flow.INTERNAL, Runnable::run, new CallScope()).join());
+  }
+
+  private static void assertSwitches(String what, int limit, Callable<?> request) throws Exception {
+    repeat(request, REQUESTS / 4);
+    long switchesBefore = contextSwitches();
+    long handOffsBefore = handOffs();
+    assertTrue(switchesBefore > 0, "the kernel counts context switches");
+    repeat(request, REQUESTS);
+    long switches = (contextSwitches() - switchesBefore) / REQUESTS;
+    long handOffs = handOffs() - handOffsBefore;
+
+    assertTrue(switches <= limit, () -> switches + " context switches per " + what);
+    // Periodic work wakes these threads too, but far less than once per request.
+    assertTrue(handOffs < REQUESTS / 2, () -> what + ": " + handOffs + " hand-offs in all");
+  }
+
+  private static void repeat(Callable<?> request, int times) throws Exception {
+    for (int n = 0; n < times; n++) {
+      request.call();
+    }
+  }
+
+  private static long handOffs() {
+    return Stream.of(ManagementFactory.getThreadMXBean().dumpAllThreads(false, false, 0))
+        .filter(thread -> HAND_OFFS.matcher(thread.getThreadName()).find())
+        .mapToLong(ThreadInfo::getWaitedCount)
+        .sum();
   }
 
   /** Returns the total voluntary context switches of this process's live threads. */
