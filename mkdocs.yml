@@ -98,6 +98,7 @@ nav:
       - internals/index.md
       - Architecture: ARCHITECTURE.md
       - internals/format.md
+      - internals/request-cost.md
       - internals/ratis.md
       - internals/ratis-bug-reports.md
       - Contributing: CONTRIBUTING.md
