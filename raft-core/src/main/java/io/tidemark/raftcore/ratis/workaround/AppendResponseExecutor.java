@@ -1,6 +1,7 @@
 package io.tidemark.raftcore.ratis.workaround;
 
 import com.google.common.util.concurrent.ForwardingExecutorService;
+import io.tidemark.common.concurrent.Futures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -45,8 +46,8 @@ public final class AppendResponseExecutor extends ForwardingExecutorService {
 
   private static Class<?> whenCompleteTask() {
     List<Runnable> tasks = new ArrayList<>();
-    var unused =
-        CompletableFuture.completedFuture(0).whenCompleteAsync((value, failure) -> {}, tasks::add);
+    Futures.logFailure(
+        CompletableFuture.completedFuture(0).whenCompleteAsync((value, failure) -> {}, tasks::add));
     return tasks.get(0).getClass();
   }
 }
