@@ -194,6 +194,9 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
         chunkBytes -= chunks.remove();
         chunks = chunks.isEmpty() ? null : chunks;
       }
+      if (chunks == null && !admission.isReceiving()) {
+        admission.endAdmission(); // no response ends the request of a stream
+      }
       long count = chunks == null ? 0 : chunks.size();
       admission.retainAtMost(chunkBytes + count * RequestAdmission.CHUNK_OVERHEAD_BYTES);
       if (recheck == null && windows().unconsumedBytes(stream) > 0) {

@@ -225,7 +225,10 @@ final class RequestAdmission {
     }
   }
 
-  /** Releases the declared size of the request, whose response has been sent. */
+  /**
+   * Releases the declared size of the request, whose response has been sent or which a stream has
+   * consumed.
+   */
   void endAdmission() {
     waiting = false;
     paused = false;

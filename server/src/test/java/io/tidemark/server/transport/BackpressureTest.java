@@ -104,6 +104,8 @@ final class BackpressureTest {
     for (BytesValue message : messages) {
       assertEquals(message, echoes.take());
     }
+    // The stream stays open, but holds nothing for which another client's request would wait.
+    assertEquals(0, requests.usedBytes());
   }
 
   @Test
