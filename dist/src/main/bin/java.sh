@@ -34,6 +34,7 @@ use_cache() {
   for file in "$cache"{-without-profiles,}.aot; do
     if [ -r "$file" ]; then flags+=("-XX:AOTCache=$file"); fi
   done
+  if [ -r "$cache.options" ]; then flags+=("@$cache.options"); fi
   if [ -r "$cache.jsa" ]; then flags+=("-XX:SharedArchiveFile=$cache.jsa"); fi
 }
 

@@ -196,7 +196,7 @@ class JvmRemediesIT {
     member.kill();
 
     assertSucceeds(train.run(Duration.ofMinutes(8)));
-    shell(cluster, "test -s copy/cache/*");
+    shell(cluster, "test -s copy/cache/*.[aj]??");
     assertStartsWithTheKey();
   }
 
