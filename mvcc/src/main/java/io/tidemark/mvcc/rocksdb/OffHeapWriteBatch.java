@@ -11,7 +11,7 @@ import org.rocksdb.WriteBatch;
 
 /**
  * A reusable write batch in native memory, for an entry with large values or many rows. A {@link
- * SerializedWriteBatch} is copied four times on its way into RocksDB. Not thread-safe.
+ * SerializedWriteBatch} is copied four times before the memtable. Not thread-safe.
  */
 public final class OffHeapWriteBatch {
   /** Growing would copy the batch, whereas pages that are never written take no memory. */

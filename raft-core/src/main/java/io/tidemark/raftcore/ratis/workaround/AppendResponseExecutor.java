@@ -11,8 +11,8 @@ import org.apache.ratis.server.RaftServer;
 
 /**
  * Takes the responses to AppendEntries off Ratis's server thread pool, through which each of them
- * would pass on its way to the event loop. Other tasks stay on the pool, because they may wait for
- * other members. Thread-safe.
+ * would pass to reach the event loop. Other tasks stay on the pool, because they may wait for other
+ * members. Thread-safe.
  */
 public final class AppendResponseExecutor extends ForwardingExecutorService {
   private static final String FIELD = "serverExecutor";
