@@ -37,14 +37,20 @@ public final class MessageEncoder {
               for (Object element : value instanceof List<?> list ? list : List.of(value)) {
                 ByteString payload =
                     element instanceof Message nested ? encode(nested) : (ByteString) element;
-                parts.add(tagAndLength(field.getNumber(), payload.size()).concat(payload));
+                parts.add(field(field.getNumber(), payload));
               }
             });
     parts.add(message.getUnknownFields().toByteString());
     return ByteString.copyFrom(parts); // concatenates
   }
 
-  private static ByteString tagAndLength(int field, int length) {
+  /** Returns a length-delimited field, which shares a large payload. */
+  public static ByteString field(int number, ByteString payload) {
+    return fieldPrefix(number, payload.size()).concat(payload);
+  }
+
+  /** Returns the tag and the length that precede the payload of a length-delimited field. */
+  public static ByteString fieldPrefix(int field, int length) {
     byte[] bytes =
         new byte
             [CodedOutputStream.computeTagSize(field)

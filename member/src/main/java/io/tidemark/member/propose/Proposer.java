@@ -164,13 +164,17 @@ public final class Proposer implements Proposals {
 
   /** Starts the proposer thread. */
   public void start() {
+    setRunning(true);
+    thread.start();
+  }
+
+  private void setRunning(boolean value) {
     lock.lock();
     try {
-      running = !closed;
+      running = value && !closed;
     } finally {
       lock.unlock();
     }
-    thread.start();
   }
 
   @Override
@@ -434,25 +438,30 @@ public final class Proposer implements Proposals {
 
   /** Sends one batch, if one is due, and leaves any further ones to the proposer thread. */
   private void sendNext() {
-    lock.lock();
     try {
-      ProposalBatch batch = nanosUntilNextBatch() == 0 ? nextBatch() : null;
-      if (batch != null) {
-        sending = true;
-        lock.unlock();
-        try {
-          send(batch);
-        } finally {
-          lock.lock();
-          sending = false;
+      ProposalBatch batch;
+      lock.lock();
+      try {
+        batch = nanosUntilNextBatch() == 0 ? nextBatch() : null;
+        if (batch == null) {
+          signalIfReady();
+          return;
         }
+        sending = true;
+      } finally {
+        lock.unlock();
       }
-      signalIfReady();
+      send(batch);
+      lock.lock();
+      try {
+        sending = false;
+        signalIfReady();
+      } finally {
+        lock.unlock();
+      }
     } catch (RuntimeException | Error e) {
-      running = false;
+      setRunning(false);
       errorHandler.accept(e);
-    } finally {
-      lock.unlock();
     }
   }
 

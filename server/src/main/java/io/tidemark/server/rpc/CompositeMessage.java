@@ -3,10 +3,8 @@ package io.tidemark.server.rpc;
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteOutput;
 import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.UnsafeByteOperations;
-import com.google.protobuf.WireFormat;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -50,20 +48,6 @@ public final class CompositeMessage {
   /** Returns a new message that consists of {@code part} followed by this message. */
   public CompositeMessage prepend(ByteString part) {
     return of(Lists.asList(part, parts));
-  }
-
-  /** Returns the tag and the length that precede a nested message. The field number is below 16. */
-  public static ByteString fieldPrefix(int fieldNumber, int size) {
-    byte[] bytes = new byte[1 + CodedOutputStream.computeUInt32SizeNoTag(size)];
-    try {
-      CodedOutputStream out = CodedOutputStream.newInstance(bytes);
-      out.writeTag(fieldNumber, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-      out.writeUInt32NoTag(size);
-    } catch (IOException e) {
-      throw new IllegalStateException(
-          "failed to encode the field tag into an exactly sized buffer", e);
-    }
-    return UnsafeByteOperations.unsafeWrap(bytes);
   }
 
   public int size() {

@@ -1,5 +1,7 @@
 package io.tidemark.statemachine.kv;
 
+import static io.tidemark.common.memory.MessageEncoder.field;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
@@ -150,18 +152,6 @@ public final class ResponseEncoder {
           out.writeUInt32NoTag(length);
           out.writeInt64(ResponseHeader.REVISION_FIELD_NUMBER, revision);
         });
-  }
-
-  private static ByteString field(int number, ByteString message) {
-    ByteString prefix =
-        write(
-            CodedOutputStream.computeTagSize(number)
-                + CodedOutputStream.computeUInt32SizeNoTag(message.size()),
-            out -> {
-              out.writeTag(number, LENGTH_DELIMITED);
-              out.writeUInt32NoTag(message.size());
-            });
-    return prefix.concat(message);
   }
 
   private static ByteString write(int size, Content content) {

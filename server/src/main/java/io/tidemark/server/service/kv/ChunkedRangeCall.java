@@ -9,6 +9,7 @@ import io.tidemark.api.etcdserverpb.RangeStreamResponse;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.flow.Limit;
 import io.tidemark.common.memory.MemoryBudget;
+import io.tidemark.common.memory.MessageEncoder;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.server.request.ReadExecutors;
@@ -307,7 +308,7 @@ final class ChunkedRangeCall {
    */
   private static CompositeMessage wrapInStreamResponse(CompositeMessage response) {
     return response.prepend(
-        CompositeMessage.fieldPrefix(
+        MessageEncoder.fieldPrefix(
             RangeStreamResponse.RANGE_RESPONSE_FIELD_NUMBER, response.size()));
   }
 }
