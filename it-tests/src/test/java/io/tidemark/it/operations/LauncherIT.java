@@ -10,6 +10,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ClusterSpec;
+import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.Cgroup;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Result;
@@ -20,6 +21,7 @@ import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
@@ -445,6 +447,16 @@ class LauncherIT {
         "--initial-cluster=m=" + peer);
   }
 
+  private static boolean contains(Path log, String text) {
+    try {
+      return Files.readString(log).contains(text);
+    } catch (NoSuchFileException rotating) {
+      return false;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   /**
    * A full log file from a previous run is renamed as etcd would name it, and logging continues in
    * a new file.
@@ -462,9 +474,8 @@ class LauncherIT {
                 "--log-rotation-config-json={\"maxsize\": 1}")
             .start(directory.resolve("member.log"))) {
       member.output().awaitLine("ready", line -> line.contains(READY_LINE), TIMEOUT);
-      assertTrue(
-          Files.readString(log).contains(READY_LINE),
-          "the log file must contain the ready line too");
+      // Each output has its own writer thread, so the file can be behind stderr.
+      Await.until("the ready line in the log file", TIMEOUT, () -> contains(log, READY_LINE));
       List<Path> rotated = list(logs).stream().filter(file -> !file.equals(log)).toList();
       assertEquals(1, rotated.size(), rotated::toString);
       String name = rotated.get(0).getFileName().toString();

@@ -42,7 +42,7 @@ final class NonAsciiSettingsIT {
             .formatted(Product.script("tidemark"), client, peer);
     try (ExternalCommand.Running member = script(start).start(home.resolve("member.log"))) {
       member.output().awaitLine("ready line", line -> line.contains("ready to serve"), TIMEOUT);
-      run("test -d dätä/member && test -d wäl && grep -q nöde lög");
+      run("test -d dätä/member && test -d wäl && until grep -q nöde lög; do sleep 0.1; done");
       assertTrue(run(etcdctl + " member list").contains(", nöde, "));
       run(ctl + " put schlüssel wért🌊");
       assertEquals("schlüssel\nwért🌊\n", run(etcdctl + " get schlüssel"));
