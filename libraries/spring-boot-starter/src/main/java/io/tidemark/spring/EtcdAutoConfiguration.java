@@ -4,14 +4,17 @@ import io.etcd.jetcd.Client;
 import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Role;
 import org.springframework.core.env.ConfigurableEnvironment;
 
 /**
@@ -31,6 +34,21 @@ public class EtcdAutoConfiguration {
   EtcdConfigRefresher etcdConfigRefresher(
       ConfigurableApplicationContext context, EtcdProperties properties) {
     return new EtcdConfigRefresher(context, properties);
+  }
+
+  @Bean
+  @ConditionalOnProperty(name = "etcd.refresh.enabled", matchIfMissing = true)
+  static BindingRecorder etcdBindingRecorder(ConfigurableEnvironment environment) {
+    return new BindingRecorder(environment);
+  }
+
+  /** Has no order, so that it wraps the application's handlers and sees their results. */
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  @ConditionalOnProperty(name = "etcd.refresh.enabled", matchIfMissing = true)
+  static ConfigurationPropertiesBindHandlerAdvisor etcdBindHandlerAdvisor(
+      BindingRecorder recorder) {
+    return recorder::wrap;
   }
 
   /** Prevents a start with the configuration of another cluster, such as that for development. */
@@ -63,8 +81,9 @@ public class EtcdAutoConfiguration {
     @ConditionalOnMissingBean(name = "etcdHealthIndicator")
     org.springframework.boot.actuate.health.HealthIndicator etcdHealthIndicator(
         ObjectProvider<Client> clients, EtcdProperties properties) {
+      EtcdHealth etcd = new EtcdHealth(properties.timeout());
       return () -> {
-        EtcdHealth health = EtcdHealth.check(choose(clients), properties.timeout());
+        EtcdHealth.Result health = etcd.check(choose(clients));
         return org.springframework.boot.actuate.health.Health.status(health.status())
             .withDetails(health.details())
             .build();
@@ -81,8 +100,9 @@ public class EtcdAutoConfiguration {
     @ConditionalOnMissingBean(name = "etcdHealthIndicator")
     org.springframework.boot.health.contributor.HealthIndicator etcdHealthIndicator(
         ObjectProvider<Client> clients, EtcdProperties properties) {
+      EtcdHealth etcd = new EtcdHealth(properties.timeout());
       return () -> {
-        EtcdHealth health = EtcdHealth.check(choose(clients), properties.timeout());
+        EtcdHealth.Result health = etcd.check(choose(clients));
         return org.springframework.boot.health.contributor.Health.status(health.status())
             .withDetails(health.details())
             .build();

@@ -1,51 +1,127 @@
 package io.tidemark.spring;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
-import io.etcd.jetcd.kv.GetResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Deque;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * The result of a health check.
- *
- * @param status {@code UP} or {@code DOWN}
- * @param details the revision of the store, or the error
+ * Checks the cluster with a linearizable read, which succeeds only with a quorum. The client sends
+ * each call to the next member, so the read is hedged: it is repeated until one succeeds.
+ * Thread-safe.
  */
-record EtcdHealth(String status, Map<String, Object> details) {
+final class EtcdHealth {
   private static final ByteSequence KEY = ByteSequence.from("health", StandardCharsets.UTF_8);
+  private static final long HEDGING_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+  /** More than the members of a typical cluster, so that each is tried before a check fails. */
+  private static final int MAX_FAILURES = 8;
+
+  /** The number of reads without any response after which all checks back off. */
+  private static final int BACKOFF_THRESHOLD = 16;
 
   /**
-   * Blocks on a linearizable read, which succeeds only with a quorum. As for {@code etcdctl
-   * endpoint health}, a denied read counts as healthy.
+   * The result of a check.
+   *
+   * @param status {@code UP} or {@code DOWN}
+   * @param details the revision of the store, or the error
    */
-  static EtcdHealth check(Client client, Duration timeout) {
-    CompletableFuture<GetResponse> read = client.getKVClient().get(KEY);
+  record Result(String status, Map<String, Object> details) {}
+
+  private final Duration timeout;
+
+  @GuardedBy("this")
+  private int readsSinceResponse;
+
+  @GuardedBy("this")
+  private long firstReadNanos;
+
+  @GuardedBy("this")
+  private long lastReadNanos;
+
+  EtcdHealth(Duration timeout) {
+    this.timeout = timeout;
+  }
+
+  /** Blocks for at most the timeout. */
+  Result check(Client client) {
+    BlockingQueue<Result> result = new ArrayBlockingQueue<>(1);
+    Deque<Result> failures = new ConcurrentLinkedDeque<>();
+    long limit = timeout.toNanos();
+    long minDelay = Math.min(HEDGING_DELAY_NANOS, limit / 10);
+    long start = System.nanoTime();
     try {
-      long revision = read.get(timeout.toMillis(), TimeUnit.MILLISECONDS).getHeader().getRevision();
-      return new EtcdHealth("UP", Map.of("revision", revision));
-    } catch (ExecutionException e) {
-      String error = NestedExceptionUtils.getMostSpecificCause(e).toString();
-      return error.contains("etcdserver: permission denied")
-          ? new EtcdHealth("UP", Map.of())
-          : down(error);
-    } catch (TimeoutException e) {
-      return down("no response within " + timeout.toMillis() + " ms");
+      for (long elapsed = 0; elapsed < limit; elapsed = System.nanoTime() - start) {
+        if (tryStartRead()) {
+          var unused = read(client).thenAccept(read -> onResponse(read, result, failures));
+        }
+        long delay = Math.min(Math.max(minDelay, elapsed / 4), limit - (System.nanoTime() - start));
+        Result first = result.poll(delay, TimeUnit.NANOSECONDS);
+        if (first != null) {
+          return first;
+        }
+      }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return down("interrupted");
-    } finally {
-      read.cancel(false);
+    }
+    return Objects.requireNonNullElse(
+        failures.peekLast(), down("no response within " + timeout.toMillis() + " ms"));
+  }
+
+  /**
+   * jetcd cannot cancel a read. Its keepalive ends those of a frozen member, but by default a read
+   * waits for a connection forever. With exponential backoff, a day's outage leaves fewer than 100.
+   */
+  private synchronized boolean tryStartRead() {
+    long now = System.nanoTime();
+    if (readsSinceResponse >= BACKOFF_THRESHOLD
+        && now - lastReadNanos < (lastReadNanos - firstReadNanos) / 4) {
+      return false;
+    }
+    if (readsSinceResponse++ == 0) {
+      firstReadNanos = now;
+    }
+    lastReadNanos = now;
+    return true;
+  }
+
+  private synchronized void onResponse(
+      Result read, BlockingQueue<Result> result, Deque<Result> failures) {
+    readsSinceResponse = 0;
+    if (read.status().equals("UP") || failures.size() + 1 == MAX_FAILURES) {
+      result.offer(read);
+    } else {
+      failures.add(read);
     }
   }
 
-  private static EtcdHealth down(String error) {
-    return new EtcdHealth("DOWN", Map.of("error", error));
+  /** As for {@code etcdctl endpoint health}, a denied read counts as healthy. */
+  private static CompletableFuture<Result> read(Client client) {
+    return client
+        .getKVClient()
+        .get(KEY)
+        .thenApply(read -> new Result("UP", Map.of("revision", read.getHeader().getRevision())))
+        .exceptionally(
+            e -> {
+              String error = NestedExceptionUtils.getMostSpecificCause(e).toString();
+              return error.contains("etcdserver: permission denied")
+                  ? new Result("UP", Map.of())
+                  : down(error);
+            });
+  }
+
+  private static Result down(String error) {
+    return new Result("DOWN", Map.of("error", error));
   }
 }

@@ -60,6 +60,7 @@ public record EtcdProperties(
     }
     // By default, jetcd waits for a connection without reporting why there is none.
     ClientBuilder builder = Client.builder().endpoints(urls).waitForReady(false);
+    builder.target(AllAddressesResolverProvider.targetFor(builder.target()));
     if (user != null && !user.isEmpty()) {
       if (password == null) {
         throw new IllegalArgumentException("etcd.user is set, so etcd.password must be set too");

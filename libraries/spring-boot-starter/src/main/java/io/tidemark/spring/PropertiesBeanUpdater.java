@@ -1,150 +1,116 @@
 package io.tidemark.spring;
 
-import java.beans.PropertyDescriptor;
-import java.util.Collection;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.BeanUtils;
 import org.springframework.beans.BeanWrapper;
-import org.springframework.beans.BeanWrapperImpl;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.boot.context.properties.ConfigurationPropertiesBean;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
+import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindingPostProcessor;
 import org.springframework.boot.context.properties.bind.BindException;
-import org.springframework.boot.context.properties.bind.BindMethod;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * Applies changed properties to live {@code ConfigurationProperties} beans. Not thread-safe.
  *
  * <p>Binding a live bean would set values before validating them, modify collections that other
- * threads are reading, and keep deleted values. This class binds a new instance instead, and copies
- * only what differs from the previous such instance, so that other state of the bean survives.
+ * threads are reading, and keep deleted values. This class has Spring Boot bind a new instance
+ * instead, and {@link BeanPatcher} applies what differs from the last valid binding.
  */
 final class PropertiesBeanUpdater {
   private static final Logger LOG = LoggerFactory.getLogger(PropertiesBeanUpdater.class);
 
   private final ConfigurableApplicationContext context;
 
-  /** By bean name, an instance that was bound from the last valid properties. */
-  private final Map<String, Object> lastBound = new HashMap<>();
+  /** The beans whose last refresh failed. Any key may correct them, through a placeholder. */
+  private final Set<String> failed = new HashSet<>();
 
   PropertiesBeanUpdater(ConfigurableApplicationContext context) {
     this.context = context;
   }
 
-  /** Changes the environment, and then the beans whose prefix covers one of the changed names. */
+  /** Changes the environment, and then the beans that depend on one of the changed names. */
   void update(Set<String> changed, Runnable changeEnvironment) {
+    changeEnvironment.run();
     List<ConfigurationPropertyName> names =
         changed.stream().map(name -> ConfigurationPropertyName.adapt(name, '.')).toList();
-    List<ConfigurationPropertiesBean> beans =
-        ConfigurationPropertiesBean.getAll(context).values().stream()
-            .filter(bean -> isAffected(bean, names) && canInstantiate(bean))
-            .toList();
-    for (ConfigurationPropertiesBean bean : beans) {
-      logFailure(bean, () -> lastBound.computeIfAbsent(bean.getName(), name -> bindNew(bean)));
-    }
-    changeEnvironment.run();
-    for (ConfigurationPropertiesBean bean : beans) {
-      logFailure(
-          bean,
-          () -> {
-            Object next = bindNew(bean);
-            Object previous = lastBound.put(bean.getName(), next);
-            copyChanges(previous == null ? bean.getInstance() : previous, next, bean.getInstance());
-          });
+    BindingRecorder recorder = context.getBeanFactory().getBean(BindingRecorder.class);
+    for (String name : context.getBeanFactory().getSingletonNames()) {
+      BindingRecorder.Binding live = recorder.bindings.get(name);
+      if (live == null || !(failed.remove(name) || isAffected(recorder, live, names))) {
+        continue;
+      }
+      try {
+        refresh(recorder, name, live);
+      } catch (RuntimeException e) {
+        failed.add(name);
+        // The causes of a BindException quote the rejected value, which may be a secret.
+        Throwable reason = e.getCause() instanceof BindException bind ? bind : e;
+        LOG.error("cannot refresh the bean {}; correct its keys: {}", name, reason.toString());
+      }
     }
   }
 
   private static boolean isAffected(
-      ConfigurationPropertiesBean bean, List<ConfigurationPropertyName> names) {
-    ConfigurationPropertyName prefix = ConfigurationPropertyName.of(bean.getAnnotation().prefix());
-    return names.stream().anyMatch(prefix::isAncestorOf);
+      BindingRecorder recorder,
+      BindingRecorder.Binding live,
+      List<ConfigurationPropertyName> names) {
+    ConfigurationPropertyName prefix = live.root().name;
+    return names.stream().anyMatch(name -> prefix.equals(name) || prefix.isAncestorOf(name))
+        || live.placeholders().entrySet().stream()
+            .anyMatch(text -> !recorder.resolve(text.getKey()).equals(text.getValue()));
   }
 
-  private static void logFailure(ConfigurationPropertiesBean bean, Runnable step) {
-    try {
-      step.run();
-    } catch (RuntimeException e) {
-      // The causes of a BindException quote the rejected value, which may be a secret.
-      Throwable reason = e.getCause() instanceof BindException bind ? bind : e;
-      LOG.error(
-          "cannot refresh the bean {}; correct its keys: {}", bean.getName(), reason.toString());
-    }
-  }
-
-  /** Excludes beans with constructor binding or injection, and those of a {@code Bean} method. */
-  private boolean canInstantiate(ConfigurationPropertiesBean bean) {
+  private void refresh(BindingRecorder recorder, String name, BindingRecorder.Binding live) {
     ConfigurableListableBeanFactory factory = context.getBeanFactory();
-    return factory.containsBeanDefinition(bean.getName())
-        && factory.getBeanDefinition(bean.getName()).getFactoryMethodName() == null
-        && bean.asBindTarget().getBindMethod() != BindMethod.VALUE_OBJECT
-        && Stream.of(typeOf(bean).getDeclaredConstructors())
-            .anyMatch(c -> c.getParameterCount() == 0);
-  }
-
-  private static Class<?> typeOf(ConfigurationPropertiesBean bean) {
-    return ClassUtils.getUserClass(bean.getInstance());
-  }
-
-  private Object bindNew(ConfigurationPropertiesBean bean) {
-    Object instance = BeanUtils.instantiateClass(typeOf(bean));
-    context
-        .getBean(ConfigurationPropertiesBindingPostProcessor.class)
-        .postProcessBeforeInitialization(instance, bean.getName());
-    return instance;
-  }
-
-  private static void copyChanges(Object previous, Object next, Object live) {
-    BeanWrapper before = new BeanWrapperImpl(previous);
-    BeanWrapper after = new BeanWrapperImpl(next);
-    BeanWrapper target = new BeanWrapperImpl(live);
-    for (PropertyDescriptor property : after.getPropertyDescriptors()) {
-      String name = property.getName();
-      boolean writable = property.getWriteMethod() != null;
-      // A getter with neither a setter nor a field computes its value.
-      if (property.getReadMethod() == null
-          || (!writable && ReflectionUtils.findField(next.getClass(), name) == null)) {
-        continue;
-      }
-      Object old = before.getPropertyValue(name);
-      Object value = after.getPropertyValue(name);
-      if (Objects.deepEquals(old, value)) {
-        continue;
-      }
-      if (writable) {
-        target.setPropertyValue(name, value);
-      } else {
-        updateInPlace(old, value, target.getPropertyValue(name));
-      }
+    RootBeanDefinition definition = (RootBeanDefinition) factory.getMergedBeanDefinition(name);
+    if (live.bean() instanceof AutoCloseable && definition.getFactoryMethodName() != null) {
+      // A second instance might leak if it stayed open, or else close what it shares with the
+      // first.
+      LOG.warn("the bean {} holds resources, so its changed keys apply at the next start", name);
+      return;
     }
+    Object fresh = new InstanceFactory(factory).create(name, definition, live.bean());
+    BeanPostProcessor binder = factory.getBean(ConfigurationPropertiesBindingPostProcessor.class);
+    BindingRecorder.Binding next =
+        recorder.record(live, () -> binder.postProcessBeforeInitialization(fresh, name));
+    BoundValue root = live.root();
+    if (!root.hasSameTexts(next.root())) {
+      BeanPatcher.patch(live, next);
+      root = next.root();
+    }
+    recorder.bindings.put(
+        name, new BindingRecorder.Binding(live.bean(), root, next.placeholders()));
   }
 
-  /** Updates a property without a setter, as Spring Boot's binder does. */
-  @SuppressWarnings("unchecked") // all three values are of the same property
-  private static void updateInPlace(
-      @Nullable Object old, @Nullable Object value, @Nullable Object live) {
-    if (live instanceof Map<?, ?> map && value instanceof Map<?, ?> entries) {
-      ((Map<Object, Object>) map).putAll(entries);
-      map.keySet().retainAll(entries.keySet());
-    } else if (live instanceof Collection<?> collection && value instanceof Collection<?> items) {
-      collection.clear();
-      ((Collection<Object>) collection).addAll(items);
-    } else if (old != null
-        && value != null
-        && live != null
-        && !live.getClass().getName().startsWith("java.")) {
-      copyChanges(old, value, live);
+  /** Takes the steps of a bean's creation that precede binding, and so calls no init method. */
+  @SuppressWarnings("serial")
+  private static final class InstanceFactory extends DefaultListableBeanFactory {
+    InstanceFactory(ConfigurableListableBeanFactory parent) {
+      super(parent);
+      copyConfigurationFrom(parent);
+      addEmbeddedValueResolver(parent::resolveEmbeddedValue);
+    }
+
+    @SuppressWarnings("ReferenceEquality")
+    Object create(String name, RootBeanDefinition definition, Object live) {
+      RootBeanDefinition copy = definition.cloneBeanDefinition();
+      BeanWrapper wrapper = createBeanInstance(name, copy, null);
+      Object instance = wrapper.getWrappedInstance();
+      if (instance == live) {
+        return BeanUtils.instantiateClass(live.getClass());
+      }
+      populateBean(name, copy, wrapper);
+      getBeanPostProcessors().stream()
+          .takeWhile(next -> !(next instanceof ConfigurationPropertiesBindingPostProcessor))
+          .forEach(next -> next.postProcessBeforeInitialization(instance, name));
+      return instance;
     }
   }
 }
