@@ -13,8 +13,9 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * An in-memory copy of all keys with a prefix. The cache lists the keys at one revision, watches
- * from the next, and lists again if the history that it needs has been compacted. It retries every
- * failure until it is closed, and keeps its last snapshot meanwhile.
+ * from the next, and lists again if the history that it needs has been compacted, or if the store
+ * was restored or replaced. It retries every failure until it is closed, and keeps its last
+ * snapshot meanwhile.
  *
  * <p>Thread-safe. No method blocks. Each cache has one daemon thread.
  */
@@ -23,7 +24,8 @@ public final class ListWatchCache implements AutoCloseable {
   /**
    * The keys as they were in the store at one revision.
    *
-   * @param revision the revision, or 0 before the first list has completed
+   * @param revision the revision, or 0 before the first list has completed; it decreases only if
+   *     the store was restored or replaced
    * @param entries an immutable map in no particular order, whose keys include the prefix
    */
   public record Snapshot(long revision, Map<ByteSequence, KeyValue> entries) {}
@@ -121,7 +123,7 @@ public final class ListWatchCache implements AutoCloseable {
     /**
      * Sets how long a list request or the watch may stay without a response before the cache
      * replaces it. The default is 10 seconds. After half of this time, the cache requests a
-     * progress notification.
+     * progress notification. After a fifth, it also sends a list request to the next endpoint.
      */
     public Builder timeout(Duration timeout) {
       if (timeout.isNegative() || timeout.isZero()) {

@@ -1,28 +1,27 @@
 package io.tidemark.jetcd.cache;
 
+import static io.tidemark.jetcd.cache.CacheErrors.diverged;
+import static io.tidemark.jetcd.cache.CacheErrors.isPermanent;
+import static io.tidemark.jetcd.cache.CacheErrors.timedOut;
+import static io.tidemark.jetcd.cache.CacheErrors.unwrap;
+
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KeyValue;
-import io.etcd.jetcd.common.exception.CompactedException;
+import io.etcd.jetcd.Response.Header;
 import io.etcd.jetcd.common.exception.ErrorCode;
 import io.etcd.jetcd.common.exception.EtcdException;
-import io.etcd.jetcd.common.exception.EtcdExceptionFactory;
-import io.etcd.jetcd.kv.GetResponse;
-import io.etcd.jetcd.options.GetOption;
-import io.etcd.jetcd.options.OptionsUtil;
 import io.etcd.jetcd.options.WatchOption;
 import io.etcd.jetcd.watch.WatchEvent;
 import io.etcd.jetcd.watch.WatchResponse;
-import io.grpc.StatusRuntimeException;
 import io.tidemark.jetcd.cache.ListWatchCache.Snapshot;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
-import org.jspecify.annotations.Nullable;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,33 +31,31 @@ import org.slf4j.LoggerFactory;
  */
 final class Reflector implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(ListWatchCache.class);
-  private static final ByteSequence ZERO_BYTE = ByteSequence.from(new byte[] {0});
   private static final Duration MAX_BACKOFF = Duration.ofSeconds(5);
-  private static final int MAX_PAGE_ATTEMPTS = 5;
 
   private final Client client;
   private final ByteSequence prefix;
-  private final ByteSequence rangeStart;
-  private final ByteSequence rangeEnd;
+  private final PrefixReader reader;
   private final CacheState state;
   private final Duration timeout;
 
-  /** jetcd cannot cancel a read, so reads that timed out would accumulate during an outage. */
-  private final Semaphore readsInFlight = new Semaphore(8);
-
-  private int pageSize;
   private ShardedMap entries = ShardedMap.EMPTY;
-  private long revision;
+  private StorePosition position = StorePosition.NONE;
+
+  /** A member that has had the cache's revision, so that it cannot lag behind it. */
+  private long sourceMemberId;
+
+  /** The last response of the watch, unless something has failed since. */
+  private StorePosition lastWatched = StorePosition.NONE;
+
   private boolean mustList = true;
   private int failures;
 
   Reflector(Client client, ByteSequence prefix, CacheState state, int pageSize, Duration timeout) {
     this.client = client;
     this.prefix = prefix;
-    this.rangeStart = prefix.isEmpty() ? ZERO_BYTE : prefix;
-    this.rangeEnd = OptionsUtil.prefixEndOf(prefix);
+    this.reader = new PrefixReader(client, prefix, state, pageSize, timeout);
     this.state = state;
-    this.pageSize = pageSize;
     this.timeout = timeout;
   }
 
@@ -89,112 +86,42 @@ final class Reflector implements Runnable {
 
   private void onFailure(EtcdException error) {
     failures++;
+    lastWatched = StorePosition.NONE;
     ErrorCode code = error.getErrorCode();
     boolean unreachable = code == ErrorCode.UNAVAILABLE || code == ErrorCode.DEADLINE_EXCEEDED;
     // A list also gets past a watch response that is too large, and renews an outdated auth token.
-    mustList |= error instanceof CompactedException || (failures > 1 && !unreachable);
+    mustList |= code == ErrorCode.OUT_OF_RANGE || (failures > 1 && !unreachable);
     LOG.warn("failed to list or watch prefix '{}', retrying: {}", prefix, error.toString());
     state.failed(error, isPermanent(error));
   }
 
   private void list() {
-    GetResponse page = readPage(rangeStart, 0);
-    long listRevision = page.getHeader().getRevision();
-    Map<ByteSequence, Optional<KeyValue>> changes = new HashMap<>();
-    entries.keySet().forEach(key -> changes.put(key, Optional.empty()));
-    while (true) {
-      List<KeyValue> kvs = page.getKvs();
-      for (KeyValue kv : kvs) {
-        if (isUnchanged(entries.get(kv.getKey()), kv)) {
-          changes.remove(kv.getKey());
-        } else {
-          changes.put(kv.getKey(), Optional.of(kv));
-        }
-      }
-      if (!page.isMore()) {
-        publish(listRevision, changes);
-        return;
-      }
-      page = readPage(kvs.get(kvs.size() - 1).getKey().concat(ZERO_BYTE), listRevision);
-    }
-  }
-
-  /** Compares more than the revision, because a restored cluster uses revisions again. */
-  private static boolean isUnchanged(@Nullable KeyValue cached, KeyValue listed) {
-    return cached != null
-        && cached.getModRevision() == listed.getModRevision()
-        && cached.getCreateRevision() == listed.getCreateRevision()
-        && cached.getVersion() == listed.getVersion()
-        && cached.getLease() == listed.getLease()
-        && cached.getValue().equals(listed.getValue());
-  }
-
-  /**
-   * Reads the first page if the revision is 0. The later pages are serializable, so that a
-   * partitioned member rejects them at once, and are retried, so that it cannot fail every list.
-   */
-  private GetResponse readPage(ByteSequence from, long listRevision) {
-    GetOption.Builder option =
-        GetOption.builder()
-            .withRange(rangeEnd)
-            .withRevision(listRevision)
-            .withSerializable(listRevision > 0);
-    int attempts = 0;
-    while (true) {
-      try {
-        return read(from, option.withLimit(pageSize).build());
-      } catch (RuntimeException e) {
-        EtcdException error = unwrap(e);
-        if (pageSize > 1 && mentions(error, "exceeds maximum size")) {
-          pageSize /= 2;
-        } else if (listRevision == 0
-            || mentions(error, "has been compacted")
-            || ++attempts == MAX_PAGE_ATTEMPTS) {
-          throw error;
-        } else {
-          state.await(() -> false, Backoff.after(attempts, MAX_BACKOFF));
-        }
-      }
-    }
-  }
-
-  private GetResponse read(ByteSequence from, GetOption option) {
-    if (!state.await(() -> readsInFlight.availablePermits() > 0, timeout)) {
-      throw timedOut("list");
-    }
-    CompletableFuture<GetResponse> response = client.getKVClient().get(from, option);
-    readsInFlight.acquireUninterruptibly();
-    var unused =
-        response.whenComplete(
-            (result, error) -> {
-              readsInFlight.release();
-              state.wakeUp();
-            });
-    if (!state.await(response::isDone, timeout)) {
-      throw timedOut("list");
-    }
-    return response.join();
+    PrefixReader.Listing listing = reader.list(entries);
+    sourceMemberId = listing.header().getMemberId();
+    publish(StorePosition.of(listing.header()), listing.changes());
   }
 
   /** Follows one stream. Returns if the stream must be replaced although nothing has failed. */
   private void watch() {
     WatchOption option =
         WatchOption.builder()
-            .withRange(rangeEnd)
-            .withRevision(revision + 1)
+            .withRange(reader.rangeEnd)
+            .withRevision(position.revision() + 1)
             .withRequireLeader(true)
             .withCreateNotify(true)
             .build();
     try (WatchSession session = new WatchSession(state::wakeUp)) {
-      session.open(client.getWatchClient(), rangeStart, option);
-      long memberRevision = 0;
+      session.open(client.getWatchClient(), reader.rangeStart, option);
+      boolean created = false;
       while (awaitBatch(session)) {
         WatchSession.Batch batch = session.takeBatch();
-        for (WatchResponse response : batch.responses()) {
-          memberRevision = response.getHeader().getRevision();
+        if (!batch.responses().isEmpty()) {
+          created = true;
+          verifyHeaders(batch.responses());
+          verifyEvents(batch.responses());
           state.recovered();
+          apply(batch.responses());
         }
-        apply(batch.responses());
         if (batch.error() != null) {
           throw unwrap(batch.error());
         }
@@ -202,14 +129,76 @@ final class Reflector implements Runnable {
           return;
         }
       }
-      if (memberRevision == 0) {
-        throw timedOut("watch");
+      // Later silence is no error: a member ignores progress requests before the start revision.
+      if (!created) {
+        throw timedOut("watch", timeout);
       }
-      // Silence is not an error: a member ignores progress requests until it has the start
-      // revision.
-      // A member that is still behind the cache may have been restored from a backup.
-      mustList = memberRevision < revision;
     }
+  }
+
+  /**
+   * A restored store may have overtaken the cache, so each new stream is verified, except one that
+   * replaces a silent stream of an idle store.
+   */
+  private void verifyHeaders(List<WatchResponse> responses) {
+    boolean mustVerify = false;
+    for (WatchResponse response : responses) {
+      Header header = response.getHeader();
+      // etcd's gRPC proxy omits the IDs from some responses.
+      if (header.getClusterId() != 0 && header.getClusterId() != position.clusterId()) {
+        throw diverged("it has another cluster ID");
+      }
+      if (header.getMemberId() == sourceMemberId && header.getRevision() < position.revision()) {
+        throw diverged("a member went back to revision " + header.getRevision());
+      }
+      StorePosition watched = StorePosition.of(header);
+      mustVerify |=
+          !watched.equals(lastWatched)
+              && (response.isCreatedNotify() || !position.isReachedBy(header));
+      lastWatched = watched;
+    }
+    if (mustVerify) {
+      reader.verify(entries, position);
+    }
+  }
+
+  /**
+   * Checks that the first event of each key follows from the cached key. Coalescing, which the
+   * cache cannot detect, also skips versions and deletes unknown keys, so the store decides on the
+   * first such key. Without coalescing, that one is conclusive.
+   */
+  private void verifyEvents(List<WatchResponse> responses) {
+    Set<ByteSequence> seen = new HashSet<>();
+    ByteSequence suspect = null;
+    for (WatchResponse response : responses) {
+      for (WatchEvent event : response.getEvents()) {
+        ByteSequence key = event.getKeyValue().getKey();
+        if (seen.add(key) && skipsEvents(event) && suspect == null) {
+          suspect = key;
+        }
+      }
+    }
+    if (suspect != null) {
+      reader.verifyKey(entries, position, suspect);
+    }
+  }
+
+  /** Returns whether puts are missing before the event, and throws if none could explain it. */
+  private boolean skipsEvents(WatchEvent event) {
+    KeyValue kv = event.getKeyValue();
+    KeyValue cached = entries.get(kv.getKey());
+    if (event.getEventType() == WatchEvent.EventType.DELETE) {
+      return cached == null;
+    }
+    boolean possible =
+        cached == null
+            ? kv.getCreateRevision() > position.revision()
+            : kv.getCreateRevision() == cached.getCreateRevision()
+                && kv.getVersion() > cached.getVersion();
+    if (!possible) {
+      throw diverged("the put at revision " + kv.getModRevision() + " contradicts the cache");
+    }
+    return cached != null && kv.getVersion() > cached.getVersion() + 1;
   }
 
   private boolean awaitBatch(WatchSession session) {
@@ -226,7 +215,7 @@ final class Reflector implements Runnable {
    */
   private void apply(List<WatchResponse> responses) {
     Map<ByteSequence, Optional<KeyValue>> changes = new HashMap<>();
-    long reached = revision;
+    long reached = position.revision();
     for (WatchResponse response : responses) {
       for (WatchEvent event : response.getEvents()) {
         KeyValue kv = event.getKeyValue();
@@ -237,46 +226,19 @@ final class Reflector implements Runnable {
       if (response.isProgressNotify()) {
         reached = Math.max(reached, response.getHeader().getRevision());
       }
+      if (response.getHeader().getRevision() >= reached) {
+        sourceMemberId = response.getHeader().getMemberId();
+      }
       if (!response.isCreatedNotify()) {
         failures = 0;
       }
     }
-    publish(reached, changes);
+    publish(position.advance(lastWatched.term(), reached), changes);
   }
 
-  private void publish(long newRevision, Map<ByteSequence, Optional<KeyValue>> changes) {
-    revision = newRevision;
+  private void publish(StorePosition newPosition, Map<ByteSequence, Optional<KeyValue>> changes) {
+    position = newPosition;
     entries = entries.with(changes);
-    state.publish(new Snapshot(revision, entries), changes.keySet());
-  }
-
-  private EtcdException timedOut(String request) {
-    return EtcdExceptionFactory.newEtcdException(
-        ErrorCode.DEADLINE_EXCEEDED,
-        "no response to a %s request within %d ms; check the endpoints and the cluster's health"
-            .formatted(request, timeout.toMillis()));
-  }
-
-  /** Finds the innermost status, because jetcd reports any failure to log in as UNAUTHENTICATED. */
-  private static EtcdException unwrap(Throwable error) {
-    Throwable innermost = error;
-    for (Throwable cause = error; cause != null; cause = cause.getCause()) {
-      if (cause instanceof StatusRuntimeException) {
-        innermost = cause;
-      }
-    }
-    return EtcdExceptionFactory.toEtcdException(innermost);
-  }
-
-  private static boolean isPermanent(EtcdException error) {
-    return switch (error.getErrorCode()) {
-      case PERMISSION_DENIED, FAILED_PRECONDITION, UNIMPLEMENTED -> true;
-      case INVALID_ARGUMENT -> !mentions(error, "revision of auth store is old");
-      default -> false;
-    };
-  }
-
-  private static boolean mentions(EtcdException error, String text) {
-    return String.valueOf(error.getMessage()).contains(text);
+    state.publish(new Snapshot(position.revision(), entries), changes.keySet());
   }
 }

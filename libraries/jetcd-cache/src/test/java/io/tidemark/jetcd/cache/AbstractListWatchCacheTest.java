@@ -82,7 +82,8 @@ abstract class AbstractListWatchCacheTest {
     assertMatchesStore(cache.snapshot());
     checked.complete(null);
     awaitRevision(cache, listed + 1);
-    assertEquals(3, calls.count("Range"));
+    // Three pages, and two reads each to verify the list and the new watch.
+    assertEquals(7, calls.count("Range"));
     assertMatchesStore(cache.snapshot());
   }
 
@@ -95,7 +96,8 @@ abstract class AbstractListWatchCacheTest {
 
     assertEquals(first + 1, cache.snapshot().revision());
     assertEquals(keys("b", "c", "d", "e"), cache.snapshot().entries().keySet());
-    assertEquals(4, calls.count("Range"));
+    awaitRevision(cache, putAll("f"));
+    assertEquals(List.of(2, 8), List.of(calls.lists.get(), calls.count("Range")));
   }
 
   @Test
@@ -167,12 +169,12 @@ abstract class AbstractListWatchCacheTest {
   @Test
   void followsTheRevisionWhileItsKeysDoNotChange() {
     ListWatchCache cache = start(builder().timeout(Duration.ofMillis(500)));
-    int lists = calls.count("Range");
+    int lists = calls.lists.get();
 
     awaitTrue("a replaced stream, since the store is idle", () -> calls.count("Watch") >= 2);
     awaitRevision(cache, put("/other", "v"));
 
-    assertEquals(lists, calls.count("Range"));
+    assertEquals(lists, calls.lists.get());
     cache.close();
     awaitTrue("the end of all streams", () -> calls.openCalls.get() == 0);
   }
@@ -199,7 +201,7 @@ abstract class AbstractListWatchCacheTest {
 
     awaitRevision(cache, last);
     assertMatchesStore(cache.snapshot());
-    assertEquals(List.of(1, 2), List.of(calls.count("Range"), calls.count("Watch")));
+    assertEquals(List.of(1, 2), List.of(calls.lists.get(), calls.count("Watch")));
   }
 
   @Test
@@ -210,11 +212,14 @@ abstract class AbstractListWatchCacheTest {
     ClientBuilder builder = ListWatchCache.withCoalescing(Client.builder().endpoints(endpoints));
 
     ListWatchCache cache =
-        start(ListWatchCache.builder(connect(builder.interceptor(calls)), PREFIX));
+        start(
+            ListWatchCache.builder(connect(builder.interceptor(calls)), PREFIX)
+                .timeout(Duration.ofMinutes(1)));
 
     awaitRevision(cache, listed + 5);
     assertMatchesStore(cache.snapshot());
     awaitTrue("the event count", () -> calls.events.get() == (supportsCoalescing() ? 2 : 5));
+    assertEquals(1, calls.lists.get());
   }
 
   @Test
@@ -327,7 +332,8 @@ abstract class AbstractListWatchCacheTest {
   }
 
   private ListWatchCache.Builder builder() {
-    return ListWatchCache.builder(connect(Client.builder().interceptor(calls)), PREFIX);
+    return ListWatchCache.builder(connect(Client.builder().interceptor(calls)), PREFIX)
+        .timeout(Duration.ofMinutes(1));
   }
 
   private ListWatchCache build(ListWatchCache.Builder builder) {

@@ -1,5 +1,6 @@
 package io.tidemark.jetcd.cache;
 
+import io.etcd.jetcd.api.RangeRequest;
 import io.etcd.jetcd.api.WatchResponse;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -11,12 +12,22 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Observes the calls of a client, and lets a test change the store just before a chosen call. */
 final class CallRecorder implements ClientInterceptor {
+  /** Counts the first pages of lists, which are the only reads without a revision. */
+  final AtomicInteger lists = new AtomicInteger();
+
+  /** New calls wait for this future. */
+  volatile CompletableFuture<Void> gate = CompletableFuture.completedFuture(null);
+
+  /** By method, a channel to use instead of the client's. */
+  final Map<String, Channel> routes = new ConcurrentHashMap<>();
+
   final AtomicInteger events = new AtomicInteger();
   final AtomicInteger openCalls = new AtomicInteger();
   final AtomicLong watchedMemberId = new AtomicLong();
@@ -37,7 +48,17 @@ final class CallRecorder implements ClientInterceptor {
       MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
     String name = String.valueOf(method.getBareMethodName());
     actions.getOrDefault(name + counts.merge(name, 1, Integer::sum), () -> {}).run();
-    return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
+    CacheTestSupport.join(gate);
+    return new SimpleForwardingClientCall<>(
+        routes.getOrDefault(name, next).newCall(method, options)) {
+      @Override
+      public void sendMessage(Q message) {
+        if (message instanceof RangeRequest range && range.getRevision() == 0) {
+          lists.incrementAndGet();
+        }
+        super.sendMessage(message);
+      }
+
       @Override
       public void start(ClientCall.Listener<R> listener, Metadata headers) {
         openCalls.incrementAndGet();

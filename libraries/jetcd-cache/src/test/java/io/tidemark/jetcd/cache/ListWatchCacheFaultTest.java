@@ -17,6 +17,8 @@ import io.etcd.jetcd.KeyValue;
 import io.etcd.jetcd.op.Op;
 import io.etcd.jetcd.options.DeleteOption;
 import io.etcd.jetcd.options.PutOption;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
 import io.tidemark.jetcd.cache.ListWatchCache.Snapshot;
 import io.tidemark.testkit.TidemarkCluster;
 import io.tidemark.testkit.TidemarkMember;
@@ -97,7 +99,7 @@ class ListWatchCacheFaultTest {
     cluster.isolate(watched);
 
     awaitRevision(cache, put(cluster.awaitLeaderOtherThan(watched), "a"));
-    assertEquals(1, calls.count("Range"));
+    assertEquals(1, calls.lists.get());
   }
 
   @Test
@@ -140,6 +142,40 @@ class ListWatchCacheFaultTest {
     awaitTrue("a list", () -> cache.snapshot().revision() == revision);
     assertEquals(Set.of(bytes("/p/new")), cache.snapshot().entries().keySet());
     awaitTrue("a watch", () -> cache.lastError().isEmpty());
+  }
+
+  @Test
+  @Tag("long")
+  void waitsForALaggingFollowerWithoutListing() {
+    TidemarkCluster cluster =
+        TidemarkCluster.builder()
+            .withNodes(3)
+            .withAdditionalArgs("--election-timeout=10000")
+            .start();
+    resources.push(cluster);
+    TidemarkMember leader = cluster.awaitLeader();
+    TidemarkMember follower = cluster.member((leader.index() + 1) % 3);
+    put(follower, "a");
+    ManagedChannel toFollower =
+        ManagedChannelBuilder.forTarget("dns:///" + follower.clientEndpoint().getAuthority())
+            .usePlaintext()
+            .build();
+    resources.push(toFollower::shutdownNow);
+    CallRecorder calls = new CallRecorder();
+    calls.routes.put("Watch", toFollower);
+    cluster.isolate(follower);
+    long listed = put(leader, "b");
+    ListWatchCache cache =
+        start(connect(List.of(leader.clientEndpoint()), calls), Duration.ofSeconds(1));
+    int lists = calls.lists.get();
+
+    assertEquals(follower, watchedMember(cluster, calls));
+    awaitTrue("more streams", () -> calls.count("Watch") >= 3);
+    assertEquals(listed, cache.snapshot().revision());
+    cluster.heal();
+
+    awaitRevision(cache, put(leader, "c"));
+    assertEquals(lists, calls.lists.get());
   }
 
   /** Each fault hits the leader. A cache that knows only that member misses the later writes. */
