@@ -1,12 +1,19 @@
 package io.tidemark.spring;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.etcd.jetcd.Client;
+import io.etcd.jetcd.common.exception.ErrorCode;
+import io.etcd.jetcd.common.exception.EtcdException;
 import io.tidemark.jetcd.cache.ListWatchCache;
-import java.util.ArrayList;
-import java.util.List;
+import io.tidemark.spring.EtcdPropertySource.Content;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,25 +24,29 @@ import org.springframework.context.SmartLifecycle;
  * Watches the imported prefixes while the application runs. After a change it updates the
  * environment and the affected beans, and publishes an {@link EtcdConfigChangedEvent}.
  *
+ * <p>The caches of the prefixes advance independently, so they only tell that something has
+ * changed. The properties come from one read of all prefixes.
+ *
  * <p>It has its own client, because the application may replace the {@code Client} bean with one
  * for another namespace or cluster. Thread-safe.
  */
 final class EtcdConfigRefresher implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(EtcdConfigRefresher.class);
 
+  /** Bounds how long a frozen member can hold a watch. */
+  private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(4);
+
   private final ConfigurableApplicationContext context;
   private final EtcdProperties properties;
 
-  /**
-   * Also the lock that serializes the refreshes of all prefixes, which may affect the same bean.
-   */
+  /** Also the lock that keeps the threads from before and after a restart apart. */
   private final PropertiesBeanUpdater updater;
 
-  @GuardedBy("this")
-  private final List<ListWatchCache> caches = new ArrayList<>();
+  /** What the beans reflect. Only the first start and the holder of the updater's lock write it. */
+  private volatile Map<EtcdConfigResource, Content> applied = Map.of();
 
   @GuardedBy("this")
-  private @Nullable Client client;
+  private @Nullable RefreshLoop loop;
 
   EtcdConfigRefresher(ConfigurableApplicationContext context, EtcdProperties properties) {
     this.context = context;
@@ -45,46 +56,119 @@ final class EtcdConfigRefresher implements SmartLifecycle {
 
   @Override
   public synchronized void start() {
-    for (EtcdPropertySource source : EtcdPropertySource.allOf(context.getEnvironment())) {
-      if (client == null) {
-        client = properties.clientBuilder().build();
-      }
-      ListWatchCache cache = ListWatchCache.builder(client, source.resource().prefix()).build();
-      caches.add(cache);
-      AtomicReference<EtcdPropertySource> applied = new AtomicReference<>(source);
-      cache.addListener(
-          keys -> {
-            EtcdPropertySource next = new EtcdPropertySource(source.resource(), cache.snapshot());
-            refresh(next, next.difference(applied.getAndSet(next)));
-          });
+    if (applied.isEmpty()) {
+      applied =
+          EtcdPropertySource.allOf(context.getEnvironment()).stream()
+              .collect(Collectors.toMap(EtcdPropertySource::resource, EtcdPropertySource::content));
+      EtcdPropertySource.replaceAll(context.getEnvironment(), applied);
+    }
+    if (loop == null && !applied.isEmpty()) {
+      loop = new RefreshLoop();
+      Thread thread = new Thread(loop, "etcd-config-refresh");
+      thread.setDaemon(true);
+      thread.start();
     }
   }
 
-  private void refresh(EtcdPropertySource next, Set<String> names) {
-    if (names.isEmpty()) {
-      return;
+  private void apply(Map<EtcdConfigResource, Content> next) {
+    Set<String> names = new HashSet<>();
+    next.forEach((resource, content) -> names.addAll(changedNames(resource, content)));
+    applied = next;
+    if (!names.isEmpty()) {
+      long revision = next.values().stream().mapToLong(Content::revision).max().orElseThrow();
+      LOG.info("properties {} changed at revision {}", names, revision);
+      updater.update(names, () -> EtcdPropertySource.switchAll(context.getEnvironment(), next));
+      context.publishEvent(new EtcdConfigChangedEvent(Set.copyOf(names), revision));
     }
-    synchronized (updater) {
-      LOG.info(
-          "properties {} of {} changed at revision {}", names, next.getName(), next.revision());
-      updater.update(
-          names, () -> context.getEnvironment().getPropertySources().replace(next.getName(), next));
-      context.publishEvent(new EtcdConfigChangedEvent(names, next.revision()));
-    }
+  }
+
+  private Set<String> changedNames(EtcdConfigResource resource, Content content) {
+    return content.difference(applied.getOrDefault(resource, Content.UNREAD));
   }
 
   @Override
   public synchronized void stop() {
-    caches.forEach(ListWatchCache::close);
-    caches.clear();
-    if (client != null) {
-      client.close();
-      client = null;
+    if (loop != null) {
+      loop.close();
+      loop = null;
     }
   }
 
   @Override
   public synchronized boolean isRunning() {
-    return client != null;
+    return loop != null;
+  }
+
+  /**
+   * Compares the caches with the applied properties after each change, and once per second. The
+   * latter retries a failed read, and undoes a change that was reverted before its cache saw it.
+   */
+  private final class RefreshLoop implements Runnable {
+    private final EtcdConfigReader reader = new EtcdConfigReader(properties);
+    private final Map<EtcdConfigResource, ListWatchCache> caches = new HashMap<>();
+    private final Semaphore wakeUps = new Semaphore(0);
+
+    RefreshLoop() {
+      for (EtcdConfigResource resource : applied.keySet()) {
+        ListWatchCache cache =
+            ListWatchCache.builder(reader.client(), resource.prefix())
+                .timeout(WATCH_TIMEOUT)
+                .build();
+        cache.addListener(keys -> wakeUps.release());
+        caches.put(resource, cache);
+      }
+    }
+
+    @Override
+    public void run() {
+      while (!reader.isClosed()) {
+        try {
+          if (wakeUps.tryAcquire(1, TimeUnit.SECONDS)) {
+            wakeUps.drainPermits();
+          }
+          if (caches.entrySet().stream().anyMatch(e -> mayHaveChanged(e.getKey(), e.getValue()))) {
+            refresh();
+          }
+        } catch (InterruptedException e) {
+          LOG.debug("ignoring an interrupt, because only stop() ends the refresh", e);
+        } catch (Throwable e) {
+          if (!reader.isClosed()) {
+            LOG.error("a refresh or its listener failed", e);
+          }
+        }
+      }
+    }
+
+    /** A watch that times out tells nothing, and its replacement may reach the same member. */
+    private boolean mayHaveChanged(EtcdConfigResource resource, ListWatchCache cache) {
+      if (cache.lastError().orElse(null) instanceof EtcdException error
+          && error.getErrorCode() == ErrorCode.DEADLINE_EXCEEDED) {
+        return true;
+      }
+      ListWatchCache.Snapshot snapshot = cache.snapshot();
+      Content cached = Content.of(resource, snapshot.revision(), snapshot.entries().values());
+      return cached.revision() > 0 && !changedNames(resource, cached).isEmpty();
+    }
+
+    private void refresh() throws InterruptedException {
+      try {
+        Map<EtcdConfigResource, Content> next = reader.read(applied);
+        synchronized (updater) {
+          if (!reader.isClosed()) {
+            apply(next);
+          }
+        }
+      } catch (ExecutionException e) {
+        if (!reader.isClosed()) {
+          LOG.warn("failed to read {}, retrying: {}", caches.keySet(), e.getMessage());
+        }
+      }
+    }
+
+    void close() {
+      caches.values().forEach(ListWatchCache::close);
+      reader.close();
+      wakeUps.release();
+    }
   }
 }

@@ -2,6 +2,7 @@ package io.tidemark.spring;
 
 import io.etcd.jetcd.ByteSequence;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.config.ConfigDataResource;
 
@@ -25,6 +26,11 @@ final class EtcdConfigResource extends ConfigDataResource {
 
   EtcdProperties properties() {
     return properties;
+  }
+
+  boolean hasSameEndpointsAndUser(EtcdConfigResource other) {
+    return properties.endpoints().equals(other.properties.endpoints())
+        && Objects.equals(properties.user(), other.properties.user());
   }
 
   /** Returns whether the application may start while the prefix cannot be read. */

@@ -58,12 +58,12 @@ class StarterTest {
     client.close();
   }
 
-  private static ByteSequence bytes(String text) {
+  static ByteSequence bytes(String text) {
     return ByteSequence.from(text, StandardCharsets.UTF_8);
   }
 
   /** Writes keys and values, given in turns, in one transaction, and returns its revision. */
-  private static long put(Client client, String... pairs) {
+  static long put(Client client, String... pairs) {
     Op[] puts = new Op[pairs.length / 2];
     Arrays.setAll(
         puts, i -> Op.put(bytes(pairs[2 * i]), bytes(pairs[2 * i + 1]), PutOption.DEFAULT));
@@ -313,11 +313,12 @@ class StarterTest {
         assertFails(
             "invalid user ID or password",
             () -> runWith.apply(login.replace("secret", "wrong") + "etcd:/app/"));
-        try (var context = runWith.apply(login + "etcd:/app/")) {
+        try (var context = runWith.apply(login + "etcd:/app/,optional:etcd:/other/,etcd:/team/")) {
           assertEquals(Health.up().build(), health(context));
-          put(root, "/app/pool/max-size", "5");
+          put(root, "/app/pool/max-size", "5", "/other/denied", "1", "/team/pool/name", "n");
           assertEquals(
-              Set.of("pool.max-size"), context.getBean(TestApplication.class).nextEvent().names());
+              Set.of("pool.max-size", "pool.name"),
+              context.getBean(TestApplication.class).nextEvent().names());
         }
       }
     }
@@ -330,6 +331,8 @@ class StarterTest {
       auth.userGrantRole(name, name).join();
     }
     auth.roleGrantPermission(bytes("app"), bytes("/app/"), bytes("/app0"), Permission.Type.READ)
+        .join();
+    auth.roleGrantPermission(bytes("app"), bytes("/team/"), bytes("/team0"), Permission.Type.READ)
         .join();
     auth.authEnable().join();
   }
