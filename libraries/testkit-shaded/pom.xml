@@ -73,6 +73,7 @@
                     <include>com/**</include>
                     <include>io/**</include>
                     <include>org/**</include>
+                    <include>ratis-version.properties</include>
                     <include>META-INF/NOTICE*</include>
                     <include>META-INF/maven/org.apache.ratis/*/pom.properties</include>
                     <include>META-INF/services/*</include>
@@ -80,6 +81,8 @@
                   </includes>
                   <excludes>
                     <exclude>org/jspecify/**</exclude>
+                    <!-- If SLF4J has no backend, Netty would fall back to the project's Log4j. -->
+                    <exclude>io/netty/util/internal/logging/Log4J*</exclude>
                     <exclude>META-INF/services/reactor.*</exclude>
                     <exclude>META-INF/services/java.security.Provider</exclude>
                   </excludes>
@@ -138,6 +141,12 @@
                   <!-- RatisVersion must read these files of the shaded Ratis, and not of the user's. -->
                   <pattern>META-INF/maven/org.apache.ratis/</pattern>
                   <shadedPattern>META-INF/io.tidemark.shaded/ratis/</shadedPattern>
+                  <rawString>true</rawString>
+                </relocation>
+                <relocation>
+                  <!-- Without this file, Ratis logs a warning at each start. -->
+                  <pattern>^ratis-version.properties$</pattern>
+                  <shadedPattern>META-INF/io.tidemark.shaded/ratis/version.properties</shadedPattern>
                   <rawString>true</rawString>
                 </relocation>
               </relocations>

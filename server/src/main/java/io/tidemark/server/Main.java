@@ -8,6 +8,7 @@ import io.tidemark.clusterconfig.model.MemberLimits;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.concurrent.ThreadCounts;
+import io.tidemark.common.concurrent.UncaughtExceptionLogger;
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.common.failpoint.FailpointServer;
 import io.tidemark.common.memory.MemoryBudget;
@@ -51,7 +52,6 @@ public final class Main {
           .getBytes(StandardCharsets.UTF_8);
 
   private static final String READY_MESSAGE = "ready to serve client requests";
-  private static final String UNCAUGHT_MESSAGE = "uncaught exception";
 
   /** The exit status for a failpoint's {@code panic} action; the same as for a Go panic in etcd. */
   private static final int EXIT_PANIC = 2;
@@ -153,16 +153,7 @@ public final class Main {
       }
       Logger log = LoggerFactory.getLogger(Main.class);
       LoggingConfigurator.onOutOfMemory(Main::haltOnOutOfMemory);
-      Thread.setDefaultUncaughtExceptionHandler(
-          (thread, cause) -> {
-            // Lets OutOfMemoryFilter see the exception and halt the JVM if the heap is exhausted.
-            // The fluent call below allocates, so it might fail before it reaches the filter.
-            log.trace(UNCAUGHT_MESSAGE, cause);
-            log.atError()
-                .addKeyValue("thread", thread.getName())
-                .setCause(cause)
-                .log(UNCAUGHT_MESSAGE);
-          });
+      Thread.setDefaultUncaughtExceptionHandler(UncaughtExceptionLogger.INSTANCE);
       valid.warnings().forEach(log::warn);
       MemberLimits configured = valid.config().limits();
       MemberLimits limits =

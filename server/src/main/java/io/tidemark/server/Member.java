@@ -13,8 +13,10 @@ import io.tidemark.member.RaftMember;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.datadir.StorageOpener;
 import io.tidemark.member.status.RaftStatus;
+import io.tidemark.mvcc.rocksdb.RocksDbLibrary;
 import io.tidemark.raftcore.ratis.workaround.RatisVersion;
 import io.tidemark.server.audit.AuditLogWriter;
+import io.tidemark.server.logging.JulBridge;
 import io.tidemark.server.metrics.Scrape;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.ReadExecutors;
@@ -112,6 +114,7 @@ public final class Member implements AutoCloseable {
             ? CallTracer.DISABLED
             : resources.add("tracer", new OpenTelemetryTracer(tracing));
 
+    RocksDbLibrary.load(config.dataDir()); // RocksDB would leave a copy in java.io.tmpdir
     RaftMemberConfig raftConfig =
         MemberBootstrap.resolve(config, configured, options.environment());
     this.raft = RaftMember.start(raftConfig, options.environment(), termination, metrics);
@@ -178,6 +181,7 @@ public final class Member implements AutoCloseable {
    * @throws IllegalStateException if the class path has an unsupported version of Ratis
    */
   public static Member start(MemberConfig config, EmbeddingOptions options) throws IOException {
+    JulBridge.installEmbedded();
     return start(config, options, false);
   }
 

@@ -9,7 +9,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Creates the threads of a member. They are daemon threads, so that they do not keep the JVM of an
- * embedding application alive. Thread-safe.
+ * embedding application alive, and their uncaught exceptions are logged instead of reaching its
+ * handler. Thread-safe.
  */
 public final class DaemonThreads {
   private DaemonThreads() {}
@@ -18,6 +19,9 @@ public final class DaemonThreads {
   public static Thread create(String name, Runnable task) {
     Thread thread = new Thread(task, name);
     thread.setDaemon(true);
+    // A lambda, so that creating a thread does not initialize SLF4J.
+    thread.setUncaughtExceptionHandler(
+        (failed, cause) -> UncaughtExceptionLogger.INSTANCE.uncaughtException(failed, cause));
     return thread;
   }
 

@@ -24,8 +24,12 @@ public final class ResourceCloser {
     return resource;
   }
 
-  /** Closes all registered resources and blocks until they are closed. Idempotent. */
+  /**
+   * Closes all registered resources and blocks until they are closed, even if the calling thread
+   * has been interrupted; it then stays interrupted. Idempotent.
+   */
   public void closeAll() {
+    boolean interrupted = Thread.interrupted();
     for (Resource resource = pollNext(); resource != null; resource = pollNext()) {
       try {
         resource.closeable().close();
@@ -35,6 +39,9 @@ public final class ResourceCloser {
             .setCause(e)
             .log("failed to close a component");
       }
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
     }
   }
 

@@ -57,6 +57,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
   private final PeerCompression compression;
   private final EventLoopGroup eventLoop;
   private final ExecutorService blockingExecutor;
+  private final Server grpcServer;
 
   // Ratis builds the server before the division that the handlers need, and starts it afterwards.
   private final MutableHandlerRegistry services = new MutableHandlerRegistry();
@@ -71,6 +72,11 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     this.compression = new PeerCompression(group);
     this.eventLoop = PeerTransport.newEventLoops("tidemark-" + id + "-peer-io", 1);
     this.blockingExecutor = DaemonThreads.cachedPool("tidemark-" + id + "-peer");
+    this.grpcServer = newServer();
+  }
+
+  Server grpcServer() {
+    return grpcServer;
   }
 
   /** Returns the executor of the calls that may block. */
@@ -112,7 +118,10 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
             .findFirst()
             .orElseThrow();
     unstarted.shutdown();
+    return ratisBuilder;
+  }
 
+  private Server newServer() {
     NettyServerBuilder builder = NettyServerBuilder.forAddress(address(urls.get(0)));
     urls.stream().skip(1).forEach(url -> builder.addListenAddress(address(url)));
     if (unix) {
@@ -129,7 +138,8 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
         .decompressorRegistry(DecompressorRegistry.emptyInstance().with(compression, false))
         .fallbackHandlerRegistry(TimelineHeader.ignoringSuffix(services))
         .directExecutor() // only looks up the method
-        .callExecutor(this::executorOf);
+        .callExecutor(this::executorOf)
+        .build();
   }
 
   private <Q, R> Executor executorOf(ServerCall<Q, R> call, Metadata metadata) {
@@ -139,6 +149,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
   /** Shuts down the threads gracefully. Ratis has closed the server, but calls may be finishing. */
   @Override
   public void close() {
+    grpcServer.shutdown(); // in case Ratis has never started
     PeerTransport.shutDown(eventLoop);
     blockingExecutor.shutdown();
   }

@@ -3,6 +3,7 @@ package io.tidemark.raftcore.ratis;
 import com.google.common.base.Suppliers;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
+import io.grpc.Server;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.tidemark.common.concurrent.DaemonThreads;
@@ -87,7 +88,6 @@ import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageDirectory;
-import org.apache.ratis.util.ExitUtils;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -117,6 +117,7 @@ public final class RatisNode {
   private final AppliedPositionFile appliedPositionFile;
   private final LogAppenderRegistry appenders;
   private final PeerServer peerServer;
+  private final RatisThreadGroup threads;
   private final RaftServer server;
   private final RaftServer.Division division;
   private final DivisionLog log;
@@ -150,7 +151,6 @@ public final class RatisNode {
       PeerMetrics peerMetrics,
       SnapshotMetrics snapshotMetrics)
       throws IOException {
-    ExitUtils.disableSystemExit(); // an embedded member must never exit the JVM
     this.config = config;
     this.id = peerId(config.memberId());
     this.group = group(config.clusterId());
@@ -179,7 +179,8 @@ public final class RatisNode {
     this.appliedPositionFile = new AppliedPositionFile(config.directory());
     this.appenders = new LogAppenderRegistry(peerMetrics, leaderHistory);
     this.peerServer = new PeerServer(id, config, transport, peerMetrics.connectionQuota());
-    this.server = buildServer();
+    this.threads = new RatisThreadGroup(id);
+    this.server = threads.call(this::buildServer);
     this.division = division(RaftGroupId.valueOf(group));
 
     this.log = new DivisionLog(division, snapshots, groupDirectory);
@@ -272,7 +273,7 @@ public final class RatisNode {
     peerServer.setServices(service, others);
     AppendResponseExecutor.install(division, service.responseExecutor(peerServer.eventLoop()));
 
-    log.open(server::start);
+    log.open(() -> threads.start(server));
     truncationGuard.install();
     appendEntries.onStarted();
     Runnable insertChannel =
@@ -329,6 +330,7 @@ public final class RatisNode {
         TidemarkRpcFactory.HEARTBEAT_INTERVAL_KEY, config.heartbeatInterval(), Duration.class);
     parameters.put(
         TidemarkRpcFactory.CHANNELS_KEY, this::openChannel, RaftTransport.ChannelFactory.class);
+    parameters.put(TidemarkRpcFactory.SERVER_KEY, peerServer.grpcServer(), Server.class);
     GrpcConfigKeys.Server.setServicesCustomizer(parameters, peerServer);
     try {
       return RaftServer.newBuilder()
@@ -337,6 +339,7 @@ public final class RatisNode {
           .setStateMachine(stateMachine)
           .setProperties(RatisProperties.of(config, storageDirectory(config.directory())))
           .setParameters(parameters)
+          .setThreadGroup(threads)
           .setOption(RaftStorage.StartupOption.RECOVER)
           .build();
     } catch (IOException | RuntimeException e) {

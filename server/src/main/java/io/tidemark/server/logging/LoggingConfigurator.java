@@ -23,10 +23,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.logging.Handler;
-import java.util.logging.LogManager;
-import java.util.logging.LogRecord;
-import java.util.logging.SimpleFormatter;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -85,7 +81,7 @@ public final class LoggingConfigurator {
     limiter.addFilter(new RatisNotReadyFilter());
     limiter.start();
     context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).addAppender(limiter);
-    forwardJavaLogging();
+    JulBridge.installStandalone();
     queues.add(stderr);
     appenders = new Appenders(limiter, stderr, queues);
   }
@@ -224,32 +220,5 @@ public final class LoggingConfigurator {
     plain.setPattern("%d{ISO8601}\t%level\t%logger{0}\t%msg\t%kvp%n%ex");
     plain.start();
     return plain;
-  }
-
-  /** Forwards java.util.logging, which gRPC and its copy shaded into Ratis use, to SLF4J. */
-  private static void forwardJavaLogging() {
-    LogManager.getLogManager().reset();
-    java.util.logging.Logger root = java.util.logging.Logger.getLogger("");
-    root.setLevel(java.util.logging.Level.WARNING);
-    root.addHandler(new JulBridgeHandler());
-  }
-
-  private static final class JulBridgeHandler extends Handler {
-    @Override
-    public void publish(LogRecord entry) {
-      org.slf4j.Logger log = LoggerFactory.getLogger(String.valueOf(entry.getLoggerName()));
-      String message = new SimpleFormatter().formatMessage(entry);
-      if (entry.getLevel().intValue() >= java.util.logging.Level.SEVERE.intValue()) {
-        log.error(message, entry.getThrown());
-      } else {
-        log.warn(message, entry.getThrown());
-      }
-    }
-
-    @Override
-    public void flush() {}
-
-    @Override
-    public void close() {}
   }
 }

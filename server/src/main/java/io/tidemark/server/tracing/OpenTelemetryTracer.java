@@ -20,6 +20,7 @@ import io.opentelemetry.sdk.trace.export.SpanExporter;
 import io.opentelemetry.sdk.trace.samplers.Sampler;
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.clusterconfig.model.TracingConfig;
+import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.server.rpc.CallStage;
 import io.tidemark.server.rpc.CallTracer;
 import java.util.Objects;
@@ -63,8 +64,12 @@ public final class OpenTelemetryTracer implements CallTracer, AutoCloseable {
     if (!config.instanceId().isEmpty()) {
       resource.put("service.instance.id", config.instanceId());
     }
+    // The executor logs failed exports, and JulBridge recognizes it by its name.
     SpanExporter exporter =
-        OtlpGrpcSpanExporter.builder().setEndpoint("http://" + config.address()).build();
+        OtlpGrpcSpanExporter.builder()
+            .setEndpoint("http://" + config.address())
+            .setExecutorService(DaemonThreads.cachedPool("tidemark-tracing"))
+            .build();
     this.provider =
         SdkTracerProvider.builder()
             .setResource(resource.build())

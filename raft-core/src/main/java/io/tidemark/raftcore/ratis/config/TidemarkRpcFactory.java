@@ -1,54 +1,63 @@
 package io.tidemark.raftcore.ratis.config;
 
+import io.grpc.Server;
 import io.tidemark.raftcore.ratis.replication.InlineLogAppender;
 import io.tidemark.raftcore.ratis.replication.LogAppenderRegistry;
 import io.tidemark.raftcore.ratis.transport.RaftTransport;
 import io.tidemark.raftcore.ratis.workaround.FollowerProgressFix;
 import io.tidemark.raftcore.snapshot.SnapshotPins;
 import java.time.Duration;
-import java.util.Objects;
 import org.apache.ratis.conf.Parameters;
-import org.apache.ratis.grpc.GrpcFactory;
+import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.server.GrpcServices;
+import org.apache.ratis.grpc.server.GrpcServicesImpl;
+import org.apache.ratis.rpc.RpcType;
+import org.apache.ratis.rpc.SupportedRpcType;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.ServerFactory;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 
 /**
  * A Ratis gRPC factory that creates an {@link InlineLogAppender} for each follower and registers it
- * with the {@link LogAppenderRegistry}, and wraps the server in a {@link RaftTransport}.
+ * with the {@link LogAppenderRegistry}, and wraps the server in a {@link RaftTransport}. It does
+ * not extend Ratis's {@code GrpcFactory}, which sets a system property.
  */
-public final class TidemarkRpcFactory extends GrpcFactory {
+public final class TidemarkRpcFactory implements ServerFactory {
+  public static final String SERVER_KEY = "tidemark.peer.server";
   public static final String APPENDERS_KEY = "tidemark.leader.appenders";
   public static final String CHANNELS_KEY = "tidemark.peer.channels";
   public static final String SNAPSHOT_PINS_KEY = "tidemark.snapshot.deliveries";
   public static final String HEARTBEAT_INTERVAL_KEY = "tidemark.heartbeat.interval";
 
+  private final Server peerServer;
+  private final GrpcServices.Customizer customizer;
   private final RaftTransport.ChannelFactory channels;
   private final LogAppenderRegistry appenders;
   private final SnapshotPins snapshotPins;
   private final Duration heartbeatInterval;
 
   TidemarkRpcFactory(Parameters parameters) {
-    super(parameters);
-    this.channels =
-        Objects.requireNonNull(
-            parameters.get(CHANNELS_KEY, RaftTransport.ChannelFactory.class), CHANNELS_KEY);
-    this.appenders =
-        Objects.requireNonNull(
-            parameters.get(APPENDERS_KEY, LogAppenderRegistry.class), APPENDERS_KEY);
-    this.snapshotPins =
-        Objects.requireNonNull(
-            parameters.get(SNAPSHOT_PINS_KEY, SnapshotPins.class), SNAPSHOT_PINS_KEY);
-    this.heartbeatInterval =
-        Objects.requireNonNull(
-            parameters.get(HEARTBEAT_INTERVAL_KEY, Duration.class), HEARTBEAT_INTERVAL_KEY);
+    this.peerServer = parameters.getNonNull(SERVER_KEY, Server.class);
+    this.customizer = GrpcConfigKeys.Server.servicesCustomizer(parameters);
+    this.channels = parameters.getNonNull(CHANNELS_KEY, RaftTransport.ChannelFactory.class);
+    this.appenders = parameters.getNonNull(APPENDERS_KEY, LogAppenderRegistry.class);
+    this.snapshotPins = parameters.getNonNull(SNAPSHOT_PINS_KEY, SnapshotPins.class);
+    this.heartbeatInterval = parameters.getNonNull(HEARTBEAT_INTERVAL_KEY, Duration.class);
+  }
+
+  @Override
+  public RpcType getRpcType() {
+    return SupportedRpcType.GRPC;
   }
 
   @Override
   public GrpcServices newRaftServerRpc(RaftServer server) {
-    return new RaftTransport(super.newRaftServerRpc(server), channels);
+    return new RaftTransport(
+        peerServer,
+        GrpcServicesImpl.newBuilder().setServer(server).setCustomizer(customizer).build(),
+        channels);
   }
 
   @Override

@@ -1,13 +1,16 @@
 package io.tidemark.raftcore.ratis.transport;
 
 import io.grpc.ManagedChannel;
+import io.grpc.Server;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.grpc.server.GrpcServices;
+import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -25,15 +28,16 @@ import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * The RPC layer that Ratis sees: the server of Ratis's gRPC transport, with this member's own
- * channels for outgoing calls. Ratis's channels offer no way to choose TLS for each peer, to follow
- * a member update, or to set a socket option. Thread-safe.
+ * The RPC layer that Ratis sees: this member's own server and channels. Ratis's server exits the
+ * JVM if it cannot bind its port. Ratis's channels offer no way to choose TLS for each peer, to
+ * follow a member update, or to set a socket option. Thread-safe.
  */
 public final class RaftTransport implements GrpcServices {
   /** Ratis's default for {@code raft.server.rpc.request.timeout}. */
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
 
-  private final GrpcServices server;
+  private final Server server;
+  private final GrpcServicesImpl ratisServices;
   private final ChannelFactory channelFactory;
   private final Map<RaftPeerId, Channels> peers = new ConcurrentHashMap<>();
 
@@ -54,9 +58,16 @@ public final class RaftTransport implements GrpcServices {
     ManagedChannel open(String peerId);
   }
 
-  /** Wraps Ratis's server. */
-  public RaftTransport(GrpcServices server, ChannelFactory channelFactory) {
+  /**
+   * Wraps the server of the peer port.
+   *
+   * @param ratisServices provides the Raft service to that server; closed with it, but never
+   *     started
+   */
+  public RaftTransport(
+      Server server, GrpcServicesImpl ratisServices, ChannelFactory channelFactory) {
     this.server = server;
+    this.ratisServices = ratisServices;
     this.channelFactory = channelFactory;
   }
 
@@ -108,21 +119,30 @@ public final class RaftTransport implements GrpcServices {
 
   @Override
   public RpcType getRpcType() {
-    return server.getRpcType();
+    return ratisServices.getRpcType();
   }
 
   @Override
   public InetSocketAddress getInetSocketAddress() {
-    return server.getInetSocketAddress();
+    return new InetSocketAddress(server.getPort());
   }
 
   @Override
-  public void start() throws IOException {
-    server.start();
+  public void start() {
+    try {
+      server.start();
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot listen on the peer port: " + e.getMessage(), e);
+    }
   }
 
   @Override
-  public void close() throws IOException {
-    server.close();
+  public void close() {
+    try {
+      server.shutdownNow().awaitTermination();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    ratisServices.closeImpl();
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.ratis.workaround;
 
+import io.tidemark.common.concurrent.DaemonThreads;
 import java.io.IOException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -53,8 +54,8 @@ public final class RatisServerCloser {
    * whether the log is closed.
    */
   public boolean run() {
-    Thread closer = new Thread(this::close, "tidemark-" + division.getId() + "-ratis-close");
-    closer.setDaemon(true);
+    Thread closer =
+        DaemonThreads.create("tidemark-" + division.getId() + "-ratis-close", this::close);
     closer.start();
     try {
       for (int poll = 0; poll < MAX_POLLS; poll++) {

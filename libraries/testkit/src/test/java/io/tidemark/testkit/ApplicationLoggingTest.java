@@ -1,0 +1,33 @@
+package io.tidemark.testkit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.common.concurrent.DaemonThreads;
+import io.tidemark.server.logging.JulBridge;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.logging.Filter;
+import java.util.logging.Logger;
+import org.junit.jupiter.api.Test;
+
+/** An unshaded member shares gRPC's loggers with the application. */
+class ApplicationLoggingTest {
+  @Test
+  void applicationKeepsItsOwnGrpcRecordsAndFilter() throws InterruptedException {
+    Logger logger = Logger.getLogger("io.grpc.netty.NettyServerHandler");
+    Filter original = logger.getFilter();
+    List<String> seen = new CopyOnWriteArrayList<>();
+    logger.setFilter(entry -> !seen.add(entry.getMessage()));
+    try {
+      JulBridge.installEmbedded();
+      JulBridge.installEmbedded();
+      Thread member = DaemonThreads.create("tidemark-a-io", () -> logger.info("member"));
+      member.start();
+      member.join();
+      logger.info("application");
+      assertEquals(List.of("application"), seen);
+    } finally {
+      logger.setFilter(original);
+    }
+  }
+}
