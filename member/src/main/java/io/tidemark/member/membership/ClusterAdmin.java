@@ -35,6 +35,12 @@ public interface ClusterAdmin {
   CompletableFuture<Boolean> awaitMemberChange(MemberChange change);
 
   /**
+   * Waits until the other voters have applied all committed entries, for at most a quarter of the
+   * election timeout. A voter that took longer is not waited for until it has been prompt again.
+   */
+  CompletableFuture<Void> awaitOtherVoters();
+
+  /**
    * Transfers leadership to another voting member, provided that this member is the leader. The
    * future completes within {@code timeout}.
    */

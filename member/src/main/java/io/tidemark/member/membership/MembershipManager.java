@@ -32,10 +32,12 @@ import io.tidemark.statemachine.member.MemberTable;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +68,7 @@ public final class MembershipManager implements ClusterAdmin, AutoCloseable {
   private final TimelineFile timelineFile;
   private final FeatureLevelFile levelFile;
   private final MembershipLogger log;
+  private final Set<Long> slowVoters = ConcurrentHashMap.newKeySet();
   private volatile List<Member> members = List.of();
   private volatile List<Long> peerIds = List.of();
   private volatile Set<Long> readReplicas = Set.of();
@@ -322,6 +325,27 @@ public final class MembershipManager implements ClusterAdmin, AutoCloseable {
   @Override
   public CompletableFuture<Boolean> awaitMemberChange(MemberChange change) {
     return confChangeWaiter.await(change, System.nanoTime() + config.requestTimeout().toNanos());
+  }
+
+  @Override
+  public CompletableFuture<Void> awaitOtherVoters() {
+    DescribeClusterRequest barrier =
+        DescribeClusterRequest.newBuilder().setLinearizable(true).build();
+    List<CompletableFuture<?>> awaited = new ArrayList<>();
+    for (PeerInfo voter : voters()) {
+      long id = voter.id();
+      if (id != config.memberId()) {
+        CompletableFuture<?> passed =
+            rpc.describe(RatisNode.peerId(id), barrier, config.electionTimeout().toNanos() / 4)
+                .handle(
+                    (response, failure) ->
+                        failure == null ? slowVoters.remove(id) : slowVoters.add(id));
+        if (!slowVoters.contains(id)) {
+          awaited.add(passed);
+        }
+      }
+    }
+    return CompletableFuture.allOf(awaited.toArray(CompletableFuture<?>[]::new));
   }
 
   @Override

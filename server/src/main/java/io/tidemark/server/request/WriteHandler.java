@@ -13,6 +13,7 @@ import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.member.MemberChange;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
@@ -46,17 +47,21 @@ public record WriteHandler(
   }
 
   /**
-   * Proposes a compaction, and responds only after the compacted history has been removed from this
-   * member's disk.
+   * Proposes a compaction. The response waits for the other members, so that none of them accepts a
+   * watch below the compaction afterwards. For a physical compaction, it also waits until the
+   * history has been removed from this member's disk.
    */
-  public void compactPhysically(CompactionRequest request, Responder responder) {
+  public void compact(CompactionRequest request, Responder responder) {
     authorizeAndPropose(
         new Command.Compact(request),
         responder,
         response ->
             responder.after(
-                store.physicalCompaction(request.getRevision()),
-                removed -> responder.sendAndClose(responseHeaders.withHeader(response))));
+                request.getPhysical()
+                    ? CompletableFuture.allOf(
+                        admin.awaitOtherVoters(), store.physicalCompaction(request.getRevision()))
+                    : admin.awaitOtherVoters(),
+                done -> responder.sendAndClose(responseHeaders.withHeader(response))));
   }
 
   /**

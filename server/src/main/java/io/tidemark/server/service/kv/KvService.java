@@ -148,10 +148,8 @@ public record KvService(ServiceContext context, int streamChunkBytes) {
     EtcdError validationError = context.validator().validateCompact(request);
     if (validationError != null) {
       responder.fail(validationError);
-    } else if (request.getPhysical()) {
-      context.writeHandler().compactPhysically(request, responder);
     } else {
-      context.writeHandler().propose(new Command.Compact(request), responder);
+      context.writeHandler().compact(request, responder);
     }
   }
 
