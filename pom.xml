@@ -46,6 +46,7 @@
     <module>ctl</module>
     <module>libraries/testkit</module>
     <module>libraries/testkit-shaded</module>
+    <module>libraries/testkit-compat</module>
     <module>libraries/jetcd-cache</module>
     <module>libraries/spring-boot-starter</module>
     <module>libraries/bom</module>
@@ -103,6 +104,7 @@
     <jmh.version>1.37</jmh.version>
     <jqwik.version>1.9.3</jqwik.version>
     <jspecify.version>1.0.0</jspecify.version>
+    <testcontainers.version>1.21.4</testcontainers.version>
     <junit.version>5.14.4</junit.version>
     <logback.version>1.5.38</logback.version>
     <metrics.version>4.2.39</metrics.version>

@@ -7,7 +7,7 @@ INSTALLATION=$ROOT/dist/target/tidemark
 
 # The modules that applications depend on. They need the others that are published.
 # shellcheck disable=SC2034 # used by the scripts that source this file
-LIBRARIES=backup/s3,libraries/bom,libraries/spring-boot-starter,libraries/testkit-shaded
+LIBRARIES=backup/s3,libraries/bom,libraries/spring-boot-starter,libraries/testkit-compat,libraries/testkit-shaded
 
 say() { printf '%s\n' "$*" >&2; }
 die() {

@@ -43,6 +43,11 @@
       </dependency>
       <dependency>
         <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-testkit-compat</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
         <artifactId>tidemark-testkit-shaded</artifactId>
         <version>${project.version}</version>
       </dependency>

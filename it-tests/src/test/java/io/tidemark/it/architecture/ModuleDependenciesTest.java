@@ -91,7 +91,8 @@ final class ModuleDependenciesTest {
 
   @ArchTest
   static final ArchRule TESTKIT_DEPENDENCIES =
-      dependsOnlyOn("testkit", "server", "clusterconfig", "api");
+      dependsOnlyOn(
+          "testkit", "server", "backup", "member", "statemachine", "clusterconfig", "api");
 
   /** The client libraries also work with etcd, so they use nothing of the server. */
   @ArchTest static final ArchRule JETCD_CACHE_DEPENDENCIES = dependsOnlyOn("jetcd");

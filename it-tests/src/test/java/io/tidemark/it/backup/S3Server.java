@@ -39,7 +39,7 @@ public final class S3Server implements AutoCloseable {
   private static final String ACCESS_KEY = "test-access-key";
 
   private final int port = PortAllocator.allocate();
-  private final RelayNetwork relay = new RelayNetwork("s3", 1, List.of());
+  private final RelayNetwork relay = new RelayNetwork("s3", 1);
   private final List<File> sockets = new ArrayList<>();
   private final Path unixSocket;
   private final Running weed;

@@ -43,6 +43,7 @@ class PublishIT {
           "tidemark-spring-boot-starter",
           "tidemark-statemachine",
           "tidemark-testkit",
+          "tidemark-testkit-compat",
           "tidemark-testkit-shaded",
           "tidemark-watch");
 

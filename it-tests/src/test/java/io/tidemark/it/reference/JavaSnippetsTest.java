@@ -19,13 +19,23 @@ class JavaSnippetsTest {
   private static final Pattern SNIPPET = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);
 
   @ParameterizedTest
-  @ValueSource(strings = {"testkit.md", "embedding.md", "spring-boot.md", "list-watch-cache.md"})
+  @ValueSource(
+      strings = {
+        "../../README.md",
+        "testkit.md",
+        "embedding.md",
+        "spring-boot.md",
+        "list-watch-cache.md"
+      })
   void snippetsAreTested(String page) throws IOException {
     Path root = Product.repositoryRoot();
     List<String> sources = new ArrayList<>();
     for (String tree :
         List.of(
-            "libraries/testkit/src/test", "libraries/jetcd-cache/src/test", "libraries/examples")) {
+            "libraries/testkit/src/test",
+            "libraries/testkit-compat/src/test",
+            "libraries/jetcd-cache/src/test",
+            "libraries/examples")) {
       try (Stream<Path> files = Files.walk(root.resolve(tree))) {
         for (Path file : files.filter(f -> f.toString().endsWith(".java")).toList()) {
           sources.add(stripWhitespace(Files.readString(file)));

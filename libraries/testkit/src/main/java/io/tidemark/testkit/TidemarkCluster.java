@@ -1,6 +1,6 @@
 package io.tidemark.testkit;
 
-import io.tidemark.clusterconfig.types.HostPort;
+import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.testkit.network.RelayNetwork;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -14,11 +14,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -40,53 +37,55 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TidemarkCluster implements AutoCloseable {
   private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(30);
-  private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  private final Duration startTimeout;
-  private final Path directory;
-  private final boolean temporary;
-  private final RelayNetwork relayNetwork;
+  final ClusterSettings settings;
+  final Path directory;
+  final RelayNetwork relayNetwork;
+  final Membership membership;
+
   private final AdjustableLeaseClock leaseClock = new AdjustableLeaseClock(System::nanoTime);
   private final @Nullable TestCertificates certificates;
-  private final List<TidemarkMember> members;
 
-  private TidemarkCluster(ClusterBuilder builder, Path directory) {
-    this.startTimeout = builder.startTimeout();
+  /** Written under this object's lock, which also serializes membership changes. */
+  private volatile boolean closed;
+
+  private TidemarkCluster(ClusterSettings settings, Path directory) {
+    this.settings = settings;
     this.directory = directory;
-    this.temporary = builder.directory() == null;
-    this.certificates = builder.ssl() ? TestCertificates.generate(directory) : null;
-    this.relayNetwork =
-        temporary ? network(builder, List.of()) : persistentNetwork(builder, directory);
-    this.members =
-        IntStream.range(0, builder.nodes())
-            .mapToObj(
-                i ->
-                    new TidemarkMember(
-                        i,
-                        MemberLaunchSpec.of(builder, i, directory, relayNetwork, certificates),
-                        relayNetwork,
-                        leaseClock))
-            .toList();
+    this.certificates =
+        settings.ssl() ? TestCertificates.generate(directory, settings.memberNames()) : null;
+    this.relayNetwork = new RelayNetwork(settings.prefix(), 0);
+    this.membership = new Membership(relayNetwork, settings.startTimeout());
+    try {
+      PeerAddressFile.read(peerFile(), settings.nodes()).forEach(this::register);
+      if (settings.snapshot() != null && !Files.exists(peerFile())) {
+        restore(settings.snapshot());
+      }
+      PeerAddressFile.write(peerFile(), membership.all());
+    } catch (RuntimeException | Error failure) {
+      relayNetwork.close();
+      throw failure;
+    }
   }
 
   /** Creates a stopped cluster. Deletes its temporary directory again on failure. */
-  static TidemarkCluster of(ClusterBuilder builder) {
+  static TidemarkCluster of(ClusterSettings settings) {
     if (System.getProperty("os.name").startsWith("Windows")) {
       throw new UnsupportedOperationException(
           "Tidemark does not run on Windows, where Java cannot fsync a directory; run the tests in WSL 2 or in a Linux container");
     }
-    Path dataDirectory = builder.directory();
+    Path dataDirectory = settings.directory();
     Path directory;
     try {
       directory =
           dataDirectory == null
-              ? Files.createTempDirectory(builder.prefix() + "-")
+              ? Files.createTempDirectory(settings.prefix() + "-")
               : Files.createDirectories(dataDirectory);
     } catch (IOException e) {
       throw new UncheckedIOException("failed to create the cluster directory", e);
     }
     try {
-      return new TidemarkCluster(builder, directory);
+      return new TidemarkCluster(settings, directory);
     } catch (RuntimeException | Error failure) { // such as a LinkageError from Netty
       if (dataDirectory == null) {
         delete(directory);
@@ -95,20 +94,39 @@ public final class TidemarkCluster implements AutoCloseable {
     }
   }
 
-  private static RelayNetwork network(ClusterBuilder builder, List<HostPort> peers) {
-    return new RelayNetwork(builder.prefix(), builder.nodes(), peers);
+  private Path peerFile() {
+    return directory.resolve(settings.prefix() + ".peers");
   }
 
-  private static RelayNetwork persistentNetwork(ClusterBuilder builder, Path directory) {
-    Path file = directory.resolve(builder.prefix() + ".peers");
-    RelayNetwork relayNetwork = network(builder, PeerAddressFile.read(file, builder.nodes()));
+  private TidemarkMember register(PeerAddressFile.Entry entry) {
+    int index = membership.all().size();
+    relayNetwork.add(settings.clientPort(index), entry.address());
+    TidemarkMember member = new TidemarkMember(this, index, entry);
+    membership.register(member);
+    return member;
+  }
+
+  private void restore(Path snapshot) {
     try {
-      PeerAddressFile.writeIfAbsent(file, relayNetwork.peerAddresses());
-      return relayNetwork;
-    } catch (UncheckedIOException e) {
-      relayNetwork.close();
-      throw e;
+      SnapshotRestore.status(snapshot); // verifies the hash, which a database file does not have
+      for (TidemarkMember member : members()) {
+        SnapshotRestore.restore(
+            new SnapshotRestore.RestoreOptions(snapshot, member.flags(), false, 0, false));
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException("failed to restore " + snapshot + ": " + e.getMessage(), e);
     }
+  }
+
+  void requireOpen() {
+    if (closed) {
+      throw new IllegalStateException(
+          "the cluster is closed; use stop() or kill() on a cluster that must start again");
+    }
+  }
+
+  boolean isClosed() {
+    return closed;
   }
 
   /**
@@ -119,18 +137,20 @@ public final class TidemarkCluster implements AutoCloseable {
   }
 
   /**
-   * Starts all stopped members and blocks until every member is ready. If that fails, the cluster
-   * is closed.
+   * Starts all stopped members and blocks until they are ready, except for those that are paused or
+   * partitioned from the quorum. If that fails, the cluster is closed.
    *
    * @throws IllegalArgumentException if a member's flags are invalid
-   * @throws IllegalStateException if a member does not become ready within the start timeout, or
-   *     the thread is interrupted
+   * @throws IllegalStateException if a member does not become ready within the start timeout, the
+   *     cluster is closed, or the thread is interrupted
    * @throws UncheckedIOException if a member fails to start
    */
   public void start() {
     try {
-      members.forEach(TidemarkMember::launch);
-      members.forEach(member -> member.awaitReady(startTimeout));
+      List<TidemarkMember> listed = members().stream().filter(membership::isListed).toList();
+      listed.forEach(TidemarkMember::launch);
+      membership.awaitReady();
+      listed.forEach(TidemarkMember::requireNotTerminated);
     } catch (RuntimeException | Error failure) {
       close();
       throw failure;
@@ -151,41 +171,109 @@ public final class TidemarkCluster implements AutoCloseable {
    */
   public void stop() {
     relayNetwork.heal();
-    members.forEach(TidemarkMember::stop);
+    members().forEach(TidemarkMember::stop);
+  }
+
+  /** {@linkplain TidemarkMember#kill Kills} all members at once. Their data is kept. */
+  public void kill() {
+    forEachMemberInParallel(TidemarkMember::kill);
+  }
+
+  /**
+   * Adds a voting member, starts it, and blocks until it is ready. The cluster stays available
+   * meanwhile, and no credentials are needed. In a partition, the member joins the majority.
+   *
+   * @return the new member, which has the next index
+   * @throws IllegalArgumentException if the member's flags are invalid
+   * @throws IllegalStateException if the cluster has no quorum, or a step exceeds the start timeout
+   * @throws UncheckedIOException if the member fails to start
+   */
+  public synchronized TidemarkMember addMember() {
+    requireOpen();
+    membership.requireQuorum("add a member", null);
+    TidemarkMember member = createMember();
+    try {
+      membership.add(member);
+    } catch (RuntimeException failure) {
+      try {
+        removeMember(member);
+      } catch (RuntimeException alsoFailed) {
+        failure.addSuppressed(alsoFailed);
+      }
+      throw failure;
+    }
+    return member;
+  }
+
+  /**
+   * Creates a stopped member that is not in the member list yet, to test code that changes the
+   * membership itself. Pass its {@linkplain TidemarkMember#peerEndpoint peer URL} to {@code
+   * MemberAdd}, and then start it.
+   *
+   * @return the new member, which has the next index
+   * @throws IllegalStateException if the cluster is closed
+   */
+  public synchronized TidemarkMember createMember() {
+    requireOpen();
+    TidemarkMember member = register(new PeerAddressFile.Entry(null, false, false));
+    membership
+        .proposer(null)
+        .ifPresent(neighbor -> relayNetwork.placeBeside(member.index(), neighbor.index()));
+    PeerAddressFile.write(peerFile(), membership.all());
+    return member;
+  }
+
+  /**
+   * Removes a member from the member list, unless that has been done, and stops it for good. It may
+   * be the leader, or be stopped already. The other members keep their indexes.
+   *
+   * @throws IllegalArgumentException if the member belongs to another cluster
+   * @throws IllegalStateException if the cluster has no quorum or would lose it, or the change
+   *     exceeds the start timeout
+   */
+  public synchronized void removeMember(TidemarkMember member) {
+    requireOpen();
+    if (!membership.all().contains(member)) {
+      throw new IllegalArgumentException(member + " belongs to another cluster");
+    }
+    membership.remove(member);
+    member.markRemoved();
+    member.stop();
+    PeerAddressFile.write(peerFile(), membership.all());
   }
 
   /** Returns the number of members, including stopped ones. */
   public int size() {
-    return members.size();
+    return members().size();
   }
 
   /**
-   * Returns all members, including stopped ones.
+   * Returns all members, including stopped ones, but not those passed to {@link #removeMember}.
    *
    * @return an unmodifiable list in index order
    */
   public List<TidemarkMember> members() {
-    return members;
+    return membership.current();
   }
 
   /**
    * Returns one member.
    *
-   * @param index the member's index, from 0 to {@code size() - 1}
-   * @return the member, which may be stopped
+   * @param index the member's index, which counts from 0 in the order of creation
+   * @return the member, which may be stopped or removed
    * @throws IndexOutOfBoundsException if {@code index} is out of range
    */
   public TidemarkMember member(int index) {
-    return members.get(index);
+    return membership.all().get(index);
   }
 
   /**
-   * Returns the members' client URLs, which do not change during the cluster's lifetime.
+   * Returns the members' client URLs, which stay the same across restarts.
    *
    * @return an unmodifiable list in index order
    */
   public List<URI> clientEndpoints() {
-    return members.stream().map(TidemarkMember::clientEndpoint).toList();
+    return members().stream().map(TidemarkMember::clientEndpoint).toList();
   }
 
   /**
@@ -194,7 +282,7 @@ public final class TidemarkCluster implements AutoCloseable {
    * @return an unmodifiable list in index order
    */
   public List<URI> peerEndpoints() {
-    return members.stream().map(TidemarkMember::peerEndpoint).toList();
+    return members().stream().map(TidemarkMember::peerEndpoint).toList();
   }
 
   /**
@@ -219,7 +307,7 @@ public final class TidemarkCluster implements AutoCloseable {
    *     interrupted
    */
   public TidemarkMember awaitLeader() {
-    return awaitLeaderAmong(new HashSet<>(members));
+    return awaitLeaderAmong(new HashSet<>(members()));
   }
 
   /**
@@ -230,28 +318,23 @@ public final class TidemarkCluster implements AutoCloseable {
    *     interrupted
    */
   public TidemarkMember awaitLeaderOtherThan(TidemarkMember formerLeader) {
-    Set<TidemarkMember> others = new HashSet<>(members);
+    Set<TidemarkMember> others = new HashSet<>(members());
     others.remove(formerLeader);
     return awaitLeaderAmong(others);
   }
 
   private TidemarkMember awaitLeaderAmong(Set<TidemarkMember> candidates) {
-    long deadline = System.nanoTime() + LEADER_TIMEOUT.toNanos();
-    while (System.nanoTime() - deadline < 0) {
-      Optional<TidemarkMember> leader =
-          candidates.stream()
-              .filter(TidemarkMember::isLeader)
-              .max(Comparator.comparingLong(TidemarkMember::term));
-      if (leader.isPresent()) {
-        return leader.get();
-      }
-      LockSupport.parkNanos(POLL_INTERVAL_NANOS);
-      if (Thread.interrupted()) {
-        Thread.currentThread().interrupt();
-        throw new IllegalStateException("interrupted while waiting for a leader");
-      }
-    }
-    throw new IllegalStateException("no leader among " + candidates + " within " + LEADER_TIMEOUT);
+    requireOpen();
+    return Polling.await(
+            LEADER_TIMEOUT,
+            () ->
+                candidates.stream()
+                    .filter(TidemarkMember::isLeader)
+                    .max(Comparator.comparingLong(TidemarkMember::term)))
+        .orElseThrow(
+            () ->
+                new IllegalStateException(
+                    "no leader among " + candidates + " within " + LEADER_TIMEOUT));
   }
 
   /**
@@ -276,7 +359,7 @@ public final class TidemarkCluster implements AutoCloseable {
    * reach it.
    */
   public void isolate(TidemarkMember member) {
-    Set<TidemarkMember> others = new HashSet<>(members);
+    Set<TidemarkMember> others = new HashSet<>(members());
     others.remove(member);
     partition(Set.of(member), others);
   }
@@ -301,16 +384,25 @@ public final class TidemarkCluster implements AutoCloseable {
   /**
    * Stops all members and releases the cluster's ports and threads. With a temporary directory, the
    * members are killed and the data is deleted; otherwise they are stopped gracefully and the data
-   * is kept.
+   * is kept. Further calls do nothing.
    *
    * @throws UncheckedIOException if the temporary directory cannot be deleted
    */
   @Override
-  public void close() {
+  public synchronized void close() {
+    if (closed) {
+      return;
+    }
+    closed = true;
+    boolean temporary = settings.directory() == null;
     forEachMemberInParallel(temporary ? TidemarkMember::kill : TidemarkMember::stop);
     relayNetwork.close();
     if (temporary) {
       delete(directory);
+    } else if (Files.exists(directory)) {
+      // A client may have removed members.
+      members().stream().filter(m -> !membership.isListed(m)).forEach(TidemarkMember::markRemoved);
+      PeerAddressFile.write(peerFile(), membership.all());
     }
   }
 
@@ -320,7 +412,7 @@ public final class TidemarkCluster implements AutoCloseable {
    */
   private void forEachMemberInParallel(Consumer<TidemarkMember> action) {
     List<Thread> threads =
-        members.stream().map(m -> new Thread(() -> action.accept(m), m + "-close")).toList();
+        members().stream().map(m -> new Thread(() -> action.accept(m), m + "-close")).toList();
     threads.forEach(Thread::start);
     boolean interrupted = false;
     for (Thread thread : threads) {
@@ -338,6 +430,9 @@ public final class TidemarkCluster implements AutoCloseable {
   }
 
   private static void delete(Path directory) {
+    if (!Files.exists(directory)) {
+      return;
+    }
     try (Stream<Path> paths = Files.walk(directory)) {
       for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
         Files.deleteIfExists(path);

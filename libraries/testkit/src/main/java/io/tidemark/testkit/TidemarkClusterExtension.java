@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 /**
  * A JUnit 5 extension that starts and closes a {@link TidemarkCluster}. In a static field, it runs
  * one cluster for all tests of the class. In an instance field, it runs a new cluster for each
- * test.
+ * test. {@link #forSuite} runs one cluster for all test classes.
  *
  * <pre>{@code
  * @RegisterExtension
@@ -29,6 +29,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 public final class TidemarkClusterExtension
     implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
   private final ClusterBuilder builder;
+  private final boolean forSuite;
 
   /**
    * The unique IDs of the running test classes. Empty if the extension is registered in an instance
@@ -40,15 +41,35 @@ public final class TidemarkClusterExtension
   @GuardedBy("this")
   private @Nullable TidemarkCluster running;
 
+  @GuardedBy("this")
+  private @Nullable SuiteCluster suite;
+
   /** Creates the extension. The cluster is not started until JUnit runs the tests. */
   public TidemarkClusterExtension(ClusterBuilder builder) {
+    this(builder, false);
+  }
+
+  private TidemarkClusterExtension(ClusterBuilder builder, boolean forSuite) {
     this.builder = builder;
+    this.forSuite = forSuite;
+  }
+
+  /**
+   * Creates an extension whose cluster is shared by all test classes that call this method with
+   * equal settings. The first of them starts it, and it is closed when JUnit has run all tests.
+   *
+   * <p>The data remains from class to class. Faults do not: unless another class is still using the
+   * cluster, a class finds all members running and connected. If a test has closed the cluster, the
+   * next class gets a new one.
+   */
+  public static TidemarkClusterExtension forSuite(ClusterBuilder builder) {
+    return new TidemarkClusterExtension(builder, true);
   }
 
   @Override
   public synchronized void beforeAll(ExtensionContext context) {
     if (running == null) {
-      running = builder.start();
+      open(context);
     }
     classes.add(context.getUniqueId());
   }
@@ -56,7 +77,7 @@ public final class TidemarkClusterExtension
   @Override
   public synchronized void beforeEach(ExtensionContext context) {
     if (classes.isEmpty()) {
-      running = builder.start();
+      open(context);
     }
   }
 
@@ -79,9 +100,19 @@ public final class TidemarkClusterExtension
   }
 
   @GuardedBy("this")
+  private void open(ExtensionContext context) {
+    suite = forSuite ? SuiteCluster.of(context, builder.settings()) : null;
+    running = suite == null ? builder.start() : suite.acquire();
+  }
+
+  @GuardedBy("this")
   private void close() {
     if (running != null) {
-      running.close();
+      if (suite == null) {
+        running.close();
+      } else {
+        suite.release();
+      }
       running = null;
     }
   }

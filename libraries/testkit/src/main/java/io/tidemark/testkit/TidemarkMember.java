@@ -1,9 +1,10 @@
 package io.tidemark.testkit;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
+import io.tidemark.clusterconfig.types.HostPort;
+import io.tidemark.member.RaftMember;
 import io.tidemark.server.EmbeddingOptions;
 import io.tidemark.server.Member;
 import io.tidemark.testkit.network.RelayNetwork;
@@ -11,13 +12,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CancellationException;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,76 +24,107 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. Methods that start or stop the member block until they are done.
  */
 public final class TidemarkMember {
+  private final TidemarkCluster cluster;
+  private final RelayNetwork relayNetwork;
+  private final Membership membership;
   private final int index;
   private final String name;
-  private final String scheme;
-  private final Path directory;
-  private final List<String> flags;
-  private final RelayNetwork relayNetwork;
-  private final AdjustableLeaseClock leaseClock;
+  private final boolean initial;
 
-  @GuardedBy("this")
-  private @Nullable Member running;
+  /** A server, with futures that the server copies on each call. */
+  private record Run(
+      Member server, CompletableFuture<Void> ready, CompletableFuture<Void> terminated) {}
 
-  TidemarkMember(
-      int index,
-      MemberLaunchSpec spec,
-      RelayNetwork relayNetwork,
-      AdjustableLeaseClock leaseClock) {
+  /** Written under this object's lock, which is held throughout a start or a stop. */
+  private volatile @Nullable Run running;
+
+  private volatile boolean removed;
+
+  TidemarkMember(TidemarkCluster cluster, int index, PeerAddressFile.Entry entry) {
+    this.cluster = cluster;
+    this.relayNetwork = cluster.relayNetwork;
+    this.membership = cluster.membership;
     this.index = index;
-    this.name = spec.name();
-    this.scheme = spec.scheme();
-    this.directory = spec.directory();
-    this.flags = spec.flags();
-    this.relayNetwork = relayNetwork;
-    this.leaseClock = leaseClock;
+    this.name = cluster.settings.name(index);
+    this.initial = entry.initial();
+    this.removed = entry.removed();
   }
 
-  /** Returns this member's zero-based position in {@link TidemarkCluster#members}. */
+  /** Returns whether this member is one of those that formed the cluster. */
+  boolean isInitial() {
+    return initial;
+  }
+
+  boolean isRemoved() {
+    return removed;
+  }
+
+  void markRemoved() {
+    removed = true;
+  }
+
+  /** Returns this member's index for {@link TidemarkCluster#member}. It never changes. */
   public int index() {
     return index;
   }
 
-  /** Returns the name of this member in the member list: {@code <prefix>-<index>}. */
+  /** Returns the name of this member in the member list, by default {@code <prefix>-<index>}. */
   public String name() {
     return name;
   }
 
   /** Returns the URL to which clients connect. It is an {@code https} URL if TLS is enabled. */
   public URI clientEndpoint() {
-    return URI.create(scheme + "://" + formatAddress(relayNetwork.clientAddress(index)));
+    return url(cluster.settings.ssl() ? "https" : "http", relayNetwork.clientAddress(index));
   }
 
   /** Returns this member's advertised peer URL, as it appears in the member list. */
   public URI peerEndpoint() {
-    return URI.create("http://" + formatAddress(relayNetwork.peerAddresses().get(index)));
+    return url("http", relayNetwork.peerAddresses().get(index));
   }
 
-  static String formatAddress(io.tidemark.clusterconfig.types.HostPort address) {
-    return address.host() + ":" + address.port();
+  private static URI url(String scheme, HostPort address) {
+    return URI.create(scheme + "://" + address.host() + ":" + address.port());
   }
 
   /** Returns this member's {@code --data-dir}. */
   public Path dataDirectory() {
-    return directory;
+    return cluster.directory.resolve(name);
   }
 
-  /** Returns whether it has been started and not stopped or killed since, even if it is paused. */
-  public synchronized boolean isRunning() {
-    return running != null;
+  /**
+   * Returns whether it has been started, and has not been stopped, killed or removed, nor failed,
+   * since. A paused member is running.
+   */
+  public boolean isRunning() {
+    return run().isPresent();
+  }
+
+  private Optional<Run> run() {
+    return Optional.ofNullable(running).filter(run -> !run.terminated().isDone());
+  }
+
+  /** Returns whether this member is running, but not ready yet. */
+  boolean isStarting() {
+    return run().filter(run -> !run.ready().isDone()).isPresent();
+  }
+
+  /** Returns the Raft member, if this member is running and has become ready. */
+  Optional<RaftMember> servingRaft() {
+    return run().filter(run -> run.ready().isDone()).map(run -> run.server().raft());
   }
 
   /**
    * Returns whether this member is running and considers itself the leader. Shortly after an
    * election, two members may do so.
    */
-  public synchronized boolean isLeader() {
-    return running != null && running.isLeader();
+  public boolean isLeader() {
+    return run().filter(run -> run.server().isLeader()).isPresent();
   }
 
   /** Returns this member's current Raft term, or 0 if it is stopped. */
-  synchronized long term() {
-    return running == null ? 0 : running.term();
+  long term() {
+    return run().map(run -> run.server().term()).orElse(0L);
   }
 
   /**
@@ -104,8 +132,8 @@ public final class TidemarkMember {
    *
    * @throws IllegalStateException if the member is not running
    */
-  public synchronized long id() {
-    return requireRunning().id();
+  public long id() {
+    return server().id();
   }
 
   /**
@@ -114,75 +142,83 @@ public final class TidemarkMember {
    * @return the running server; each restart creates a new instance
    * @throws IllegalStateException if the member is not running
    */
-  public synchronized Member server() {
-    return requireRunning();
-  }
-
-  private synchronized Member requireRunning() {
-    if (running == null) {
+  public Member server() {
+    Run run = running;
+    if (run == null) {
       throw new IllegalStateException(name + " is not running");
     }
-    return running;
+    return run.server();
   }
 
   /** Starts the member without waiting for it to become ready. Does nothing if it is running. */
   synchronized void launch() {
-    if (running != null) {
+    cluster.requireOpen();
+    if (isRunning()) {
       return;
     }
+    if (removed || !membership.isListed(this)) {
+      throw new IllegalStateException(
+          name + " is not in the member list, so it cannot start; use TidemarkCluster.addMember()");
+    }
+    kill(); // releases a server that has failed
     EmbeddingOptions embeddingOptions =
         EmbeddingOptions.defaults()
-            .withLeaseClock(leaseClock::nanos)
+            .withLeaseClock(cluster.leaseClock()::nanos)
             .withPeerRoutes(address -> relayNetwork.route(index, address));
     try {
       Member member = Member.start(config(), embeddingOptions);
-      running = member;
       relayNetwork.attach(index, member.clientPorts().get(0), member.peerPort());
+      running = new Run(member, member.ready(), member.terminated());
     } catch (IOException e) {
-      throw new UncheckedIOException(name + " failed to start", e);
+      throw new UncheckedIOException(name + " failed to start: " + e.getMessage(), e);
     }
   }
 
-  private MemberConfig config() {
-    ConfigResult result = MemberConfigReader.read(flags.toArray(String[]::new), Map.of());
+  List<String> flags() {
+    return cluster.settings.flags(
+        this, membership.initialCluster(this), cluster.certificates().orElse(null));
+  }
+
+  MemberConfig config() {
+    ConfigResult result =
+        MemberConfigReader.read(flags().toArray(String[]::new), cluster.settings.environment());
     if (result instanceof ConfigResult.Valid valid) {
       return valid.config();
     }
     throw new IllegalArgumentException("invalid flags for " + name + ": " + result);
   }
 
-  /** Waits until the member is ready to serve clients. */
-  void awaitReady(Duration timeout) {
-    Member member = requireRunning();
-    try {
-      member.ready().get(timeout.toNanos(), TimeUnit.NANOSECONDS);
-    } catch (TimeoutException | ExecutionException | CancellationException e) {
-      throw new IllegalStateException(name + " did not become ready", e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while waiting for " + name, e);
+  /** Throws if the server has stopped by itself. */
+  void requireNotTerminated() {
+    Run run = running;
+    if (run != null && run.terminated().isDone()) {
+      Throwable cause = run.terminated().handle((ended, failure) -> failure).join();
+      throw new IllegalStateException(
+          name + (cause == null ? " has been removed from its cluster" : " has failed"), cause);
     }
   }
 
   /**
-   * Starts this member unless it is running, and waits up to one minute for it to become ready,
-   * which requires a quorum.
+   * Starts this member unless it is running, and waits until every member that is connected to a
+   * quorum is ready. Members can therefore be started one by one: without a quorum, this method
+   * does not wait.
    *
    * @throws IllegalArgumentException if the member's flags are invalid
-   * @throws IllegalStateException if the member does not become ready in time, or the thread is
-   *     interrupted
+   * @throws IllegalStateException if a member does not become ready within the start timeout, this
+   *     one is not in the member list, the cluster is closed, or the thread is interrupted
    * @throws UncheckedIOException if the member fails to start
    */
   public void start() {
     launch();
-    awaitReady(Duration.ofMinutes(1));
+    membership.awaitReady();
+    requireNotTerminated();
   }
 
   /**
    * Stops this member gracefully: it transfers leadership if it is the leader, and closes its
    * store. Does nothing if it is not running.
    */
-  public void stop() {
+  public synchronized void stop() {
     Member member = getAndClearRunning();
     if (member != null) {
       relayNetwork.resume(index);
@@ -200,7 +236,7 @@ public final class TidemarkMember {
    * <p>Unlike in a real crash, entries that are already queued for the Raft log may still be
    * written, although they were never acknowledged.
    */
-  public void kill() {
+  public synchronized void kill() {
     Member member = getAndClearRunning();
     if (member != null) {
       relayNetwork.detach(index);
@@ -209,10 +245,11 @@ public final class TidemarkMember {
     }
   }
 
-  private synchronized @Nullable Member getAndClearRunning() {
-    Member member = running;
+  private @Nullable Member getAndClearRunning() {
+    Run run = running;
+    membership.refresh();
     running = null;
-    return member;
+    return run == null ? null : run.server();
   }
 
   /**

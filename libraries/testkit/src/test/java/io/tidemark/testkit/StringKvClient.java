@@ -30,6 +30,20 @@ final class StringKvClient implements AutoCloseable {
     return connect(cluster.clientEndpoints());
   }
 
+  /** Writes a key through one member. */
+  static void write(TidemarkMember member, String key, String value) throws Exception {
+    try (StringKvClient client = connect(member)) {
+      client.put(key, value);
+    }
+  }
+
+  /** Reads a key through one member. */
+  static List<String> read(TidemarkMember member, String key) throws Exception {
+    try (StringKvClient client = connect(member)) {
+      return client.get(key);
+    }
+  }
+
   static ByteSequence bytes(String text) {
     return ByteSequence.from(text, StandardCharsets.UTF_8);
   }

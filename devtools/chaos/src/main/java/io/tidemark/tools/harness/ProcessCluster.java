@@ -97,7 +97,7 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   private static RelayNetwork network(List<Integer> clientPorts, List<Integer> peerPorts) {
-    RelayNetwork network = new RelayNetwork("harness", peerPorts.size(), List.of());
+    RelayNetwork network = new RelayNetwork("harness", peerPorts.size());
     for (int i = 0; i < peerPorts.size(); i++) {
       network.attach(i, clientPorts.get(i), peerPorts.get(i));
     }

@@ -6,17 +6,20 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.tidemark.clusterconfig.types.HostPort;
-import java.net.InetAddress;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The simulated network of one cluster. All traffic passes through TCP proxies ({@code TcpRelay}):
@@ -25,17 +28,19 @@ import java.util.stream.Stream;
  * their zero-based index. Thread-safe.
  */
 public final class RelayNetwork implements AutoCloseable {
-  private static final String HOST = InetAddress.getLoopbackAddress().getHostAddress();
+
   private static final long SHUTDOWN_TIMEOUT_SECONDS = 5;
 
   private record Direction(int from, int to) {}
 
-  private final int size;
+  /** A member's own relays, and the address in its peer URL. */
+  private record Node(TcpRelay client, TcpRelay peer, HostPort advertised) {}
+
   private final EventLoopGroup loop;
-  private final TcpRelay[] clientRelays;
-  private final TcpRelay[] peerRelays;
-  private final TcpRelay[][] links;
-  private final List<HostPort> peerAddresses;
+
+  // Both only grow, under this object's lock. The links of a node are added before the node.
+  private final List<Node> nodes = new CopyOnWriteArrayList<>();
+  private final Map<Direction, TcpRelay> links = new ConcurrentHashMap<>();
 
   @GuardedBy("this")
   private final Set<Direction> blocked = new HashSet<>();
@@ -51,50 +56,74 @@ public final class RelayNetwork implements AutoCloseable {
   private final Set<Integer> paused = new HashSet<>();
 
   /**
-   * Binds all relays. They reset incoming connections until their member is {@linkplain #attach
-   * attached}.
+   * Creates a network, and {@linkplain #add adds} members on free ports.
    *
    * @param name the cluster name, used in the event loop's thread name
-   * @param advertised the addresses in the members' peer URLs, which may differ from those of the
-   *     relays; if empty, the relays' addresses are advertised
    */
-  public RelayNetwork(String name, int size, List<HostPort> advertised) {
-    this.size = size;
+  public RelayNetwork(String name, int size) {
     this.loop =
         new MultiThreadIoEventLoopGroup(
             1,
             new DefaultThreadFactory("tidemark-" + name + "-network", true),
             NioIoHandler.newFactory());
-    this.clientRelays = new TcpRelay[size];
-    this.peerRelays = new TcpRelay[size];
-    this.links = new TcpRelay[size][size];
     for (int i = 0; i < size; i++) {
-      clientRelays[i] = new TcpRelay(loop);
-      peerRelays[i] = new TcpRelay(loop);
-      for (int j = 0; j < size; j++) {
-        if (i != j) {
-          links[i][j] = new TcpRelay(loop);
-        }
+      add(0, null);
+    }
+  }
+
+  /**
+   * Binds the relays of the member with the next index. They reset incoming connections until it is
+   * {@linkplain #attach attached}.
+   *
+   * @param clientPort the port for its clients, or 0 for a free one
+   * @param advertised the address in its peer URL, or null for that of its relay
+   * @throws java.io.UncheckedIOException if a port cannot be bound
+   */
+  public synchronized void add(int clientPort, @Nullable HostPort advertised) {
+    TcpRelay client = new TcpRelay(loop, clientPort);
+    TcpRelay peer = new TcpRelay(loop, 0);
+    // Another member may advertise a port that is not bound.
+    while (advertised == null && peerAddresses().contains(address(peer))) {
+      peer.close();
+      peer = new TcpRelay(loop, 0);
+    }
+    int member = nodes.size();
+    for (int other = 0; other < member; other++) {
+      links.put(new Direction(other, member), new TcpRelay(loop, 0));
+      links.put(new Direction(member, other), new TcpRelay(loop, 0));
+      link(member, other).setTargetPort(nodes.get(other).peer().targetPort());
+    }
+    nodes.add(new Node(client, peer, advertised == null ? address(peer) : advertised));
+    updateForwarding();
+  }
+
+  /** Partitions a new member from those members from which {@code neighbor} is partitioned. */
+  public synchronized void placeBeside(int member, int neighbor) {
+    for (Direction direction : List.copyOf(blocked)) {
+      if (direction.from() == neighbor) {
+        cutOneWay(member, direction.to());
+      } else if (direction.to() == neighbor) {
+        cutOneWay(direction.from(), member);
       }
     }
-    this.peerAddresses =
-        advertised.isEmpty()
-            ? Stream.of(peerRelays).map(RelayNetwork::address).toList()
-            : List.copyOf(advertised);
+  }
+
+  private TcpRelay link(int dialer, int listener) {
+    return Objects.requireNonNull(links.get(new Direction(dialer, listener)));
   }
 
   private static HostPort address(TcpRelay tcpRelay) {
-    return new HostPort(HOST, tcpRelay.port());
+    return new HostPort(TcpRelay.HOST, tcpRelay.port());
   }
 
   /** Returns the address to which a member's clients connect. */
   public HostPort clientAddress(int member) {
-    return address(clientRelays[member]);
+    return address(nodes.get(member).client());
   }
 
   /** Returns the addresses in the members' peer URLs, as an unmodifiable list in index order. */
   public List<HostPort> peerAddresses() {
-    return peerAddresses;
+    return nodes.stream().map(Node::advertised).toList();
   }
 
   /**
@@ -106,16 +135,16 @@ public final class RelayNetwork implements AutoCloseable {
    *     belongs to no member
    */
   public HostPort route(int from, HostPort advertisedAddress) {
-    int member = peerAddresses.indexOf(advertisedAddress);
+    int member = peerAddresses().indexOf(advertisedAddress);
     if (member < 0) {
       return advertisedAddress;
     }
-    return address(member == from ? peerRelays[member] : links[from][member]);
+    return address(member == from ? nodes.get(member).peer() : link(from, member));
   }
 
   /** Returns the loopback port through which {@code dialer} connects to {@code listener}. */
   public int linkPort(int dialer, int listener) {
-    return links[dialer][listener].port();
+    return link(dialer, listener).port();
   }
 
   /**
@@ -124,21 +153,21 @@ public final class RelayNetwork implements AutoCloseable {
    * @param clientPort the loopback port on which it listens for clients
    * @param peerPort the loopback port on which it listens for peers
    */
-  public void attach(int member, int clientPort, int peerPort) {
-    clientRelays[member].setTargetPort(clientPort);
-    peerRelays[member].setTargetPort(peerPort);
-    others(member).forEach(other -> links[other][member].setTargetPort(peerPort));
+  public synchronized void attach(int member, int clientPort, int peerPort) {
+    nodes.get(member).client().setTargetPort(clientPort);
+    nodes.get(member).peer().setTargetPort(peerPort);
+    others(member).forEach(other -> link(other, member).setTargetPort(peerPort));
   }
 
   /**
    * Resets all connections from and to a member, and rejects new connections to it until it is
    * attached again.
    */
-  public void detach(int member) {
-    clientRelays[member].detach();
-    peerRelays[member].detach();
-    others(member).forEach(other -> links[other][member].detach());
-    others(member).forEach(other -> links[member][other].resetConnections());
+  public synchronized void detach(int member) {
+    nodes.get(member).client().detach();
+    nodes.get(member).peer().detach();
+    others(member).forEach(other -> link(other, member).detach());
+    others(member).forEach(other -> link(member, other).resetConnections());
   }
 
   /** Resets all connections between members, which may then reconnect. */
@@ -187,7 +216,7 @@ public final class RelayNetwork implements AutoCloseable {
    * that has exited.
    */
   public synchronized void refuseConnections(int dialer, int listener) {
-    links[dialer][listener].setListening(false);
+    link(dialer, listener).setListening(false);
   }
 
   /** Blackholes the connections to a member's peer port. */
@@ -207,8 +236,8 @@ public final class RelayNetwork implements AutoCloseable {
    * @param delay called on the event loop for each chunk; must not block
    */
   public void delay(int from, int to, Supplier<Duration> delay) {
-    links[from][to].forward.setDelay(delay);
-    links[to][from].backward.setDelay(delay);
+    link(from, to).forward.setDelay(delay);
+    link(to, from).backward.setDelay(delay);
   }
 
   /**
@@ -234,7 +263,7 @@ public final class RelayNetwork implements AutoCloseable {
   private Stream<TrafficShaper> shapersOf(int member) {
     return others(member)
         .boxed()
-        .flatMap(other -> Stream.of(links[member][other], links[other][member]))
+        .flatMap(other -> Stream.of(link(member, other), link(other, member)))
         .flatMap(link -> Stream.of(link.forward, link.backward));
   }
 
@@ -254,8 +283,8 @@ public final class RelayNetwork implements AutoCloseable {
    */
   public synchronized void partition(Iterable<Set<Integer>> groups) {
     blocked.clear();
-    for (int from = 0; from < size; from++) {
-      for (int to = 0; to < size; to++) {
+    for (int from = 0; from < nodes.size(); from++) {
+      for (int to = 0; to < nodes.size(); to++) {
         if (from != to && !inSameGroup(groups, from, to)) {
           blocked.add(new Direction(from, to));
         }
@@ -299,16 +328,22 @@ public final class RelayNetwork implements AutoCloseable {
     return paused.contains(member);
   }
 
+  /** Returns whether peer traffic passes between two members in both directions. */
+  public synchronized boolean areConnected(int one, int other) {
+    return isReachable(one, other) && isReachable(other, one);
+  }
+
   @GuardedBy("this")
   private void updateForwarding() {
+    int size = nodes.size();
     for (int i = 0; i < size; i++) {
       boolean running = !paused.contains(i);
-      clientRelays[i].setForwarding(running, running);
-      peerRelays[i].setForwarding(running, running);
+      nodes.get(i).client().setForwarding(running, running);
+      nodes.get(i).peer().setForwarding(running, running);
       for (int j = 0; j < size; j++) {
         if (i != j) {
           boolean open = !blockedLinks.contains(new Direction(i, j));
-          links[i][j].setForwarding(open && isReachable(i, j), open && isReachable(j, i));
+          link(i, j).setForwarding(open && isReachable(i, j), open && isReachable(j, i));
         }
       }
     }
@@ -322,11 +357,11 @@ public final class RelayNetwork implements AutoCloseable {
   }
 
   private IntStream others(int member) {
-    return IntStream.range(0, size).filter(other -> other != member);
+    return IntStream.range(0, nodes.size()).filter(other -> other != member);
   }
 
   private Stream<TcpRelay> allLinks() {
-    return Stream.of(links).flatMap(Stream::of).filter(Objects::nonNull);
+    return links.values().stream();
   }
 
   private Stream<TrafficShaper> shapers() {
@@ -339,8 +374,10 @@ public final class RelayNetwork implements AutoCloseable {
     if (loop.isShuttingDown()) {
       return;
     }
-    Stream.of(clientRelays).forEach(TcpRelay::close);
-    Stream.of(peerRelays).forEach(TcpRelay::close);
+    for (Node node : nodes) {
+      node.client().close();
+      node.peer().close();
+    }
     allLinks().forEach(TcpRelay::close);
     loop.shutdownGracefully(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .awaitUninterruptibly(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);

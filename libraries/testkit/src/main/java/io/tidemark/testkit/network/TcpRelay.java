@@ -11,7 +11,8 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
-import java.net.InetAddress;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.util.HashSet;
 import java.util.Set;
@@ -25,6 +26,9 @@ import java.util.Set;
  * order once the direction is open again. Thread-safe.
  */
 final class TcpRelay {
+  /** The address of every relay and target, even in a JVM that prefers IPv6 addresses. */
+  static final String HOST = "127.0.0.1";
+
   private static final int NO_TARGET = 0;
   private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
 
@@ -50,28 +54,41 @@ final class TcpRelay {
   @GuardedBy("this")
   private int targetPort = NO_TARGET;
 
-  TcpRelay(EventLoopGroup loop) {
+  /** Listens on a port, or on a free one for 0. Blocks. */
+  TcpRelay(EventLoopGroup loop, int port) {
     this.loop = loop;
-    this.listener = listen(0);
+    this.listener = listen(port);
     this.port = ((InetSocketAddress) listener.localAddress()).getPort();
   }
 
   private Channel listen(int localPort) {
-    return new ServerBootstrap()
-        .group(loop)
-        .channel(NioServerSocketChannel.class)
-        .childOption(ChannelOption.AUTO_READ, false)
-        .childOption(ChannelOption.TCP_NODELAY, true)
-        .childHandler(
-            new ChannelInitializer<Channel>() {
-              @Override
-              protected void initChannel(Channel clientChannel) {
-                accept(clientChannel);
-              }
-            })
-        .bind(InetAddress.getLoopbackAddress(), localPort)
-        .syncUninterruptibly()
-        .channel();
+    ChannelFuture bind =
+        new ServerBootstrap()
+            .group(loop)
+            .channel(NioServerSocketChannel.class)
+            .childOption(ChannelOption.AUTO_READ, false)
+            .childOption(ChannelOption.TCP_NODELAY, true)
+            .childHandler(
+                new ChannelInitializer<Channel>() {
+                  @Override
+                  protected void initChannel(Channel clientChannel) {
+                    accept(clientChannel);
+                  }
+                })
+            .bind(HOST, localPort)
+            .awaitUninterruptibly();
+    if (!bind.isSuccess()) {
+      throw new UncheckedIOException(
+          "failed to listen on "
+              + HOST
+              + ":"
+              + localPort
+              + " ("
+              + bind.cause().getMessage()
+              + "); free the port or choose another",
+          new IOException(bind.cause()));
+    }
+    return bind.channel();
   }
 
   int port() {
@@ -91,6 +108,10 @@ final class TcpRelay {
   /** Sets the target of new connections. Existing connections are not affected. */
   synchronized void setTargetPort(int port) {
     targetPort = port;
+  }
+
+  synchronized int targetPort() {
+    return targetPort;
   }
 
   /** Removes the target and resets all open connections. */
@@ -130,7 +151,7 @@ final class TcpRelay {
             .option(ChannelOption.TCP_NODELAY, true)
             .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
             .handler(new ChannelInboundHandlerAdapter())
-            .connect(InetAddress.getLoopbackAddress(), port);
+            .connect(HOST, port);
     connect.addListener(done -> onConnected(clientChannel, connect, port));
   }
 

@@ -28,6 +28,15 @@ public @interface AutoConfigureTidemark {
   /** The number of members, from 1 to 7. */
   int nodes() default 1;
 
+  /** The fixed client ports of the members, in index order. By default, free ports are used. */
+  int[] clientPorts() default {};
+
+  /**
+   * A snapshot file to start from: a path, or the {@code classpath:} location of a file that is not
+   * in a jar.
+   */
+  String snapshot() default "";
+
   /** Keys to write before the application starts, each as {@code key=value}. */
   String[] keys() default {};
 

@@ -1,6 +1,9 @@
 package io.tidemark.testkit.spring;
 
+import io.tidemark.testkit.ClusterBuilder;
 import io.tidemark.testkit.TidemarkCluster;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -23,6 +26,7 @@ import org.springframework.core.Ordered;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.MutablePropertySources;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ResourceUtils;
 
 /**
  * Starts the cluster of {@link AutoConfigureTidemark}. Spring Boot creates one instance for each
@@ -77,11 +81,7 @@ final class ClusterLauncher implements ApplicationListener<SpringApplicationEven
       AutoConfigureTidemark annotation,
       SpringApplication application,
       MutablePropertySources sources) {
-    TidemarkCluster cluster =
-        TidemarkCluster.builder()
-            .withNodes(annotation.nodes())
-            .withAdditionalArgs(annotation.args())
-            .start();
+    TidemarkCluster cluster = builder(annotation).start();
     running.set(cluster);
     HttpClient client = HttpClient.newBuilder().proxy(HttpClient.Builder.NO_PROXY).build();
     for (String entry : annotation.keys()) {
@@ -96,6 +96,21 @@ final class ClusterLauncher implements ApplicationListener<SpringApplicationEven
     if (!sources.contains(DEFAULT_PROPERTIES)) {
       sources.addLast(
           new MapPropertySource(DEFAULT_PROPERTIES, Map.of(LIBRARY_LOG_LEVEL, "error")));
+    }
+  }
+
+  private static ClusterBuilder builder(AutoConfigureTidemark annotation) {
+    ClusterBuilder builder =
+        TidemarkCluster.builder()
+            .withNodes(annotation.nodes())
+            .withClientPorts(annotation.clientPorts())
+            .withAdditionalArgs(annotation.args());
+    try {
+      return annotation.snapshot().isEmpty()
+          ? builder
+          : builder.withSnapshot(ResourceUtils.getFile(annotation.snapshot()).toPath());
+    } catch (IOException e) {
+      throw new UncheckedIOException("@AutoConfigureTidemark: " + e.getMessage(), e);
     }
   }
 

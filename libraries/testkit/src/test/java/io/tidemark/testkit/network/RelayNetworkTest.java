@@ -11,7 +11,6 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Random;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
@@ -23,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 /** Tests one connection from member 0 to member 1. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class RelayNetworkTest {
-  private final RelayNetwork network = new RelayNetwork("test", 2, List.of());
+  private final RelayNetwork network = new RelayNetwork("test", 2);
   private Socket dialer;
   private Socket listener;
 

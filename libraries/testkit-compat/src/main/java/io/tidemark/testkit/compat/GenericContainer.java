@@ -1,0 +1,173 @@
+package io.tidemark.testkit.compat;
+
+import com.github.dockerjava.api.command.InspectContainerResponse;
+import io.tidemark.testkit.TidemarkMember;
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.nio.charset.Charset;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.testcontainers.containers.ExecConfig;
+import org.testcontainers.containers.wait.strategy.WaitStrategy;
+import org.testcontainers.utility.DockerImageName;
+
+/**
+ * Replaces Testcontainers' class of the same name. For an image of etcd, it runs one member in this
+ * JVM, with the flags and the {@code ETCD_*} variables of the container. Any other image runs in
+ * Docker, as before.
+ *
+ * <p>{@link #start} returns when the member is ready, whatever the wait strategy. The member
+ * listens on 127.0.0.1 and logs through SLF4J, so networks and log consumers have no effect.
+ * Configure an instance on one thread.
+ *
+ * @param <SELF> the type that the configuring methods return
+ */
+public class GenericContainer<SELF extends GenericContainer<SELF>>
+    extends org.testcontainers.containers.GenericContainer<SELF> {
+  private static final Pattern ETCD_IMAGE =
+      Pattern.compile("(.*[/-])?(etcd|tidemark)(-amd64|-arm64)?");
+
+  private final DockerImageName imageName;
+  private final boolean inProcess;
+  private final Deployment deployment = new Deployment();
+
+  /** Creates a stopped container for the given image. */
+  public GenericContainer(String image) {
+    this(DockerImageName.parse(image));
+  }
+
+  /** Creates a stopped container for the given image. */
+  public GenericContainer(DockerImageName image) {
+    this(image, ETCD_IMAGE.matcher(image.getRepository()).matches());
+  }
+
+  GenericContainer(DockerImageName image, boolean inProcess) {
+    super(image);
+    this.imageName = image;
+    this.inProcess = inProcess;
+  }
+
+  /**
+   * Returns the member, through which a test can inject faults.
+   *
+   * @throws IllegalStateException if the container has not been started, or runs in Docker
+   */
+  public TidemarkMember member() {
+    return findMember()
+        .orElseThrow(
+            () ->
+                new IllegalStateException(
+                    "no member runs for " + imageName + "; call start() first"));
+  }
+
+  Optional<TidemarkMember> findMember() {
+    return deployment.cluster().map(cluster -> cluster.member(0));
+  }
+
+  @Override
+  public void start() {
+    if (!inProcess) {
+      super.start();
+    } else if (!isRunning()) {
+      configure();
+      deployment.start(new ContainerCommand(this)::toBuilder);
+      containerIsStarted(new InspectContainerResponse(), false);
+    }
+  }
+
+  /** Kills the member and deletes its data, as the removal of a container does. */
+  @Override
+  public void stop() {
+    deployment.close();
+    super.stop();
+  }
+
+  @Override
+  public boolean isRunning() {
+    return inProcess
+        ? findMember().filter(TidemarkMember::isRunning).isPresent()
+        : super.isRunning();
+  }
+
+  @Override
+  public boolean isCreated() {
+    return inProcess ? findMember().isPresent() : super.isCreated();
+  }
+
+  @Override
+  public String getDockerImageName() {
+    return inProcess ? imageName.asCanonicalNameString() : super.getDockerImageName();
+  }
+
+  @Override
+  public String getHost() {
+    if (!inProcess) {
+      return super.getHost();
+    }
+    // Certificates usually name localhost, but jetcd connects only to its first address.
+    return InetAddress.getLoopbackAddress() instanceof Inet4Address ? "localhost" : "127.0.0.1";
+  }
+
+  /**
+   * Maps the peer port to the member's, and any other to its client port, which serves metrics too.
+   */
+  @Override
+  public Integer getMappedPort(int port) {
+    if (!inProcess) {
+      return super.getMappedPort(port);
+    }
+    return (port == new ContainerCommand(this).peerPort()
+            ? member().peerEndpoint()
+            : member().clientEndpoint())
+        .getPort();
+  }
+
+  @Override
+  public ExecResult execInContainer(Charset charset, ExecConfig config)
+      throws IOException, InterruptedException {
+    requireDocker();
+    return super.execInContainer(charset, config);
+  }
+
+  @Override
+  public ExecResult execInContainer(Charset charset, String... command)
+      throws IOException, InterruptedException {
+    requireDocker();
+    return super.execInContainer(charset, command);
+  }
+
+  private void requireDocker() {
+    if (inProcess) {
+      throw new UnsupportedOperationException(
+          "the member runs in this JVM, so there is no container for a command; use a client instead of etcdctl");
+    }
+  }
+
+  // These overrides let a chain of calls on the raw type return this class.
+
+  @Override
+  public SELF withExposedPorts(Integer... ports) {
+    return super.withExposedPorts(ports);
+  }
+
+  @Override
+  public SELF withCommand(String command) {
+    return super.withCommand(command);
+  }
+
+  @Override
+  public SELF withCommand(String... commandParts) {
+    return super.withCommand(commandParts);
+  }
+
+  @Override
+  public SELF withEnv(String key, String value) {
+    return super.withEnv(key, value);
+  }
+
+  @Override
+  public SELF waitingFor(WaitStrategy strategy) {
+    return super.waitingFor(strategy);
+  }
+}

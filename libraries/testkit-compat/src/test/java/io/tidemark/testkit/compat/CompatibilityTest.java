@@ -1,0 +1,189 @@
+package io.tidemark.testkit.compat;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.etcd.jetcd.ByteSequence;
+import io.etcd.jetcd.Client;
+import io.etcd.jetcd.ClientBuilder;
+import io.tidemark.testkit.pki.TestCertificateAuthority;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.testcontainers.containers.Network;
+import org.testcontainers.containers.wait.strategy.Wait;
+import org.testcontainers.junit.jupiter.Container;
+import org.testcontainers.junit.jupiter.Testcontainers;
+import org.testcontainers.utility.MountableFile;
+
+/** Uses the classes as tests for jetcd-test and Testcontainers do. */
+@Testcontainers
+@Timeout(120)
+class CompatibilityTest {
+  private static final ByteSequence KEY = ByteSequence.from("k", UTF_8);
+
+  @Container
+  static final GenericContainer<?> etcd =
+      new GenericContainer<>("quay.io/coreos/etcd:v3.5.21")
+          .withCommand(
+              "etcd --listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://etcd:2379")
+          .withExposedPorts(2379)
+          .waitingFor(Wait.forHttp("/health"));
+
+  /** Writes a key, and returns the revision, which is 2 in an empty store. */
+  private static long write(ClientBuilder builder) throws Exception {
+    try (Client client = builder.build()) {
+      return client.getKVClient().put(KEY, KEY).get(30, SECONDS).getHeader().getRevision();
+    }
+  }
+
+  private static ClientBuilder clientOf(String scheme, GenericContainer<?> container) {
+    return Client.builder()
+        .endpoints(scheme + "://" + container.getHost() + ":" + container.getMappedPort(2379));
+  }
+
+  @Test
+  void aContainerLosesItsDataWhenItStops() throws Exception {
+    assertEquals(2, write(clientOf("http", etcd)));
+    assertEquals(etcd.getMappedPort(2379), etcd.getFirstMappedPort());
+    assertThrows(UnsupportedOperationException.class, () -> etcd.execInContainer("etcdctl"));
+    Path data = etcd.member().dataDirectory();
+    etcd.stop();
+    assertFalse(etcd.isRunning());
+    assertFalse(Files.exists(data.getParent()));
+    assertThrows(IllegalStateException.class, etcd::getFirstMappedPort);
+    etcd.start();
+    etcd.start();
+    assertEquals(2, write(clientOf("http", etcd)));
+  }
+
+  @Test
+  void variablesAndCopiedFilesConfigureTheMember(@TempDir Path directory) throws Exception {
+    TestCertificateAuthority ca = new TestCertificateAuthority(directory, "ca");
+    TestCertificateAuthority.Identity server = ca.issue("server");
+    try (GenericContainer<?> container = new GenericContainer<>("bitnami/etcd:3.5")) {
+      container
+          .withCopyFileToContainer(
+              MountableFile.forHostPath(server.certificate()), "/tls/server.pem")
+          .withCopyFileToContainer(MountableFile.forHostPath(directory), "/tls/")
+          .withEnv("ETCD_NAME", "one")
+          .withEnv("ETCD_DATA_DIR", "/proc/none")
+          .withEnv("ETCD_LISTEN_CLIENT_URLS", "https://0.0.0.0:2379")
+          .withEnv("ETCD_CERT_FILE", "/tls/server.pem")
+          .withEnv("ETCD_KEY_FILE", "/tls/" + server.key().getFileName())
+          .withEnv("ETCD_MAX_REQUEST_BYTES", "1000")
+          .withEnv("ETCD_ON_K8S", "no")
+          .withEnv("ETCD_ROOT_PASSWORD", "k")
+          .start();
+      assertEquals("one", container.member().name());
+      ClientBuilder builder =
+          clientOf("https", container)
+              .authority("localhost")
+              .sslContext(ssl -> ssl.trustManager(ca.certificate().toFile()));
+      assertFails("user name is empty", () -> write(builder));
+      assertEquals(2, write(builder.user(ByteSequence.from("root", UTF_8)).password(KEY)));
+      try (Client client = builder.build()) {
+        assertFails(
+            "request is too large",
+            () -> client.getKVClient().put(KEY, ByteSequence.from(new byte[2000])).get());
+      }
+    }
+  }
+
+  private static void assertFails(String text, Executable action) {
+    String message = String.valueOf(assertThrows(Exception.class, action).getMessage());
+    assertTrue(message.contains(text), message);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "sh -c etcd | cannot run",
+        "--initial-cluster a=http://a:1,b=http://b:1 | cannot form a cluster",
+        "/bin/etcd -max-txn-ops many | max-txn-ops"
+      })
+  void aCommandThatCannotRunIsRejected(String command, String error) {
+    GenericContainer<?> container = new GenericContainer<>("etcd").withCommand(command);
+    assertFails(error, container::start);
+    assertFalse(container.isCreated());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void onlyMountedDataSurvivesARestart(boolean mounted) throws Exception {
+    try (EtcdCluster cluster =
+            Etcd.builder()
+                .withMountedDataDirectory(mounted)
+                .withNetwork(Network.newNetwork())
+                .build();
+        Client client = Client.builder().target("cluster://" + cluster.clusterName()).build();
+        EtcdContainer single =
+            new EtcdContainer(Etcd.CONTAINER_IMAGE, "one", List.of())
+                .withShouldMountDataDirectory(mounted)) {
+      cluster.start();
+      client.getKVClient().put(KEY, KEY).get();
+      cluster.restart(0, SECONDS);
+      assertEquals(mounted ? 1 : 0, client.getKVClient().get(KEY).get().getCount());
+
+      single.start();
+      write(clientOf("http", single));
+      single.stop();
+      single.start();
+      assertEquals(mounted ? 3 : 2, write(clientOf("http", single)));
+    }
+  }
+
+  @Nested
+  class Extension {
+    @RegisterExtension
+    final EtcdClusterExtension extension =
+        EtcdClusterExtension.builder()
+            .withNodes(3)
+            .withPrefix("x")
+            .withSsl(true)
+            .withAdditionalArgs(List.of("--max-txn-ops", "10"))
+            .build();
+
+    @Test
+    void containersAreMembers() throws Exception {
+      EtcdCluster cluster = extension.cluster();
+      assertSame(cluster, EtcdClusterExtension.cluster(extension.clusterName()));
+      assertEquals(
+          List.of("xetcd0", "xetcd1", "xetcd2"),
+          cluster.containers().stream().map(container -> container.member().name()).toList());
+      EtcdContainer first = cluster.containers().get(0);
+      assertEquals(
+          extension.clientEndpoints().get(0).getPort(), first.getMappedPort(Etcd.ETCD_CLIENT_PORT));
+      assertEquals(
+          extension.peerEndpoints().get(0).getPort(), first.getMappedPort(Etcd.ETCD_PEER_PORT));
+      cluster.containers().forEach(EtcdContainer::stop);
+      assertFalse(first.isRunning());
+      cluster.containers().forEach(EtcdContainer::start);
+      Path ca = cluster.tidemark().certificates().orElseThrow().caFile();
+      assertEquals(
+          2,
+          write(
+              Client.builder()
+                  .target("cluster://" + extension.clusterName())
+                  .sslContext(ssl -> ssl.trustManager(ca.toFile()))));
+      cluster.close();
+      assertNull(EtcdClusterExtension.cluster(extension.clusterName()));
+    }
+  }
+}

@@ -1,0 +1,63 @@
+package io.tidemark.testkit;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.extension.ExtensionContext;
+
+/** A cluster that JUnit keeps in a store, and closes after the last test. Thread-safe. */
+@SuppressWarnings("deprecation") // Before 5.13, JUnit closes only a CloseableResource.
+final class SuiteCluster implements ExtensionContext.Store.CloseableResource, AutoCloseable {
+  private static final ExtensionContext.Namespace NAMESPACE =
+      ExtensionContext.Namespace.create(SuiteCluster.class);
+
+  private final ClusterSettings settings;
+
+  @GuardedBy("this")
+  private @Nullable TidemarkCluster cluster;
+
+  @GuardedBy("this")
+  private int users;
+
+  private SuiteCluster(ClusterSettings settings) {
+    this.settings = settings;
+  }
+
+  static SuiteCluster of(ExtensionContext context, ClusterSettings settings) {
+    return store(context).getOrComputeIfAbsent(settings, SuiteCluster::new, SuiteCluster.class);
+  }
+
+  /** With several forks, Surefire gives each class its own root context, but the same session. */
+  private static ExtensionContext.Store store(ExtensionContext context) {
+    try {
+      return context.getStore(ExtensionContext.StoreScope.LAUNCHER_SESSION, NAMESPACE);
+    } catch (LinkageError olderJunit) {
+      return context.getRoot().getStore(NAMESPACE);
+    }
+  }
+
+  /** Returns the running cluster, without the faults that its former users have left. */
+  synchronized TidemarkCluster acquire() {
+    if (cluster == null || cluster.isClosed()) {
+      cluster = TidemarkCluster.of(settings);
+      cluster.start();
+    } else if (users == 0) {
+      cluster.heal();
+      cluster.members().forEach(TidemarkMember::resume);
+      cluster.leaseClock().resume();
+      cluster.start();
+    }
+    users++;
+    return cluster;
+  }
+
+  synchronized void release() {
+    users--;
+  }
+
+  @Override
+  public synchronized void close() {
+    if (cluster != null) {
+      cluster.close();
+    }
+  }
+}
