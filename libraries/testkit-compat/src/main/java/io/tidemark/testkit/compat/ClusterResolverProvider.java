@@ -46,6 +46,9 @@ public final class ClusterResolverProvider extends NameResolverProvider {
     private final String name;
     private @Nullable Listener2 listener;
 
+    /** Kept after the cluster is closed, because gRPC would log each failure to resolve it. */
+    private List<EquivalentAddressGroup> members = List.of();
+
     Resolver(String name) {
       this.name = name;
     }
@@ -64,12 +67,15 @@ public final class ClusterResolverProvider extends NameResolverProvider {
     @SuppressWarnings("deprecation") // The replacement of setAddresses needs gRPC 1.68.
     @Override
     public void refresh() {
-      List<EquivalentAddressGroup> members =
+      List<EquivalentAddressGroup> current =
           Stream.ofNullable(EtcdCluster.BY_NAME.get(name))
               .flatMap(cluster -> cluster.containers().stream())
               .flatMap(container -> container.findMember().stream())
               .map(Resolver::address)
               .toList();
+      if (!current.isEmpty()) {
+        members = current;
+      }
       if (listener != null && members.isEmpty()) {
         listener.onError(Status.UNAVAILABLE.withDescription("no running cluster is named " + name));
       } else if (listener != null) {

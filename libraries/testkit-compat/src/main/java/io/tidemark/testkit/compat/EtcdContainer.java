@@ -17,6 +17,10 @@ import org.testcontainers.utility.MountableFile;
  * cluster of one member.
  */
 public class EtcdContainer extends GenericContainer<EtcdContainer> {
+  // The paths in jetcd's container, which a test's own flags may name.
+  private static final String CERT_FILE = "/etc/ssl/etcd/server.pem";
+  private static final String KEY_FILE = "/etc/ssl/etcd/server-key.pem";
+
   private final String node;
   private final Set<String> nodes;
   private String clusterToken = "etcd-cluster";
@@ -82,12 +86,11 @@ public class EtcdContainer extends GenericContainer<EtcdContainer> {
       command.add("--listen-client-urls=https://localhost:" + Etcd.ETCD_CLIENT_PORT);
       String resource = "ssl/cert/" + node;
       if (Thread.currentThread().getContextClassLoader().getResource(resource + ".pem") != null) {
-        command.add(
-            "--cert-file="
-                + MountableFile.forClasspathResource(resource + ".pem").getResolvedPath());
-        command.add(
-            "--key-file="
-                + MountableFile.forClasspathResource(resource + "-key.pem").getResolvedPath());
+        withCopyFileToContainer(MountableFile.forClasspathResource(resource + ".pem"), CERT_FILE);
+        withCopyFileToContainer(
+            MountableFile.forClasspathResource(resource + "-key.pem"), KEY_FILE);
+        command.add("--cert-file=" + CERT_FILE);
+        command.add("--key-file=" + KEY_FILE);
       }
     }
     command.addAll(args);

@@ -13,6 +13,8 @@ import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.ClientBuilder;
 import io.tidemark.testkit.pki.TestCertificateAuthority;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -102,6 +104,36 @@ class CompatibilityTest {
             "request is too large",
             () -> client.getKVClient().put(KEY, ByteSequence.from(new byte[2000])).get());
       }
+    }
+  }
+
+  @Test
+  void flagsCanNameTheCertificatesOfJetcdsContainer(@TempDir Path resources) throws Exception {
+    Path directory = resources.resolve("ssl/cert");
+    TestCertificateAuthority ca = new TestCertificateAuthority(directory, "ca");
+    TestCertificateAuthority.Identity server = ca.issue("etcd0", "etcd0");
+    Files.move(server.certificate(), directory.resolve("etcd0.pem"));
+    Files.move(server.key(), directory.resolve("etcd0-key.pem"));
+    ClassLoader original = Thread.currentThread().getContextClassLoader();
+    try (URLClassLoader loader =
+            new URLClassLoader(new URL[] {resources.toUri().toURL()}, original);
+        EtcdCluster cluster =
+            Etcd.builder()
+                .withSsl(true)
+                .withAdditionalArgs(
+                    "--auth-token",
+                    "jwt,pub-key=/etc/ssl/etcd/server.pem,priv-key=/etc/ssl/etcd/server-key.pem,sign-method=ES256")
+                .build()) {
+      Thread.currentThread().setContextClassLoader(loader);
+      cluster.start();
+      assertEquals(
+          2,
+          write(
+              Client.builder()
+                  .target("cluster://" + cluster.clusterName())
+                  .sslContext(ssl -> ssl.trustManager(ca.certificate().toFile()))));
+    } finally {
+      Thread.currentThread().setContextClassLoader(original);
     }
   }
 
