@@ -65,8 +65,7 @@ final class PrefixReader {
     cached.keySet().forEach(key -> changes.put(key, Optional.empty()));
     GetResponse page = first;
     while (true) {
-      List<KeyValue> kvs = page.getKvs();
-      for (KeyValue kv : kvs) {
+      for (KeyValue kv : page.getKvs()) {
         if (isUnchanged(cached.get(kv.getKey()), kv)) {
           changes.remove(kv.getKey());
         } else {
@@ -76,7 +75,7 @@ final class PrefixReader {
       if (!page.isMore()) {
         break;
       }
-      page = readLaterPage(kvs.get(kvs.size() - 1).getKey().concat(ZERO_BYTE), position);
+      page = readLaterPage(keyAfter(page), position);
     }
     if (first.isMore()) {
       // jetcd retries silently, so the store may have been restored between two pages.
@@ -86,8 +85,8 @@ final class PrefixReader {
   }
 
   /**
-   * Compares the number of keys, the first page and the newest keys. A write that only one of two
-   * histories has is newer than all that they share, so it changes the newest keys or the number.
+   * Compares the number of keys, the first page and the newest keys. A put that only one of two
+   * histories has is newer than all that they share, so it changes the newest keys.
    */
   void verify(ShardedMap cached, StorePosition position) {
     GetResponse first = readAt(position, rangeStart, range());
@@ -100,6 +99,23 @@ final class PrefixReader {
     if (!equal) {
       throw diverged("its keys differ at revision " + position.revision());
     }
+  }
+
+  /** Compares every page, which costs as much as a list. */
+  void verifyAll(ShardedMap cached, StorePosition position) {
+    GetResponse page = readAt(position, rangeStart, range());
+    boolean equal = page.getCount() == cached.size() && containsAll(cached, page);
+    while (equal && page.isMore()) {
+      page = readLaterPage(keyAfter(page), position);
+      equal = containsAll(cached, page);
+    }
+    if (!equal) {
+      throw diverged("its keys differ at revision " + position.revision());
+    }
+  }
+
+  private static ByteSequence keyAfter(GetResponse page) {
+    return page.getKvs().get(page.getKvs().size() - 1).getKey().concat(ZERO_BYTE);
   }
 
   void verifyKey(ShardedMap cached, StorePosition position, ByteSequence key) {

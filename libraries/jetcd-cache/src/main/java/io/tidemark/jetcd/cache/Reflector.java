@@ -48,6 +48,9 @@ final class Reflector implements Runnable {
   /** The last response of the watch, unless something has failed since. */
   private StorePosition lastWatched = StorePosition.NONE;
 
+  /** Whether a call has failed, as in a restore, since all keys were last read. */
+  private boolean mustVerifyAll;
+
   private boolean mustList = true;
   private int failures;
 
@@ -68,6 +71,7 @@ final class Reflector implements Runnable {
         if (mustList) {
           list();
           mustList = false;
+          state.await(() -> true, Duration.ZERO); // makes the first call of the listeners
         }
         watch();
         failures = 0;
@@ -86,6 +90,7 @@ final class Reflector implements Runnable {
 
   private void onFailure(EtcdException error) {
     failures++;
+    mustVerifyAll = true;
     lastWatched = StorePosition.NONE;
     ErrorCode code = error.getErrorCode();
     boolean unreachable = code == ErrorCode.UNAVAILABLE || code == ErrorCode.DEADLINE_EXCEEDED;
@@ -97,6 +102,7 @@ final class Reflector implements Runnable {
 
   private void list() {
     PrefixReader.Listing listing = reader.list(entries);
+    mustVerifyAll = false;
     sourceMemberId = listing.header().getMemberId();
     publish(StorePosition.of(listing.header()), listing.changes());
   }
@@ -157,7 +163,10 @@ final class Reflector implements Runnable {
               && (response.isCreatedNotify() || !position.isReachedBy(header));
       lastWatched = watched;
     }
-    if (mustVerify) {
+    if (mustVerifyAll) {
+      reader.verifyAll(entries, position);
+      mustVerifyAll = false;
+    } else if (mustVerify) {
       reader.verify(entries, position);
     }
   }

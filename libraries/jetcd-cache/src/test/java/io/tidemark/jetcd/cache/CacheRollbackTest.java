@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Set;
@@ -64,6 +65,12 @@ class CacheRollbackTest {
           new Fork("/unknown-put/", "x=1 z=1", "y=1 z=1", "y=2", "x y"),
           new Fork("/unknown-delete/", "x=1 z=1", "y=1 z=1", "-y", "x"));
 
+  /** These show only in a comparison of all keys, which follows a broken stream. */
+  private static final List<Fork> HIDDEN_FORKS =
+      List.of(
+          new Fork("/other-delete/", "z=1 -m", "z=1 -n", "_", "m n"),
+          new Fork("/older-value/", "m=1 z=1", "m=2 z=1", "_", "m"));
+
   private record Observed(String prefix, ListWatchCache cache, List<Set<ByteSequence>> changes) {}
 
   private final Deque<AutoCloseable> resources = new ArrayDeque<>();
@@ -107,14 +114,27 @@ class CacheRollbackTest {
       throws IOException {
     Store store = closing(newStore(directory.resolve("live")));
     Client admin = connect(store);
-    FORKS.forEach(fork -> write(admin, fork.prefix(), "a=0 m=0 n=0"));
+    List<Fork> forks = Stream.concat(HIDDEN_FORKS.stream(), FORKS.stream()).toList();
+    forks.forEach(fork -> write(admin, fork.prefix(), "a=0 m=0 n=0"));
     backUp(store, directory);
     Client before = connect(store);
-    FORKS.forEach(fork -> write(before, fork.prefix(), fork.lost()));
+    forks.forEach(fork -> write(before, fork.prefix(), fork.lost()));
     write(before, "/pages/", "a=1 b=1");
-    Client client = connect(calls, store);
-    List<Observed> caches = FORKS.stream().map(fork -> observe(client, fork.prefix())).toList();
+    List<Observed> caches = new ArrayList<>();
+    for (Fork fork : HIDDEN_FORKS) {
+      calls.watchedMemberId.set(0);
+      caches.add(observe(connect(calls, store), fork.prefix(), calls));
+      awaitTrue("a watch", () -> calls.watchedMemberId.get() != 0);
+    }
     calls.gate = new CompletableFuture<>();
+
+    // The other caches open their first stream after the restore, so none breaks.
+    CallRecorder delayed = new CallRecorder();
+    for (int i = 1; i <= FORKS.size(); i++) {
+      delayed.before("Watch", i, () -> join(calls.gate));
+    }
+    Client client = connect(delayed, store);
+    FORKS.forEach(fork -> caches.add(observe(client, fork.prefix(), delayed)));
     CallRecorder paging = new CallRecorder();
     paging.before("Range", 2, () -> join(calls.gate));
     ListWatchCache listing = build(connect(paging, store), "/pages/");
@@ -124,13 +144,13 @@ class CacheRollbackTest {
 
     restore(store, directory);
     Client after = connect(store);
-    FORKS.forEach(fork -> write(after, fork.prefix(), fork.rewritten()));
+    forks.forEach(fork -> write(after, fork.prefix(), fork.rewritten()));
     write(after, "/pages/", "a=2 b=2");
-    FORKS.forEach(fork -> write(after, fork.prefix(), fork.later()));
+    forks.forEach(fork -> write(after, fork.prefix(), fork.later()));
     calls.gate.complete(null);
 
-    for (int i = 0; i < FORKS.size(); i++) {
-      assertFollows(after, caches.get(i), FORKS.get(i).changed());
+    for (int i = 0; i < forks.size(); i++) {
+      assertFollows(after, caches.get(i), forks.get(i).changed());
     }
     assertEquals(stored(after, bytes("/pages/"), 0), describe(join(first).entries().values()));
   }
@@ -146,7 +166,7 @@ class CacheRollbackTest {
       store.stop();
       store.start();
     }
-    Observed observed = observe(connect(calls, store), "/p/");
+    Observed observed = observe(connect(calls, store), "/p/", calls);
     calls.gate = new CompletableFuture<>();
 
     restore(store, directory);
@@ -165,7 +185,7 @@ class CacheRollbackTest {
     write(connect(one), "/p/", "a=1 m=1 z=1");
     write(connect(other), "/p/", "a=1 m=2 z=1");
     other.stop();
-    Observed observed = observe(connect(calls, one, other), "/p/");
+    Observed observed = observe(connect(calls, one, other), "/p/", calls);
 
     one.stop();
     other.start();
@@ -216,9 +236,12 @@ class CacheRollbackTest {
     store.start();
   }
 
-  private Observed observe(Client client, String prefix) {
+  private Observed observe(Client client, String prefix, CallRecorder recorder) {
+    CompletableFuture<Void> listening = new CompletableFuture<>();
+    recorder.gate = listening;
     Observed observed = new Observed(prefix, build(client, prefix), new CopyOnWriteArrayList<>());
     observed.cache().addListener(observed.changes()::add);
+    listening.complete(null);
     awaitTrue("the first list", () -> observed.changes().size() == 1);
     return observed;
   }
