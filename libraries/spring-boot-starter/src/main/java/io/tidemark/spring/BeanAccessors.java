@@ -6,6 +6,7 @@ import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
@@ -62,6 +63,20 @@ record BeanAccessors(@Nullable Method getter, @Nullable Method setter, @Nullable
       }
     }
     return getter != null && hasGetter ? ReflectionUtils.invokeMethod(getter, bean) : fallback;
+  }
+
+  /**
+   * Calls the setter, or clears the field if the setter rejects null, which a start never passes.
+   */
+  void write(Object bean, @Nullable Object value) {
+    try {
+      ReflectionUtils.invokeMethod(Objects.requireNonNull(setter), bean, new Object[] {value});
+    } catch (RuntimeException e) {
+      if (value != null || field == null) {
+        throw e;
+      }
+      ReflectionUtils.setField(field, bean, null);
+    }
   }
 
   private boolean fitsSetter(Class<?> type) {

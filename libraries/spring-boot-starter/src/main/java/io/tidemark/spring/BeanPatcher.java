@@ -17,7 +17,6 @@ import org.springframework.boot.convert.ApplicationConversionService;
 import org.springframework.core.CollectionFactory;
 import org.springframework.core.convert.ConversionException;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 
 /** Applies the difference between two bindings to a live bean, and keeps its other state. */
 final class BeanPatcher {
@@ -80,7 +79,7 @@ final class BeanPatcher {
     }
     if (live != null && value != null && !change.hasText()) {
       if (live instanceof Map<?, ?> map && value instanceof Map<?, ?> entries) {
-        value = mergeMap(change, map, entries);
+        value = mergeMap(change, asBound(map, entries, fresh), entries);
       } else if (value instanceof List<?> list) {
         mergeList(change, list);
       } else if (value.getClass().isInstance(live)) {
@@ -118,9 +117,30 @@ final class BeanPatcher {
     Consumer<@Nullable Object> write =
         setter == null
             ? value -> replaceContents(current, value)
-            : value -> ReflectionUtils.invokeMethod(setter, live, new Object[] {value});
-    write.accept(merge(change, old, change.after() == null ? accessors.read(fresh, known) : null));
+            : value -> accessors.write(live, value);
+    write.accept(
+        merge(
+            change,
+            old,
+            change.after() == null || current instanceof Map
+                ? accessors.read(fresh, known)
+                : null));
     undoLog.push(() -> write.accept(old));
+  }
+
+  /** Undoes what a setter has done to the values of a map, because it is about to do so again. */
+  private static Map<?, ?> asBound(Map<?, ?> live, Map<?, ?> bound, @Nullable Object afterSetter) {
+    Map<Object, Object> result = copyMap(live);
+    if (afterSetter instanceof Map<?, ?> stored) {
+      bound.forEach(
+          (key, value) -> {
+            Object changed = stored.get(key);
+            if (changed != null && !changed.equals(value)) {
+              result.replace(key, changed, value);
+            }
+          });
+    }
+    return result;
   }
 
   private Map<?, ?> mergeMap(Change change, Map<?, ?> live, Map<?, ?> fresh) {
@@ -143,7 +163,14 @@ final class BeanPatcher {
     Map<Object, Object> merged = copyMap(live);
     changes.forEach(
         (key, child) -> merged.compute(key, (k, old) -> merge(child, old, fresh.get(k))));
-    return merged;
+    // Keep the order of a new start, in which the application's own entries come last.
+    Map<Object, Object> ordered = copyMap(merged);
+    ordered.clear();
+    fresh.keySet().stream()
+        .filter(merged::containsKey)
+        .forEach(key -> ordered.put(key, merged.get(key)));
+    ordered.putAll(merged);
+    return ordered;
   }
 
   /** Puts the elements that were bound before into the new list, so that they keep their state. */
@@ -153,8 +180,26 @@ final class BeanPatcher {
     if (after == null || after.children.size() != fresh.size()) {
       return;
     }
-    for (Change child : change.split()) {
-      if (child.before() != null && child.after() != null) {
+    List<Change> changes = change.split();
+    List<BoundValue> unmatched = new ArrayList<>();
+    changes.stream().map(Change::before).filter(Objects::nonNull).forEach(unmatched::add);
+    boolean shifted =
+        changes.stream().anyMatch(child -> child.before() == null || child.after() == null);
+    for (Change child : changes) {
+      BoundValue moved =
+          unmatched.stream()
+              .filter(old -> old.hasSameTexts(child.after()))
+              .findFirst()
+              .orElse(null);
+      if (moved != null) {
+        unmatched.remove(moved);
+        after.children.put(child.key(), moved);
+        shifted = true;
+      }
+    }
+    // An index identifies a changed element only if no element was added, removed or moved.
+    for (Change child : changes) {
+      if (!shifted && child.before() != null) {
         merge(child, child.before().value, null);
       }
     }

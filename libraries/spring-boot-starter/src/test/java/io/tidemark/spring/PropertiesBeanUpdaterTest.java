@@ -3,6 +3,7 @@ package io.tidemark.spring;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -44,7 +45,8 @@ class PropertiesBeanUpdaterTest {
       return Stream.of(pairs.split(" ", -1))
           .filter(pair -> !pair.isEmpty())
           .map(pair -> pair.split("=", 2))
-          .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
+          .collect(
+              Collectors.toMap(pair -> pair[0], pair -> pair[1], (a, b) -> b, LinkedHashMap::new));
     }
 
     /** Replaces all imported properties. */
@@ -100,6 +102,8 @@ class PropertiesBeanUpdaterTest {
           made | made.label=a | made.size=2 | 2/none-label | 0/none-label
           proxied | proxied.label=a | proxied.size=2 | 2/none | 0/none
           lenient | lenient.size=1 | lenient.size=x lenient.label=b | 0/b | 0/none
+          headers | w.headers.a=1 w.headers.b=1 | w.headers.a=1 w.headers.b=2 | {a=<1>, b=<2>} | null
+          headers | w.headers.b=1 | w.headers.a=1 w.headers.b=1 | {a=<1>, b=<1>} | null
           map | map.a=1 | map.b=2 | {b=2} | {}
           """)
   void aRefreshHasTheResultOfAStart(
@@ -139,6 +143,17 @@ class PropertiesBeanUpdaterTest {
       assertEquals(
           "[3/own, {DAYS=3/own}, [3/own], {a=3, b=own, c=own, k=v}]",
           List.of(worker.pool, worker.pools, worker.shards, worker.tags).toString());
+    }
+  }
+
+  @Test
+  void anElementTakesItsStateAlongWhenItMoves() {
+    try (App app = new App("", "w.shards[0].size=1 w.shards[1].size=2 w.shards[2].size=3", "")) {
+      app.worker.shards.forEach(shard -> shard.label = "own" + shard.size);
+      app.set("w.shards[0].size=2 w.shards[1].size=3");
+      assertEquals("[2/own2, 3/own3]", app.get("shards"));
+      app.set("w.shards[0].size=4 w.shards[1].size=2");
+      assertEquals("[4/none, 2/own2]", app.get("shards"));
     }
   }
 

@@ -1,6 +1,7 @@
 package io.tidemark.spring;
 
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -86,6 +87,7 @@ class RefreshedBeans {
     Map<String, Object> tree = Map.of();
     String zone = "";
     boolean sealed;
+    @Nullable Map<String, String> headers;
 
     String getUserName() {
       return userName;
@@ -197,6 +199,15 @@ class RefreshedBeans {
 
     Boolean isActive() {
       return active;
+    }
+
+    @Nullable Map<String, String> getHeaders() {
+      return headers;
+    }
+
+    void setHeaders(Map<String, String> values) {
+      headers = new LinkedHashMap<>(values);
+      headers.replaceAll((name, value) -> "<" + value + ">");
     }
 
     void setZone(String zone) {
