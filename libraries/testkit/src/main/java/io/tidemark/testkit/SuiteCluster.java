@@ -37,6 +37,9 @@ final class SuiteCluster implements ExtensionContext.Store.CloseableResource, Au
 
   /** Returns the running cluster, without the faults that its former users have left. */
   synchronized TidemarkCluster acquire() {
+    if (cluster != null && users == 0 && !hasInitialMembers(cluster)) {
+      cluster.close();
+    }
     if (cluster == null || cluster.isClosed()) {
       cluster = TidemarkCluster.of(settings);
       cluster.start();
@@ -48,6 +51,13 @@ final class SuiteCluster implements ExtensionContext.Store.CloseableResource, Au
     }
     users++;
     return cluster;
+  }
+
+  private static boolean hasInitialMembers(TidemarkCluster cluster) {
+    return cluster.membership.all().stream()
+        .allMatch(
+            member ->
+                member.isInitial() ? cluster.membership.isListed(member) : member.isRemoved());
   }
 
   synchronized void release() {

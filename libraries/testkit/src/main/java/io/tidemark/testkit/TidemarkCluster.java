@@ -18,6 +18,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * A Tidemark cluster that runs inside this JVM, for tests. Its members are real servers with Raft
@@ -73,6 +74,10 @@ public final class TidemarkCluster implements AutoCloseable {
     if (System.getProperty("os.name").startsWith("Windows")) {
       throw new UnsupportedOperationException(
           "Tidemark does not run on Windows, where Java cannot fsync a directory; run the tests in WSL 2 or in a Linux container");
+    }
+    if (Stream.of(Logger.class.getMethods()).noneMatch(m -> m.getName().equals("atInfo"))) {
+      throw new IllegalStateException(
+          "Tidemark needs SLF4J 2, but another dependency has brought version 1; declare org.slf4j:slf4j-api 2.0 or newer as a test dependency");
     }
     Path dataDirectory = settings.directory();
     Path directory;

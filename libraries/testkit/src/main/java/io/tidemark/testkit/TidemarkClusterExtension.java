@@ -59,8 +59,8 @@ public final class TidemarkClusterExtension
    * equal settings. The first of them starts it, and it is closed when JUnit has run all tests.
    *
    * <p>The data remains from class to class. Faults do not: unless another class is still using the
-   * cluster, a class finds all members running and connected. If a test has closed the cluster, the
-   * next class gets a new one.
+   * cluster, a class finds all members running and connected. If a test has closed the cluster or
+   * changed its members, the next class gets a new one.
    */
   public static TidemarkClusterExtension forSuite(ClusterBuilder builder) {
     return new TidemarkClusterExtension(builder, true);

@@ -185,7 +185,8 @@ public final class TidemarkMember {
     if (result instanceof ConfigResult.Valid valid) {
       return valid.config();
     }
-    throw new IllegalArgumentException("invalid flags for " + name + ": " + result);
+    Object errors = result instanceof ConfigResult.Invalid invalid ? invalid.errors() : result;
+    throw new IllegalArgumentException("invalid flags for " + name + ": " + errors);
   }
 
   /** Throws if the server has stopped by itself. */

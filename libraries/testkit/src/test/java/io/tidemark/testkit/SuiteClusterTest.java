@@ -48,6 +48,18 @@ class SuiteClusterTest {
     }
   }
 
+  static class ChangesMembers {
+    @RegisterExtension
+    static final TidemarkClusterExtension tidemark =
+        TidemarkClusterExtension.forSuite(TidemarkCluster.builder());
+
+    @Test
+    void run() {
+      SEEN.add(tidemark.cluster());
+      tidemark.cluster().createMember();
+    }
+  }
+
   static class HasOtherSettings {
     @RegisterExtension
     static final TidemarkClusterExtension tidemark =
@@ -64,7 +76,12 @@ class SuiteClusterTest {
     SEEN.clear();
     try (LauncherSession session = LauncherFactory.openSession()) {
       for (Class<?> type :
-          List.of(LeavesFaults.class, HasOtherSettings.class, Closes.class, LeavesFaults.class)) {
+          List.of(
+              LeavesFaults.class,
+              HasOtherSettings.class,
+              Closes.class,
+              ChangesMembers.class,
+              LeavesFaults.class)) {
         SummaryGeneratingListener listener = new SummaryGeneratingListener();
         session
             .getLauncher()
@@ -79,8 +96,8 @@ class SuiteClusterTest {
                 .map(failure -> failure.getException())
                 .toList());
       }
-      assertEquals(List.of(0, 1, 0, 3), SEEN.stream().map(SEEN::indexOf).toList());
-      assertFalse(SEEN.get(3).isClosed());
+      assertEquals(List.of(0, 1, 0, 3, 4), SEEN.stream().map(SEEN::indexOf).toList());
+      assertFalse(SEEN.get(4).isClosed());
     }
     assertTrue(SEEN.stream().allMatch(TidemarkCluster::isClosed));
   }

@@ -1,7 +1,10 @@
 package io.tidemark.testkit.compat;
 
+import com.github.dockerjava.api.command.CreateContainerCmd;
 import com.github.dockerjava.api.model.Bind;
-import com.github.dockerjava.api.model.PortBinding;
+import com.github.dockerjava.api.model.ExposedPort;
+import com.github.dockerjava.api.model.HostConfig;
+import com.github.dockerjava.api.model.Ports;
 import io.tidemark.testkit.ClusterBuilder;
 import io.tidemark.testkit.TidemarkCluster;
 import java.io.IOException;
@@ -16,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
@@ -29,6 +33,7 @@ final class ContainerCommand {
   private static final Set<String> REPLACED =
       Set.of(
           "name",
+          "config-file",
           "data-dir",
           "wal-dir",
           "listen-client-urls",
@@ -46,17 +51,29 @@ final class ContainerCommand {
 
   private static final String VARIABLE_PREFIX = "ETCD_";
 
+  /** A shell that only runs etcd, without quotes, variables or further commands. */
+  private static final Pattern SHELL = Pattern.compile("\\S*sh -c (?:exec )?([\\w\\s/:.,=@-]+)");
+
   private final GenericContainer<?> container;
+  private final HostConfig host;
   private final Map<String, String> replaced = new HashMap<>();
   private final List<String> args = new ArrayList<>();
   private final Map<String, String> environment = new HashMap<>();
 
   ContainerCommand(GenericContainer<?> container) {
     this.container = container;
+    CreateContainerCmd create = CreateCommandRecorder.commandOf(container);
+    this.host = Objects.requireNonNull(create.getHostConfig());
     container.getEnvMap().forEach(this::addVariable);
-    Deque<String> words = new ArrayDeque<>(List.of(container.getCommandParts()));
+    List<String> command =
+        Stream.of(create.getEntrypoint(), create.getCmd()).flatMap(Stream::of).toList();
+    Matcher shell = SHELL.matcher(String.join(" ", command));
+    Deque<String> words =
+        new ArrayDeque<>(shell.matches() ? List.of(shell.group(1).split("\\s+")) : command);
     words.removeIf(String::isBlank);
-    if (!words.isEmpty() && words.peek().endsWith("etcd") && !words.peek().startsWith("-")) {
+    if (!words.isEmpty()
+        && words.peek().matches(".*etcd(/run\\.sh)?")
+        && !words.peek().startsWith("-")) {
       words.pop();
     }
     while (!words.isEmpty()) {
@@ -112,7 +129,7 @@ final class ContainerCommand {
                   intoDirectory ? path + source.getFileName() : Path.of(path).toString(),
                   source.toString());
             });
-    for (Bind bind : container.getBinds()) {
+    for (Bind bind : host.getBinds()) {
       hostPaths.put(Path.of(bind.getVolume().getPath()).toString(), bind.getPath());
     }
     if (hostPaths.isEmpty()) {
@@ -142,6 +159,24 @@ final class ContainerCommand {
         replaced.getOrDefault(flag, "http://localhost:" + defaultPort).split(",", -1)[0]);
   }
 
+  /**
+   * Returns the host's directory if the data directory is mounted, so that its data outlives the
+   * member.
+   */
+  private Path dataDirectory(Path temporary) {
+    Path path = Path.of(replaced.getOrDefault("data-dir", "/bitnami/etcd/data"));
+    if (Stream.of(host.getBinds()).noneMatch(bind -> path.startsWith(bind.getVolume().getPath()))) {
+      return temporary;
+    }
+    Path mounted = Path.of(withHostPaths(path.toString()));
+    if (Files.exists(mounted.resolve("member"))) {
+      throw new IllegalArgumentException(
+          mounted
+              + " contains etcd's data; save it as a snapshot, and use TidemarkCluster.builder().withSnapshot(file)");
+    }
+    return mounted;
+  }
+
   /** Returns the builder of a cluster of one member. */
   ClusterBuilder toBuilder(Path directory) throws IOException {
     if (Stream.of(replaced.getOrDefault("initial-cluster", "").split(","))
@@ -152,20 +187,25 @@ final class ContainerCommand {
       throw new IllegalArgumentException(
           "separate containers cannot form a cluster; use Etcd.builder().withNodes(n), or TidemarkCluster");
     }
+    if (replaced.containsKey("config-file")) {
+      throw new IllegalArgumentException(
+          "a configuration file would replace the test kit's ports and directories; give its settings as flags or ETCD_* variables");
+    }
     URI clientUrl = listenUrl("listen-client-urls", Etcd.ETCD_CLIENT_PORT);
     ClusterBuilder builder =
         TidemarkCluster.builder()
             .withMemberNames(replaced.getOrDefault("name", "default"))
             .withSsl("https".equals(clientUrl.getScheme()))
+            .withDataDirectory(dataDirectory(directory))
             .withAdditionalArgs(args)
             .withEnvironment(environment);
-    for (String text : container.getPortBindings()) {
-      PortBinding binding = PortBinding.parse(text);
-      String hostPort = binding.getBinding().getHostPortSpec();
-      if (binding.getExposedPort().getPort() == clientUrl.getPort() && hostPort != null) {
-        builder.withClientPorts(Integer.parseInt(hostPort));
-      }
-    }
+    Stream.ofNullable(host.getPortBindings())
+        .map(ports -> ports.getBindings().get(ExposedPort.tcp(clientUrl.getPort())))
+        .filter(Objects::nonNull)
+        .flatMap(Stream::of)
+        .map(Ports.Binding::getHostPortSpec)
+        .filter(Objects::nonNull)
+        .forEach(port -> builder.withClientPorts(Integer.parseInt(port)));
     // Bitnami's image enables authentication if it is given ETCD_ROOT_PASSWORD.
     String password = replaced.getOrDefault("root-password", "");
     if (!password.isEmpty()) {

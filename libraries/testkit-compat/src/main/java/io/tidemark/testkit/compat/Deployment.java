@@ -19,7 +19,7 @@ import org.testcontainers.utility.PathUtils;
 final class Deployment {
   private static final Logger LOG = LoggerFactory.getLogger(Deployment.class);
 
-  /** Configures the cluster, and may write the files that its flags name to the given directory. */
+  /** Configures the cluster, whose data and other files belong in the given temporary directory. */
   interface Configurer {
     ClusterBuilder configure(Path directory) throws IOException;
   }
@@ -48,8 +48,7 @@ final class Deployment {
     try {
       Path directory = Files.createTempDirectory("tidemark-");
       try {
-        TidemarkCluster cluster =
-            configurer.configure(directory).withDataDirectory(directory).build();
+        TidemarkCluster cluster = configurer.configure(directory).build();
         Thread cleanup =
             new Thread(() -> PathUtils.recursiveDeleteDir(directory), "tidemark-cleanup");
         open = new Open(cluster, directory, cleanup);

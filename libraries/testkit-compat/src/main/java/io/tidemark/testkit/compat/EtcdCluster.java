@@ -4,6 +4,7 @@ import io.tidemark.testkit.ClusterBuilder;
 import io.tidemark.testkit.TidemarkCluster;
 import io.tidemark.testkit.TidemarkMember;
 import java.net.URI;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -52,7 +53,7 @@ public final class EtcdCluster implements Startable {
 
     @Override
     public void start() {
-      deployment.open(directory -> toBuilder()).member(index).start();
+      deployment.open(EtcdCluster.this::toBuilder).member(index).start();
       BY_NAME.put(name, EtcdCluster.this);
     }
 
@@ -67,11 +68,12 @@ public final class EtcdCluster implements Startable {
     }
   }
 
-  private ClusterBuilder toBuilder() {
+  private ClusterBuilder toBuilder(Path directory) {
     ClusterBuilder builder =
         TidemarkCluster.builder()
             .withNodes(nodes.size())
             .withMemberNames(nodes.toArray(String[]::new))
+            .withDataDirectory(directory)
             .withSsl(ssl);
     for (int i = 0; i < nodes.size(); i++) {
       EtcdContainer container =
@@ -88,7 +90,7 @@ public final class EtcdCluster implements Startable {
   /** Starts the members that are not running, and waits until they are ready. */
   @Override
   public void start() {
-    deployment.start(directory -> toBuilder());
+    deployment.start(this::toBuilder);
     BY_NAME.put(name, this);
   }
 

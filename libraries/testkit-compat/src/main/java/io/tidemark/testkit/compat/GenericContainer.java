@@ -1,16 +1,27 @@
 package io.tidemark.testkit.compat;
 
+import com.github.dockerjava.api.command.CreateContainerCmd;
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import io.tidemark.testkit.TidemarkMember;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.nio.charset.Charset;
+import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Future;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import org.testcontainers.containers.BindMode;
 import org.testcontainers.containers.ExecConfig;
+import org.testcontainers.containers.Network;
+import org.testcontainers.containers.output.OutputFrame;
 import org.testcontainers.containers.wait.strategy.WaitStrategy;
+import org.testcontainers.images.builder.Transferable;
+import org.testcontainers.lifecycle.Startable;
 import org.testcontainers.utility.DockerImageName;
+import org.testcontainers.utility.MountableFile;
 
 /**
  * Replaces Testcontainers' class of the same name. For an image of etcd, it runs one member in this
@@ -28,7 +39,7 @@ public class GenericContainer<SELF extends GenericContainer<SELF>>
   private static final Pattern ETCD_IMAGE =
       Pattern.compile("(.*[/-])?(etcd|tidemark)(-amd64|-arm64)?");
 
-  private final DockerImageName imageName;
+  private final String imageName;
   private final boolean inProcess;
   private final Deployment deployment = new Deployment();
 
@@ -42,9 +53,16 @@ public class GenericContainer<SELF extends GenericContainer<SELF>>
     this(image, ETCD_IMAGE.matcher(image.getRepository()).matches());
   }
 
+  /** Creates a stopped container for an image that the test builds, and that runs in Docker. */
+  public GenericContainer(Future<String> image) {
+    super(image);
+    this.imageName = "a built image";
+    this.inProcess = false;
+  }
+
   GenericContainer(DockerImageName image, boolean inProcess) {
     super(image);
-    this.imageName = image;
+    this.imageName = image.asCanonicalNameString();
     this.inProcess = inProcess;
   }
 
@@ -72,6 +90,7 @@ public class GenericContainer<SELF extends GenericContainer<SELF>>
     } else if (!isRunning()) {
       configure();
       deployment.start(new ContainerCommand(this)::toBuilder);
+      containerIsStarting(new InspectContainerResponse(), false);
       containerIsStarted(new InspectContainerResponse(), false);
     }
   }
@@ -97,7 +116,12 @@ public class GenericContainer<SELF extends GenericContainer<SELF>>
 
   @Override
   public String getDockerImageName() {
-    return inProcess ? imageName.asCanonicalNameString() : super.getDockerImageName();
+    return inProcess ? imageName : super.getDockerImageName();
+  }
+
+  @Override
+  public String getContainerName() {
+    return inProcess ? member().name() : super.getContainerName();
   }
 
   @Override
@@ -169,5 +193,85 @@ public class GenericContainer<SELF extends GenericContainer<SELF>>
   @Override
   public SELF waitingFor(WaitStrategy strategy) {
     return super.waitingFor(strategy);
+  }
+
+  @Override
+  public SELF dependsOn(Startable... others) {
+    return super.dependsOn(others);
+  }
+
+  @Override
+  public SELF withEnv(Map<String, String> variables) {
+    return super.withEnv(variables);
+  }
+
+  @Override
+  public SELF withLabel(String key, String value) {
+    return super.withLabel(key, value);
+  }
+
+  @Override
+  public SELF withNetwork(Network network) {
+    return super.withNetwork(network);
+  }
+
+  @Override
+  public SELF withNetworkAliases(String... aliases) {
+    return super.withNetworkAliases(aliases);
+  }
+
+  @SuppressWarnings("deprecation")
+  @Override
+  public SELF withFileSystemBind(String hostPath, String path) {
+    return super.withFileSystemBind(hostPath, path);
+  }
+
+  @SuppressWarnings("deprecation")
+  @Override
+  public SELF withFileSystemBind(String hostPath, String path, BindMode mode) {
+    return super.withFileSystemBind(hostPath, path, mode);
+  }
+
+  @Override
+  public SELF withClasspathResourceMapping(String resource, String path, BindMode mode) {
+    return super.withClasspathResourceMapping(resource, path, mode);
+  }
+
+  @Override
+  public SELF withCopyFileToContainer(MountableFile file, String path) {
+    return super.withCopyFileToContainer(file, path);
+  }
+
+  @Override
+  public SELF withStartupTimeout(Duration timeout) {
+    return super.withStartupTimeout(timeout);
+  }
+
+  @Override
+  public SELF withStartupAttempts(int attempts) {
+    return super.withStartupAttempts(attempts);
+  }
+
+  @Override
+  public SELF withLogConsumer(Consumer<OutputFrame> consumer) {
+    return super.withLogConsumer(consumer);
+  }
+
+  @Override
+  public SELF withCreateContainerCmdModifier(Consumer<CreateContainerCmd> modifier) {
+    return super.withCreateContainerCmdModifier(modifier);
+  }
+
+  @Override
+  public SELF withReuse(boolean reusable) {
+    return super.withReuse(reusable);
+  }
+
+  @Override
+  public SELF withCopyToContainer(Transferable content, String path) {
+    if (inProcess && content instanceof MountableFile file) {
+      return withCopyFileToContainer(file, path);
+    }
+    return super.withCopyToContainer(content, path);
   }
 }

@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.github.dockerjava.api.model.HostConfig;
+import com.github.dockerjava.api.model.PortBinding;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.ClientBuilder;
@@ -137,6 +139,35 @@ class CompatibilityTest {
     }
   }
 
+  @Test
+  @SuppressWarnings("rawtypes")
+  void mountsAndModifiersConfigureTheMember(@TempDir Path volume) throws Exception {
+    try (GenericContainer<?> container =
+        new GenericContainer("etcd")
+            .withNetworkAliases("etcd")
+            .withFileSystemBind(volume.toString(), "/data")) {
+      container.withCreateContainerCmdModifier(
+          create ->
+              create
+                  .withName("x")
+                  .withEntrypoint(List.of("etcd", "--name=one", "--data-dir=/data/etcd")));
+      container.start();
+      assertEquals("one", container.getContainerName());
+      assertEquals(2, write(clientOf("http", container)));
+      container.stop();
+      container.start();
+      assertEquals(3, write(clientOf("http", container)));
+      container.stop();
+
+      int taken = etcd.getFirstMappedPort();
+      container.withCreateContainerCmdModifier(
+          create ->
+              create.withHostConfig(
+                  new HostConfig().withPortBindings(PortBinding.parse(taken + ":2379"))));
+      assertFails("failed to listen on 127.0.0.1:" + taken, container::start);
+    }
+  }
+
   private static void assertFails(String text, Executable action) {
     String message = String.valueOf(assertThrows(Exception.class, action).getMessage());
     assertTrue(message.contains(text), message);
@@ -146,7 +177,9 @@ class CompatibilityTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "sh -c etcd | cannot run",
+        "sh -c etcd;date | cannot run",
+        "sh -c exec etcd --max-txn-ops=many | max-txn-ops",
+        "etcd --config-file /etcd.yaml | give its settings as flags",
         "--initial-cluster a=http://a:1,b=http://b:1 | cannot form a cluster",
         "/bin/etcd -max-txn-ops many | max-txn-ops"
       })
