@@ -200,6 +200,7 @@ final class HostApplication {
             .getDiagnosticOptions()
             .toString());
     all.put("hooks", JvmResourceSnapshot.capture().hooks());
+    // Security has no method that lists its properties.
     Field security = Security.class.getDeclaredField("props");
     security.setAccessible(true);
     ((Map<?, ?>) security.get(null)).forEach((name, value) -> all.put("security " + name, value));

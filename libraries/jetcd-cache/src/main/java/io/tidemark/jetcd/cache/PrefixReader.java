@@ -89,26 +89,29 @@ final class PrefixReader {
    * histories has is newer than all that they share, so it changes the newest keys.
    */
   void verify(ShardedMap cached, StorePosition position) {
-    GetResponse first = readAt(position, rangeStart, range());
-    boolean equal = first.getCount() == cached.size() && containsAll(cached, first);
-    if (equal && first.isMore()) {
+    if (verifyFirstPage(cached, position).isMore()) {
       long newest = cached.values().stream().mapToLong(KeyValue::getModRevision).max().orElse(0);
       GetResponse page = readAt(position, rangeStart, range().withMinModRevision(newest));
-      equal = !page.getKvs().isEmpty() && containsAll(cached, page);
-    }
-    if (!equal) {
-      throw diverged("its keys differ at revision " + position.revision());
+      requireEqual(!page.getKvs().isEmpty() && containsAll(cached, page), position);
     }
   }
 
   /** Compares every page, which costs as much as a list. */
   void verifyAll(ShardedMap cached, StorePosition position) {
-    GetResponse page = readAt(position, rangeStart, range());
-    boolean equal = page.getCount() == cached.size() && containsAll(cached, page);
-    while (equal && page.isMore()) {
+    GetResponse page = verifyFirstPage(cached, position);
+    while (page.isMore()) {
       page = readLaterPage(keyAfter(page), position);
-      equal = containsAll(cached, page);
+      requireEqual(containsAll(cached, page), position);
     }
+  }
+
+  private GetResponse verifyFirstPage(ShardedMap cached, StorePosition position) {
+    GetResponse page = readAt(position, rangeStart, range());
+    requireEqual(page.getCount() == cached.size() && containsAll(cached, page), position);
+    return page;
+  }
+
+  private static void requireEqual(boolean equal, StorePosition position) {
     if (!equal) {
       throw diverged("its keys differ at revision " + position.revision());
     }

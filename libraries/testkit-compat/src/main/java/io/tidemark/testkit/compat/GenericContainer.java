@@ -42,6 +42,7 @@ public class GenericContainer<SELF extends GenericContainer<SELF>>
   private final String imageName;
   private final boolean inProcess;
   private final Deployment deployment = new Deployment();
+  private volatile int peerPort = Etcd.ETCD_PEER_PORT;
 
   /** Creates a stopped container for the given image. */
   public GenericContainer(String image) {
@@ -89,7 +90,9 @@ public class GenericContainer<SELF extends GenericContainer<SELF>>
       super.start();
     } else if (!isRunning()) {
       configure();
-      deployment.start(new ContainerCommand(this)::toBuilder);
+      ContainerCommand command = new ContainerCommand(this);
+      peerPort = command.peerPort();
+      deployment.start(command::toBuilder);
       containerIsStarting(new InspectContainerResponse(), false);
       containerIsStarted(new InspectContainerResponse(), false);
     }
@@ -141,10 +144,7 @@ public class GenericContainer<SELF extends GenericContainer<SELF>>
     if (!inProcess) {
       return super.getMappedPort(port);
     }
-    return (port == new ContainerCommand(this).peerPort()
-            ? member().peerEndpoint()
-            : member().clientEndpoint())
-        .getPort();
+    return (port == peerPort ? member().peerEndpoint() : member().clientEndpoint()).getPort();
   }
 
   @Override
