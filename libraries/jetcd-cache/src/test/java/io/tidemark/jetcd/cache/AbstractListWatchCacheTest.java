@@ -182,6 +182,8 @@ abstract class AbstractListWatchCacheTest {
   @Test
   void resumesAfterASlowListenerHasFilledTheBuffer() {
     ListWatchCache cache = start(builder());
+    // A listener that blocks before the watch is open would leave the buffer empty.
+    awaitRevision(cache, put("/p/large", "first"));
     CompletableFuture<Void> blocked = new CompletableFuture<>();
     CompletableFuture<Void> released = new CompletableFuture<>();
     cache.addListener(
@@ -193,7 +195,7 @@ abstract class AbstractListWatchCacheTest {
     for (int i = 1; i <= 17; i++) {
       int written = i;
       put("/p/large", MEBIBYTE);
-      awaitTrue("event " + i, () -> calls.events.get() == written);
+      awaitTrue("event " + i, () -> calls.events.get() == 1 + written);
     }
     long last = put("/p/large", "small");
 
