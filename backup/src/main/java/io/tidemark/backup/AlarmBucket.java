@@ -3,7 +3,7 @@ package io.tidemark.backup;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.statemachine.alarm.ActiveAlarms;
+import io.tidemark.statemachine.cluster.ActiveAlarms;
 import java.io.IOException;
 import java.util.List;
 

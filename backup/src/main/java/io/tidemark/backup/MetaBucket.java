@@ -6,7 +6,7 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.backup.bbolt.BboltReader;
 import io.tidemark.backup.bbolt.CorruptFileException;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.statemachine.member.MemberTable;
+import io.tidemark.statemachine.cluster.MemberTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -7,8 +7,8 @@ import io.tidemark.backup.bbolt.CorruptFileException;
 import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.SystemTable;
-import io.tidemark.statemachine.policy.PolicySchema;
-import io.tidemark.statemachine.policy.PolicyTable;
+import io.tidemark.statemachine.cluster.PolicySchema;
+import io.tidemark.statemachine.cluster.PolicyTable;
 import java.io.IOException;
 
 /**

@@ -8,7 +8,7 @@ import io.tidemark.member.bootstrap.RestoredDataDir;
 import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.MvccLimits;
-import io.tidemark.statemachine.member.InitialCluster;
+import io.tidemark.statemachine.cluster.InitialCluster;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -9,7 +9,7 @@ import io.tidemark.mvcc.history.EventFilter;
 import io.tidemark.mvcc.history.HistoryCursor;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.RevisionBatch;
-import io.tidemark.statemachine.member.InitialCluster;
+import io.tidemark.statemachine.cluster.InitialCluster;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;

@@ -11,7 +11,7 @@ import io.tidemark.clusterconfig.tls.ClientTls;
 import io.tidemark.server.Main;
 import io.tidemark.server.Member;
 import io.tidemark.server.logging.LoggingConfigurator;
-import io.tidemark.server.transport.tls.SelfSignedCertificates;
+import io.tidemark.server.transport.SelfSignedCertificates;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.InetAddress;

@@ -3,7 +3,7 @@ package io.tidemark.member;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.member.status.RaftStatus;
+import io.tidemark.member.monitor.RaftStatus;
 import io.tidemark.member.testing.TestCluster;
 import java.nio.file.Path;
 import java.util.List;

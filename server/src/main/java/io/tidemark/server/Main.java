@@ -17,8 +17,6 @@ import io.tidemark.member.config.RaftConfigMapper;
 import io.tidemark.member.datadir.RecoveryAdvice;
 import io.tidemark.mvcc.rocksdb.RocksDbLibrary;
 import io.tidemark.server.logging.LoggingConfigurator;
-import io.tidemark.server.preflight.DataDirValidator;
-import io.tidemark.server.preflight.MemoryValidator;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;

@@ -4,7 +4,7 @@ import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.clusterconfig.types.MemberIds;
 import io.tidemark.member.RaftMember;
-import io.tidemark.member.status.RaftStatus;
+import io.tidemark.member.monitor.RaftStatus;
 import io.tidemark.server.metrics.Scrape;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.watch.model.WatchStats;

@@ -18,7 +18,7 @@ import io.tidemark.server.rpc.CallFilter;
 import io.tidemark.server.rpc.CallInterceptors;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.ReadinessGate;
-import io.tidemark.server.service.kv.KvService;
+import io.tidemark.server.service.KvService;
 import io.tidemark.server.transport.TransportConfig;
 import io.tidemark.server.transport.TransportServer;
 import java.io.IOException;

@@ -38,7 +38,7 @@ import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.kv.KvCounters;
-import io.tidemark.statemachine.read.KvReader;
+import io.tidemark.statemachine.kv.KvReader;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CancellationException;

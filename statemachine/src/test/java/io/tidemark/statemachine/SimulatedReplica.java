@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.hash.KvHash;
+import io.tidemark.mvcc.history.KvHash;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.auth.AuthStore;

@@ -24,7 +24,7 @@ import io.tidemark.api.etcdserverpb.ResponseOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.hash.KvHash;
+import io.tidemark.mvcc.history.KvHash;
 import io.tidemark.mvcc.model.Change;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.statemachine.command.Command;

@@ -1,4 +1,4 @@
-/** Writes files durably, compresses streams and closes resources. */
+/** Writes files durably, compresses streams, writes JSON text and closes resources. */
 @NullMarked
 package io.tidemark.common.io;
 

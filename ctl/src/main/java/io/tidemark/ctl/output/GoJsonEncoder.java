@@ -6,7 +6,7 @@ import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
 import com.google.protobuf.Message;
-import io.tidemark.common.json.JsonText;
+import io.tidemark.common.io.JsonText;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;

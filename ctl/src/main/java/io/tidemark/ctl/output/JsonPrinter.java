@@ -12,7 +12,7 @@ import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.backup.SnapshotFileReader.FileStatus;
-import io.tidemark.common.json.JsonText;
+import io.tidemark.common.io.JsonText;
 import io.tidemark.ctl.cli.GoFormat;
 import java.io.IOException;
 import java.io.PrintStream;

@@ -2,7 +2,7 @@ package io.tidemark.member.apply;
 
 import com.google.gson.stream.JsonWriter;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.common.json.JsonText;
+import io.tidemark.common.io.JsonText;
 import io.tidemark.mvcc.model.Change;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.statemachine.AppliedEntry;

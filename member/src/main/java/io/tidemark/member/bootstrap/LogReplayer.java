@@ -6,7 +6,7 @@ import io.tidemark.member.store.LocalReplica;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.ratis.OfflineLog;
-import io.tidemark.statemachine.member.InitialCluster;
+import io.tidemark.statemachine.cluster.InitialCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 

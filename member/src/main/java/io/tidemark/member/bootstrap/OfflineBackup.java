@@ -13,7 +13,7 @@ import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.ratis.OfflineLog;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.snapshot.SnapshotFiles;
-import io.tidemark.statemachine.member.InitialCluster;
+import io.tidemark.statemachine.cluster.InitialCluster;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;

@@ -6,7 +6,7 @@ import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.config.RaftNodeConfig;
-import io.tidemark.statemachine.member.InitialCluster;
+import io.tidemark.statemachine.cluster.InitialCluster;
 import io.tidemark.watch.model.WatchLimits;
 import java.net.URI;
 import java.nio.file.Path;

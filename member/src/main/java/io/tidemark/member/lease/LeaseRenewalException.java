@@ -4,10 +4,10 @@ package io.tidemark.member.lease;
  * Indicates that a renewal attempt failed. The renewals may or may not be in the log; retrying is
  * safe.
  */
-public final class LeaseRenewalException extends Exception {
+final class LeaseRenewalException extends Exception {
   private static final long serialVersionUID = 1;
 
-  public LeaseRenewalException() {
+  LeaseRenewalException() {
     super("lease renewal attempt failed", null, false, false);
   }
 }

@@ -1,6 +1,7 @@
 /**
- * Schedules the leader's periodic work: auto-compaction, the corruption check, learner promotion
- * and raising the feature level.
+ * The leader's periodic work: auto-compaction in etcd's periodic and revision modes, comparing the
+ * members' KV hashes to detect corruption, promoting learners and raising the feature level. It
+ * runs on the member's timer thread, except for hashing, which has its own.
  */
 @NullMarked
 package io.tidemark.member.maintenance;

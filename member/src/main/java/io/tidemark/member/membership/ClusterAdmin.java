@@ -3,7 +3,7 @@ package io.tidemark.member.membership;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
-import io.tidemark.statemachine.member.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChange;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package io.tidemark.member.membership;
 
 import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.raftcore.configuration.ConfState;
+import io.tidemark.raftcore.ConfState;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

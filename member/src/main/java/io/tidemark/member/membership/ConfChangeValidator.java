@@ -2,9 +2,9 @@ package io.tidemark.member.membership;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.raftcore.configuration.ReplicationGroup;
-import io.tidemark.statemachine.member.MemberChange;
-import io.tidemark.statemachine.member.StrictReconfigCheck;
+import io.tidemark.raftcore.ReplicationGroup;
+import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.StrictReconfigCheck;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongPredicate;
@@ -23,7 +23,7 @@ import java.util.function.LongPredicate;
  *     PeerHealthTracker}
  * @param members the leader's member table
  */
-public record ConfChangeValidator(
+record ConfChangeValidator(
     long self, ReplicationGroup group, LongPredicate stable, List<Member> members)
     implements MemberChange.Visitor<Optional<EtcdError>> {
   private static final Optional<EtcdError> UNHEALTHY = Optional.of(EtcdError.UNHEALTHY);

@@ -1,9 +1,9 @@
 package io.tidemark.member.membership;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.tidemark.raftcore.configuration.ConfState;
-import io.tidemark.raftcore.configuration.ReplicationGroup;
-import io.tidemark.statemachine.member.MemberChange;
+import io.tidemark.raftcore.ConfState;
+import io.tidemark.raftcore.ReplicationGroup;
+import io.tidemark.statemachine.cluster.MemberChange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +19,7 @@ import java.util.function.BooleanSupplier;
  * therefore always see a change in progress, which may have been computed before the removal and
  * still add the removed member. Holds at most one waiter per pending request.
  */
-public final class ConfChangeWaiter {
+final class ConfChangeWaiter {
   private final ReplicationGroup group;
   private final BooleanSupplier selfRemoved;
   private final long self;
@@ -43,7 +43,7 @@ public final class ConfChangeWaiter {
    * @param timer the thread that calls {@link #tick}
    * @param completions completes the futures
    */
-  public ConfChangeWaiter(
+  ConfChangeWaiter(
       long self,
       ReplicationGroup group,
       BooleanSupplier changeInProgress,
@@ -64,7 +64,7 @@ public final class ConfChangeWaiter {
    * Returns a future that completes with true once the change is in effect, or with false at the
    * deadline.
    */
-  public CompletableFuture<Boolean> await(MemberChange change, long deadlineNanos) {
+  CompletableFuture<Boolean> await(MemberChange change, long deadlineNanos) {
     if (change instanceof MemberChange.Add || change instanceof MemberChange.Update) {
       return CompletableFuture.completedFuture(
           true); // these need not wait for Raft's configuration
@@ -81,7 +81,7 @@ public final class ConfChangeWaiter {
    * Completes the waiters whose change is in effect or whose deadline has passed. Called on the
    * timer thread.
    */
-  public void tick() {
+  void tick() {
     List<Waiter> all;
     synchronized (this) {
       all = List.copyOf(waiters);
@@ -98,7 +98,7 @@ public final class ConfChangeWaiter {
   }
 
   /** Completes all waiters immediately. */
-  public void close() {
+  void close() {
     List<Waiter> all;
     synchronized (this) {
       all = List.copyOf(waiters);

@@ -2,8 +2,8 @@ package io.tidemark.member.membership;
 
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.common.concurrent.Futures;
-import io.tidemark.raftcore.configuration.ConfState;
-import io.tidemark.raftcore.configuration.ReplicationGroup;
+import io.tidemark.raftcore.ConfState;
+import io.tidemark.raftcore.ReplicationGroup;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Confined to the executor given at construction, on which {@link #tick} must be called.
  */
-public final class ConfStateReconciler {
+final class ConfStateReconciler {
   private static final Logger LOG = LoggerFactory.getLogger(ConfStateReconciler.class);
 
   private final long self;
@@ -41,7 +41,7 @@ public final class ConfStateReconciler {
    * @param runningProbe checks whether a member is running; never completes exceptionally
    * @param executor the single thread to which the reconciler is confined
    */
-  public ConfStateReconciler(
+  ConfStateReconciler(
       long self,
       ReplicationGroup group,
       Supplier<List<Member>> memberTable,
@@ -58,14 +58,14 @@ public final class ConfStateReconciler {
    * Returns whether a configuration change or leadership transfer that this reconciler started is
    * still in progress. On threads other than the reconciler's, one may start right after the call.
    */
-  public boolean isChangeInProgress() {
+  boolean isChangeInProgress() {
     return changeInProgress;
   }
 
   /**
    * Returns whether {@link #tick} has nothing to do until the member table or the leader changes.
    */
-  public boolean isSettled() {
+  boolean isSettled() {
     if (!group.isLeaderReady()) {
       return true;
     }
@@ -78,7 +78,7 @@ public final class ConfStateReconciler {
   }
 
   /** Starts the next step, if one is needed and none is in progress. */
-  public void tick() {
+  void tick() {
     if (!group.isLeaderReady()) {
       running.clear();
       return;

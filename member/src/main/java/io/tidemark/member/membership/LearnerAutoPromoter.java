@@ -2,8 +2,8 @@ package io.tidemark.member.membership;
 
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.common.concurrent.Futures;
-import io.tidemark.raftcore.configuration.ReplicationGroup;
-import io.tidemark.statemachine.member.MemberChange;
+import io.tidemark.raftcore.ReplicationGroup;
+import io.tidemark.statemachine.cluster.MemberChange;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

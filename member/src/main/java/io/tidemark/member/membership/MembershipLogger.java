@@ -15,18 +15,18 @@ import org.slf4j.spi.LoggingEventBuilder;
  * @param clusterId the cluster ID
  * @param self the local member ID
  */
-public record MembershipLogger(long clusterId, long self) {
+record MembershipLogger(long clusterId, long self) {
   private static final Logger LOG = LoggerFactory.getLogger(MembershipLogger.class);
 
   /** Logs the members recovered from the store at startup. */
-  public void logRecovered(List<Member> table) {
+  void logRecovered(List<Member> table) {
     table.forEach(
         member ->
             logEvent("recovered-remote-peer", member).log("recovered/added member from store"));
   }
 
   /** Logs the differences between two tables. */
-  public void logChanges(List<Member> before, List<Member> after) {
+  void logChanges(List<Member> before, List<Member> after) {
     Map<Long, Member> previous = new LinkedHashMap<>();
     before.forEach(member -> previous.put(member.getID(), member));
     for (Member member : after) {

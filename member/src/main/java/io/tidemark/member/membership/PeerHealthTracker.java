@@ -1,6 +1,6 @@
 package io.tidemark.member.membership;
 
-import io.tidemark.raftcore.configuration.ReplicationGroup;
+import io.tidemark.raftcore.ReplicationGroup;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
@@ -20,7 +20,7 @@ import java.util.function.LongSupplier;
  *
  * <p>See also etcd's {@code isConnectedToQuorumSince}.
  */
-public final class PeerHealthTracker {
+final class PeerHealthTracker {
   private static final Duration MAX_INTERVAL = Duration.ofSeconds(5);
 
   /** The ratio of etcd's health interval to its default election timeout. */
@@ -38,8 +38,7 @@ public final class PeerHealthTracker {
    *
    * @param nanoClock a monotonic clock, in nanoseconds
    */
-  public PeerHealthTracker(
-      ReplicationGroup group, Duration electionTimeout, LongSupplier nanoClock) {
+  PeerHealthTracker(ReplicationGroup group, Duration electionTimeout, LongSupplier nanoClock) {
     this.group = group;
     this.nanoClock = nanoClock;
     this.intervalNanos =
@@ -53,7 +52,7 @@ public final class PeerHealthTracker {
    * @param peers the IDs of the other members
    * @param hasLeader whether this member has a known leader
    */
-  public void sample(Collection<Long> peers, boolean hasLeader) {
+  void sample(Collection<Long> peers, boolean hasLeader) {
     long now = nanoClock.getAsLong();
     joined |= hasLeader;
     if (!joined) {
@@ -71,7 +70,7 @@ public final class PeerHealthTracker {
    * Returns whether the health interval (five election timeouts, at most 5 s) has passed since the
    * peer's last outage or, if it had none, since this member first saw a leader.
    */
-  public boolean isStable(long id) {
+  boolean isStable(long id) {
     return nanoClock.getAsLong() - lastOutageNanos.getOrDefault(id, joinedNanos) >= intervalNanos;
   }
 }

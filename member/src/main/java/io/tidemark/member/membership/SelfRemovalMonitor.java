@@ -1,8 +1,8 @@
 package io.tidemark.member.membership;
 
 import io.tidemark.common.concurrent.Futures;
-import io.tidemark.raftcore.configuration.ConfState;
-import io.tidemark.raftcore.configuration.ReplicationGroup;
+import io.tidemark.raftcore.ConfState;
+import io.tidemark.raftcore.ReplicationGroup;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -21,14 +21,14 @@ import java.util.function.Supplier;
  * <p>Confined to the executor given at construction, except for {@link #markRemoved}, {@link
  * #isRemoved} and {@link #isOutOfConfiguration}.
  */
-public final class SelfRemovalMonitor {
+final class SelfRemovalMonitor {
   /** Grace period for the last responses to reach their clients, as in etcd. */
   private static final long SHUTDOWN_GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /** This member's status as reported by a peer. */
-  public enum RemovalStatus {
+  enum RemovalStatus {
     /** This member belongs to the cluster, or the peer could not provide its status. */
     MEMBER,
     /** This member was removed from the member table but is still in the Raft configuration. */
@@ -54,7 +54,7 @@ public final class SelfRemovalMonitor {
   private boolean notified;
 
   /** The callbacks through which the monitor polls peers and shuts the local member down. */
-  public record Dependencies(
+  record Dependencies(
       Supplier<List<Long>> peerIds,
       LongFunction<CompletableFuture<RemovalStatus>> fetchStatus,
       BooleanSupplier leaderless,
@@ -67,7 +67,7 @@ public final class SelfRemovalMonitor {
    *     peers
    * @param executor the single thread to which the monitor is confined
    */
-  public SelfRemovalMonitor(
+  SelfRemovalMonitor(
       long self,
       ReplicationGroup group,
       Dependencies dependencies,
@@ -88,22 +88,22 @@ public final class SelfRemovalMonitor {
    * Records that the local member table lists this member as removed. May be called from any
    * thread.
    */
-  public void markRemoved() {
+  void markRemoved() {
     removed = true;
   }
 
   /** Returns whether this member's removal has been detected. */
-  public boolean isRemoved() {
+  boolean isRemoved() {
     return removed;
   }
 
   /** Returns whether {@link #tick} has anything to do or to time. */
-  public boolean needsTick() {
+  boolean needsTick() {
     return removed || leaderlessSinceNanos != -1 || leaderless.getAsBoolean();
   }
 
   /** Returns whether this member has left the Raft configuration. */
-  public boolean isOutOfConfiguration() {
+  boolean isOutOfConfiguration() {
     return outOfConfiguration;
   }
 
@@ -111,7 +111,7 @@ public final class SelfRemovalMonitor {
    * Checks the removal status, polling peers if necessary, and calls {@code onRemoved} once this
    * member may stop.
    */
-  public void tick() {
+  void tick() {
     long now = System.nanoTime();
     if (outOfConfiguration) {
       if (!notified && now - outOfConfigurationNanos >= SHUTDOWN_GRACE_NANOS) {
@@ -139,7 +139,7 @@ public final class SelfRemovalMonitor {
    * Handles Ratis closing the Raft group. The future completes with true if this member was
    * removed. Must be called on the monitor's executor.
    */
-  public CompletableFuture<Boolean> onGroupClosed() {
+  CompletableFuture<Boolean> onGroupClosed() {
     if (removed) {
       executor.execute(this::markOutOfConfiguration);
       return CompletableFuture.completedFuture(true);

@@ -2,12 +2,12 @@ package io.tidemark.member.store;
 
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.mvcc.model.StorageStats;
-import io.tidemark.statemachine.alarm.ActiveAlarms;
 import io.tidemark.statemachine.auth.AuthStore;
+import io.tidemark.statemachine.cluster.ActiveAlarms;
+import io.tidemark.statemachine.cluster.PolicyTable;
 import io.tidemark.statemachine.feature.ClusterVersion;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.lease.LeaseTable;
-import io.tidemark.statemachine.policy.PolicyTable;
 import io.tidemark.watch.history.HistorySource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

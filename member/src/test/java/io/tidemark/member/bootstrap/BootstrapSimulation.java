@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.raftcore.config.PeerInfo;
-import io.tidemark.statemachine.member.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChange;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;

@@ -3,7 +3,7 @@ package io.tidemark.member.bootstrap;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.raftcore.config.PeerInfo;
-import io.tidemark.statemachine.member.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChange;
 import java.util.LinkedHashMap;
 import java.util.Map;
 

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.member.config.BackgroundTasksConfig;
 import io.tidemark.member.testing.TestCluster;
 import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
-import io.tidemark.statemachine.alarm.ActiveAlarms;
+import io.tidemark.statemachine.cluster.ActiveAlarms;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

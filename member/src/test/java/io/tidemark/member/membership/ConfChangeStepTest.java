@@ -3,7 +3,7 @@ package io.tidemark.member.membership;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.raftcore.configuration.ConfState;
+import io.tidemark.raftcore.ConfState;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;

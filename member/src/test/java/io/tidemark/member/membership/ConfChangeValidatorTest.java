@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.statemachine.member.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChange;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

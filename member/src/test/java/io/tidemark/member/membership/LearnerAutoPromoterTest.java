@@ -3,7 +3,7 @@ package io.tidemark.member.membership;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.statemachine.member.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChange;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

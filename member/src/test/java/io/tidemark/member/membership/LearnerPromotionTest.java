@@ -9,7 +9,7 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.testing.TestCluster;
 import io.tidemark.raftcore.config.PeerInfo;
-import io.tidemark.statemachine.member.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChange;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

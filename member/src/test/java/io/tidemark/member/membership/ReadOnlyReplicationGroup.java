@@ -1,7 +1,7 @@
 package io.tidemark.member.membership;
 
-import io.tidemark.raftcore.configuration.ConfState;
-import io.tidemark.raftcore.configuration.ReplicationGroup;
+import io.tidemark.raftcore.ConfState;
+import io.tidemark.raftcore.ReplicationGroup;
 import java.util.Collection;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.member.status.RaftStatus;
+import io.tidemark.member.monitor.RaftStatus;
 import io.tidemark.member.testing.TestCluster;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -16,7 +16,7 @@ import org.slf4j.spi.LoggingEventBuilder;
  * tick. A role that lasts less than a tick may be missed; vote requests and votes are logged
  * regardless. Confined to the timer thread, except for {@link #leaderChanges}.
  */
-public final class ElectionLogger {
+final class ElectionLogger {
   private static final Logger LOG = LoggerFactory.getLogger(ElectionLogger.class);
 
   private enum Role {
@@ -32,12 +32,12 @@ public final class ElectionLogger {
   private long term;
   private @Nullable String leader;
 
-  public ElectionLogger(String self) {
+  ElectionLogger(String self) {
     this.self = self;
   }
 
   /** Logs what has changed since the last call. */
-  public void sample(RatisNode node) {
+  void sample(RatisNode node) {
     long newTerm = node.term();
     boolean campaigning = node.isCandidate();
     String newLeader = campaigning ? null : node.leader();
@@ -58,7 +58,7 @@ public final class ElectionLogger {
   }
 
   /** Returns the number of leaders seen since startup, including the first. Thread-safe. */
-  public long leaderChanges() {
+  long leaderChanges() {
     return leaderChanges.get();
   }
 

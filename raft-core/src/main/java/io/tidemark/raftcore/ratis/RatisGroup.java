@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.ratis;
 
-import io.tidemark.raftcore.configuration.ConfState;
-import io.tidemark.raftcore.configuration.ReplicationGroup;
+import io.tidemark.raftcore.ConfState;
+import io.tidemark.raftcore.ReplicationGroup;
 import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
 import io.tidemark.raftcore.ratis.replication.LogAppenderRegistry;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;

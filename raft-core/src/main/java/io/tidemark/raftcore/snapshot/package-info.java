@@ -1,6 +1,6 @@
 /**
- * Takes, stores and prunes the snapshots that Ratis sends to followers. Checkpoints are taken and
- * published on the background thread.
+ * Takes, stores and prunes Raft snapshots, and sends and receives their chunks in the
+ * InstallSnapshot RPC. Checkpoints are taken and published on the background thread.
  */
 @NullMarked
 package io.tidemark.raftcore.snapshot;

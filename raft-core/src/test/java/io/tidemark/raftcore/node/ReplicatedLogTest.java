@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.raftcore.configuration.ConfState;
-import io.tidemark.raftcore.configuration.ReplicationGroup;
+import io.tidemark.raftcore.ConfState;
+import io.tidemark.raftcore.ReplicationGroup;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.readindex.NotLeaderException;
 import io.tidemark.raftcore.testing.ToyCluster;

@@ -2,10 +2,10 @@ package io.tidemark.raftcore.testing;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.clusterconfig.types.HostPort;
+import io.tidemark.raftcore.ReplicationGroup;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.config.RaftNodeConfig;
-import io.tidemark.raftcore.configuration.ReplicationGroup;
 import io.tidemark.raftcore.fixtures.LocalCluster;
 import io.tidemark.raftcore.node.ReplicatedLog;
 import io.tidemark.raftcore.peer.SubmitResult;

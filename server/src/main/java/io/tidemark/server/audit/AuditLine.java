@@ -14,7 +14,7 @@ import io.tidemark.api.etcdserverpb.MemberAddRequest;
 import io.tidemark.api.etcdserverpb.MemberAddResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.TxnRequest;
-import io.tidemark.common.json.JsonText;
+import io.tidemark.common.io.JsonText;
 import io.tidemark.server.rpc.CompositeMessage;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

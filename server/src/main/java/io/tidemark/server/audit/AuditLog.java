@@ -9,7 +9,7 @@ import io.tidemark.api.etcdserverpb.AlarmRequest;
 import io.tidemark.api.etcdserverpb.AuthenticateRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.clusterconfig.AuditLogConfig;
-import io.tidemark.common.json.JsonText;
+import io.tidemark.common.io.JsonText;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.rpc.CallAttributes;

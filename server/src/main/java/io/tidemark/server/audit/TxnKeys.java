@@ -11,7 +11,7 @@ import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
-import io.tidemark.common.json.JsonText;
+import io.tidemark.common.io.JsonText;
 import io.tidemark.server.rpc.CompositeMessage;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -9,7 +9,7 @@ import io.tidemark.common.flow.Priority;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.statemachine.auth.AuthState;
-import io.tidemark.statemachine.policy.PolicyTable;
+import io.tidemark.statemachine.cluster.PolicyTable;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;

@@ -9,8 +9,8 @@ import io.tidemark.member.store.LocalStore;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.auth.AuthMemory;
+import io.tidemark.statemachine.cluster.MemberChange;
 import io.tidemark.statemachine.command.Command;
-import io.tidemark.statemachine.member.MemberChange;
 import java.util.List;
 
 /**

@@ -24,7 +24,6 @@ import io.tidemark.raftcore.tls.TlsAcceptor;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.transport.limits.SendProgressTracker;
-import io.tidemark.server.transport.tls.ServerTlsContext;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

@@ -27,7 +27,6 @@ import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RequestParser;
 import io.tidemark.server.transport.limits.ConnectionLimiter;
-import io.tidemark.server.transport.tls.ServerTlsContext;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

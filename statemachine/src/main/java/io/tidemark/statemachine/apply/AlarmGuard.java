@@ -4,7 +4,7 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
-import io.tidemark.statemachine.alarm.ActiveAlarms;
+import io.tidemark.statemachine.cluster.ActiveAlarms;
 import io.tidemark.statemachine.command.Command;
 import java.util.List;
 import java.util.Optional;

@@ -6,7 +6,7 @@ import io.tidemark.api.etcdserverpb.MemberAddResponse;
 import io.tidemark.api.etcdserverpb.MemberPromoteResponse;
 import io.tidemark.api.etcdserverpb.MemberRemoveResponse;
 import io.tidemark.api.etcdserverpb.MemberUpdateResponse;
-import io.tidemark.statemachine.member.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChange;
 import java.util.List;
 
 /**

@@ -14,10 +14,10 @@ import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.tidemarkpb.Policy;
 import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.auth.AuthInfo;
+import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.PolicySchema;
 import io.tidemark.statemachine.lease.LeaseExpiry;
 import io.tidemark.statemachine.lease.LeaseRenewals;
-import io.tidemark.statemachine.member.MemberChange;
-import io.tidemark.statemachine.policy.PolicySchema;
 
 /**
  * A state change proposed by a client or a member, as stored in the Raft log. The counterpart of

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.statemachine.member.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChange;
 import java.nio.ByteBuffer;
 
 /** Encodes and decodes the membership commands, kinds 9 to 12 and 15 of {@link CommandCodec}. */

@@ -11,7 +11,7 @@ import io.tidemark.mvcc.model.RevisionException;
  * each. A range at an unreadable revision throws {@link RevisionException}; no prior validation is
  * needed because there are no writes to roll back.
  */
-public record ReadOnlyTxnExecutor(KvView view) implements TxnPlan.Step.Visitor<ByteString> {
+record ReadOnlyTxnExecutor(KvView view) implements TxnPlan.Step.Visitor<ByteString> {
 
   @Override
   public ByteString range(RangeRequest request) {

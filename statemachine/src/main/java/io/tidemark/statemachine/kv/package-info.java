@@ -1,11 +1,11 @@
 /**
  * The KV request semantics shared by the read path and the apply path: compares, branch selection,
- * revision checks and response encoding.
+ * revision checks and response encoding. {@link io.tidemark.statemachine.kv.KvReader} serves reads
+ * without going through the log.
  *
- * <p>This package reads only through {@link io.tidemark.statemachine.kv.KvView}. Only {@code
- * io.tidemark.statemachine} and its {@code apply} and {@code read} packages may depend on it. Any
- * thread may use it, except for {@link io.tidemark.statemachine.kv.ApplyBudget}, which is confined
- * to the apply thread.
+ * <p>Reads block on disk, so they must not run on an event loop. Any thread may use this package,
+ * except for {@link io.tidemark.statemachine.kv.ApplyBudget}, which is confined to the apply
+ * thread.
  */
 @NullMarked
 package io.tidemark.statemachine.kv;

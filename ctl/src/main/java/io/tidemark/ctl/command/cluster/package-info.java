@@ -1,4 +1,8 @@
-/** The commands that list and change the members of a cluster and transfer its leadership. */
+/**
+ * The commands that administer a cluster: members, leadership, endpoint status, watchers, alarms,
+ * policies, defragmentation and downgrades, and the command that the Helm chart runs against the
+ * Kubernetes API.
+ */
 @NullMarked
 package io.tidemark.ctl.command.cluster;
 

@@ -7,7 +7,7 @@ import io.tidemark.backup.archive.ArchiveRestorer;
 import io.tidemark.backup.archive.ArchiveVerifier;
 import io.tidemark.backup.archive.Catalog;
 import io.tidemark.backup.archive.RestorePoint;
-import io.tidemark.common.json.JsonText;
+import io.tidemark.common.io.JsonText;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.cli.TimeArgument;

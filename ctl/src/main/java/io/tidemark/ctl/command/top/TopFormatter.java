@@ -2,7 +2,7 @@ package io.tidemark.ctl.command.top;
 
 import com.google.gson.stream.JsonWriter;
 import io.tidemark.api.tidemarkpb.ClientUsage;
-import io.tidemark.common.json.JsonText;
+import io.tidemark.common.io.JsonText;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.output.GoJsonEncoder;
 import io.tidemark.ctl.output.TextTable;

@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
       BenchCommand.WatchLatencyCommand.class,
       BenchCommand.NoisyNeighborCommand.class,
     })
-public final class BenchCommand implements Runnable {
+final class BenchCommand implements Runnable {
   static final String ENDPOINTS_OPTION = "--endpoints";
 
   static final String CLIENTS_DESCRIPTION =

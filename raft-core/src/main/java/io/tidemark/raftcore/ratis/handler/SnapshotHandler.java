@@ -5,7 +5,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.raftcore.ratis.rpc.TermFence;
-import io.tidemark.raftcore.ratis.snapshot.SnapshotReceiver;
+import io.tidemark.raftcore.snapshot.SnapshotReceiver;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.raftcore.configuration.ReplicationGroup;
+import io.tidemark.raftcore.ReplicationGroup;
 import io.tidemark.raftcore.testing.ToyCluster;
 import io.tidemark.raftcore.testing.ToyNetwork;
 import java.nio.file.Path;

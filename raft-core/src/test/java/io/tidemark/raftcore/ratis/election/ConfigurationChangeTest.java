@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.raftcore.configuration.ConfState;
-import io.tidemark.raftcore.configuration.ReplicationGroup;
+import io.tidemark.raftcore.ConfState;
+import io.tidemark.raftcore.ReplicationGroup;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.testing.ToyCluster;

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.common.collect.Sets;
 import com.google.errorprone.annotations.FormatMethod;
 import com.google.protobuf.ByteString;
-import io.tidemark.raftcore.configuration.ConfState;
+import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.fixtures.FakeRaftPeer;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.ratis.RatisNode;

@@ -1,7 +1,7 @@
 package io.tidemark.server.http.gateway;
 
 import io.grpc.Status;
-import io.tidemark.common.json.JsonText;
+import io.tidemark.common.io.JsonText;
 import io.tidemark.server.http.ServerHttpResponse;
 
 /**

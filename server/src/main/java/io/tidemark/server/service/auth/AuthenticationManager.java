@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AuthenticateResponse;
-import io.tidemark.member.status.StatusReporter;
+import io.tidemark.member.monitor.StatusReporter;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.server.request.Authenticator;
 import io.tidemark.server.request.ServiceContext;

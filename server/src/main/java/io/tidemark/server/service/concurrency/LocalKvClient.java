@@ -27,7 +27,7 @@ import io.tidemark.server.service.lease.LeaseGrantFactory;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
-import io.tidemark.statemachine.read.KvReader;
+import io.tidemark.statemachine.kv.KvReader;
 import io.tidemark.watch.WatchStream;
 import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.model.WatchAuthorizer;

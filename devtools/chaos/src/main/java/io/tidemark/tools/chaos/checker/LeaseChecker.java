@@ -21,7 +21,7 @@ import java.util.Map;
  * keep-alive may have been queued in a member. Clock jumps do not extend the deadline, because
  * lease expiry must not depend on the wall clock.
  */
-public final class LeaseChecker {
+final class LeaseChecker {
   /**
    * How late a lease may expire: the interval at which the leader writes its elapsed lease time to
    * the Raft log (1 s), plus one election (3 s) and a margin (2 s).
@@ -51,7 +51,7 @@ public final class LeaseChecker {
   }
 
   /** Returns all lease expiry violations. Each lease must have a unique key. */
-  public static List<Violation> check(
+  static List<Violation> check(
       MergedEventLog mergedLog,
       List<LeaseLifetimeRecord> leases,
       List<FaultRecord> faults,

@@ -21,7 +21,7 @@ import java.util.TreeMap;
  * deletion of a holder's key must not be observed before the holder releases the lock. Runs in O(n
  * log n).
  */
-public final class LockChecker {
+final class LockChecker {
   /** The revisions during which a client's lock key existed; {@code deleted} is exclusive. */
   private record KeyLifetime(long created, long deleted) {}
 
@@ -63,7 +63,7 @@ public final class LockChecker {
   }
 
   /** Returns all mutual exclusion violations of the lock whose keys start with {@code prefix}. */
-  public static List<Violation> check(
+  static List<Violation> check(
       MergedEventLog mergedLog, String prefix, List<LockHoldRecord> holds) {
     LockChecker checker = new LockChecker(mergedLog.log(), prefix);
     List<Violation> violations = new ArrayList<>();

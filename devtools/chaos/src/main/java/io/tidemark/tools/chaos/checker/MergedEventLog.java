@@ -19,10 +19,9 @@ import java.util.TreeMap;
  * @param firstSeenNanos for each revision, the time at which any recorder first received it
  * @param violations the revisions on which members disagree
  */
-public record MergedEventLog(
-    EventLog log, Map<Long, Long> firstSeenNanos, List<Violation> violations) {
+record MergedEventLog(EventLog log, Map<Long, Long> firstSeenNanos, List<Violation> violations) {
   /** Merges the recordings of a run without compactions. */
-  public static MergedEventLog of(List<WatchRecording> watchRecordings) {
+  static MergedEventLog of(List<WatchRecording> watchRecordings) {
     return of(watchRecordings, new CompactedPrevKvs(List.of()));
   }
 

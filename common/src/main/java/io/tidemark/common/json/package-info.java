@@ -1,5 +1,0 @@
-/** Writes JSON. */
-@NullMarked
-package io.tidemark.common.json;
-
-import org.jspecify.annotations.NullMarked;

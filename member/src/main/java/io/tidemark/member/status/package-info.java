@@ -1,5 +1,0 @@
-/** Reports the Raft, store and watch status of this member and of its peers. */
-@NullMarked
-package io.tidemark.member.status;
-
-import org.jspecify.annotations.NullMarked;

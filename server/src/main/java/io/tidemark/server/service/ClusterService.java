@@ -1,0 +1,123 @@
+package io.tidemark.server.service;
+
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.ClusterGrpc;
+import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.etcdserverpb.MemberAddRequest;
+import io.tidemark.api.etcdserverpb.MemberListRequest;
+import io.tidemark.api.etcdserverpb.MemberListResponse;
+import io.tidemark.clusterconfig.types.MemberIds;
+import io.tidemark.clusterconfig.types.PeerUrls;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.server.request.RequiredPermission;
+import io.tidemark.server.request.ServiceContext;
+import io.tidemark.server.rpc.CompositeMessage;
+import io.tidemark.server.rpc.MethodRegistry;
+import io.tidemark.server.rpc.OptionHeaders;
+import io.tidemark.server.rpc.Responder;
+import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.MemberTable;
+import java.net.URI;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Implements {@code etcdserverpb.Cluster}: the member list and membership changes. As in etcd, its
+ * response headers carry no revision.
+ *
+ * @param clusterToken the cluster token, an input to the IDs of new members
+ * @param strictReconfigCheck whether to reject changes that could cause a loss of quorum
+ * @param maxLearners the maximum number of learners in the cluster
+ */
+public record ClusterService(
+    ServiceContext context, String clusterToken, boolean strictReconfigCheck, int maxLearners) {
+  private static final Metadata.Key<String> READ_REPLICA =
+      Metadata.Key.of("tidemark-read-replica", Metadata.ASCII_STRING_MARSHALLER);
+
+  public void register(MethodRegistry methodRegistry) {
+    methodRegistry
+        .add(ClusterGrpc.getMemberListMethod(), this::memberList)
+        .add(ClusterGrpc.getMemberAddMethod(), this::memberAdd)
+        .add(
+            ClusterGrpc.getMemberRemoveMethod(),
+            (request, responder) ->
+                changeMembers(
+                    new MemberChange.Remove(request.getID(), strictReconfigCheck), responder))
+        .add(
+            ClusterGrpc.getMemberUpdateMethod(),
+            (request, responder) ->
+                changeMembers(
+                    new MemberChange.Update(request.getID(), request.getPeerURLsList()), responder))
+        .add(
+            ClusterGrpc.getMemberPromoteMethod(),
+            (request, responder) ->
+                changeMembers(
+                    new MemberChange.Promote(request.getID(), strictReconfigCheck), responder));
+  }
+
+  private void memberList(MemberListRequest request, Responder responder) {
+    context
+        .readHandler()
+        .read(
+            request.getLinearizable(),
+            context.readExecutors().shortReads(),
+            RequiredPermission.AUTHENTICATED,
+            responder,
+            this::memberListResponse);
+  }
+
+  private CompositeMessage memberListResponse(ReadView view) {
+    return CompositeMessage.of(
+        MemberListResponse.newBuilder()
+            .setHeader(context.header(0))
+            .addAllMembers(MemberTable.members(view))
+            .build());
+  }
+
+  private void memberAdd(MemberAddRequest request, Responder responder) {
+    Optional<List<URI>> urls = PeerUrls.parse(request.getPeerURLsList());
+    if (urls.isEmpty()) {
+      responder.fail(EtcdError.MEMBER_BAD_URLS);
+      return;
+    }
+    boolean readReplica;
+    try {
+      readReplica =
+          Objects.requireNonNullElse(OptionHeaders.flag(responder.headers(), READ_REPLICA), false);
+    } catch (IllegalArgumentException e) {
+      responder.fail(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
+      return;
+    }
+    long seconds = TimeUnit.MILLISECONDS.toSeconds(System.currentTimeMillis());
+    long id = MemberIds.memberId(urls.get(), clusterToken, OptionalLong.of(seconds));
+    Member member =
+        Member.newBuilder()
+            .setID(id)
+            .addAllPeerURLs(urls.get().stream().map(URI::toString).toList())
+            .setIsLearner(request.getIsLearner())
+            .build();
+    changeMembers(
+        readReplica
+            ? MemberChange.Add.ofReadReplica(member)
+            : new MemberChange.Add(member, strictReconfigCheck, maxLearners),
+        responder);
+  }
+
+  /**
+   * Proposes a membership change. Checks for the root role first, so that the leader validates only
+   * authorized changes.
+   */
+  private void changeMembers(MemberChange change, Responder responder) {
+    context
+        .authorizer()
+        .authorizeThen(
+            responder,
+            RequiredPermission.ADMIN,
+            authorization -> context.writeHandler().changeMembers(change, responder));
+  }
+}

@@ -1,0 +1,255 @@
+package io.tidemark.server.service;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
+import io.grpc.Status;
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.tidemarkpb.ChildrenRequest;
+import io.tidemark.api.tidemarkpb.ConsoleGrpc;
+import io.tidemark.api.tidemarkpb.HistoryRequest;
+import io.tidemark.api.tidemarkpb.HistoryResponse;
+import io.tidemark.api.tidemarkpb.KeyVersion;
+import io.tidemark.api.tidemarkpb.MemberStatus;
+import io.tidemark.api.tidemarkpb.MemberView;
+import io.tidemark.api.tidemarkpb.MembersRequest;
+import io.tidemark.api.tidemarkpb.MembersResponse;
+import io.tidemark.api.tidemarkpb.RevisionTimeRequest;
+import io.tidemark.api.tidemarkpb.RevisionTimeResponse;
+import io.tidemark.api.tidemarkpb.WatcherQuery;
+import io.tidemark.common.concurrent.StepoutClock;
+import io.tidemark.member.monitor.StatusReporter;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.server.request.RequiredPermission;
+import io.tidemark.server.request.ServiceContext;
+import io.tidemark.server.rpc.CompositeMessage;
+import io.tidemark.server.rpc.MethodRegistry;
+import io.tidemark.server.rpc.Responder;
+import io.tidemark.statemachine.stamp.RevisionSearch;
+import io.tidemark.statemachine.stamp.RevisionStamp;
+import io.tidemark.statemachine.stamp.StampTable;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Implements {@code tidemarkpb.Console}. By default, reads are serializable rather than
+ * linearizable, because the console shows the state of the member that it is connected to.
+ */
+public record ConsoleService(
+    ServiceContext context, StatusReporter statusReporter, Supplier<String> timeline) {
+  private static final int MAX_VERSIONS = 100;
+  private static final int DEFAULT_VERSIONS = 20;
+
+  /** A soft limit on the size of a History response, because values may be large. */
+  private static final int MAX_HISTORY_BYTES = 4 << 20;
+
+  /** The search for a time yields its thread after this many rows, which take milliseconds. */
+  private static final int STAMPS_PER_TASK = 10_000;
+
+  private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[] {0});
+
+  public void register(MethodRegistry methodRegistry) {
+    methodRegistry
+        .add(
+            ConsoleGrpc.getMembersMethod(),
+            context.requiring(RequiredPermission.AUTHENTICATED, this::members))
+        .add(ConsoleGrpc.getChildrenMethod(), this::children)
+        .add(ConsoleGrpc.getHistoryMethod(), this::history)
+        .add(ConsoleGrpc.getRevisionTimeMethod(), this::revisionTime);
+  }
+
+  /**
+   * Responds with the status of every member. Any authenticated user may see it, but only root may
+   * see the clients, and which keys are watched.
+   */
+  private void members(MembersRequest request, Responder responder) {
+    if (request.hasWatchers()) {
+      context.asRoot(this::watchers).handle(request.getWatchers(), responder);
+      return;
+    }
+    boolean isRoot =
+        context.authorizer().authorize(responder, RequiredPermission.ADMIN).rejection() == null;
+    responder.startOperation(
+        statusReporter::clusterStatus, views -> responder.sendAndClose(members(views, isRoot)));
+  }
+
+  private MembersResponse members(List<MemberView> views, boolean isRoot) {
+    MembersResponse.Builder response =
+        MembersResponse.newBuilder().setHeader(context.header(context.store().revision()));
+    views.forEach(view -> response.addMembers(isRoot ? view : redact(view)));
+    return response.setLeaderRevision(leaderRevision(views)).build();
+  }
+
+  private void watchers(WatcherQuery query, Responder responder) {
+    responder.startOperation(
+        () -> statusReporter.clusterWatchers(new KeyRange(query.getKey(), query.getRangeEnd())),
+        views -> responder.sendAndClose(members(views, true)));
+  }
+
+  /** Returns the revision of the leader of the highest term, or 0 if no such leader responded. */
+  static long leaderRevision(List<MemberView> views) {
+    long term = views.stream().mapToLong(view -> view.getStatus().getTerm()).max().orElse(0);
+    return views.stream()
+        .map(MemberView::getStatus)
+        .filter(status -> status.getTerm() == term && status.getLeaderId() == status.getMemberId())
+        .mapToLong(MemberStatus::getRevision)
+        .max()
+        .orElse(0);
+  }
+
+  static MemberView redact(MemberView view) {
+    MemberView.Builder copy = view.toBuilder();
+    if (view.hasStatus()) {
+      // A member of release 0.2 sends watched keys in a field that is unknown to this release.
+      copy.getStatusBuilder()
+          .clearClients()
+          .getWatchersBuilder()
+          .setUnknownFields(UnknownFieldSet.getDefaultInstance());
+    }
+    return copy.build();
+  }
+
+  private void children(ChildrenRequest request, Responder responder) {
+    if (request.getSeparator().isEmpty()) {
+      responder.fail(Status.INVALID_ARGUMENT.withDescription("console: separator is not provided"));
+      return;
+    }
+    if (!request.getAfter().isEmpty() && !request.getAfter().startsWith(request.getPrefix())) {
+      // Otherwise the scan would start outside the range for which the permission is checked.
+      responder.fail(
+          Status.INVALID_ARGUMENT.withDescription("console: after does not start with prefix"));
+      return;
+    }
+    KeyRange range = KeyRange.prefix(request.getPrefix());
+    ByteString first = range.key().isEmpty() ? FIRST_KEY : range.key();
+    context
+        .readHandler()
+        .read(
+            false,
+            context.readExecutors().scans(),
+            permissionChecker -> permissionChecker.checkRead(first, range.rangeEnd()),
+            responder,
+            view ->
+                CompositeMessage.of(
+                    KeyTreeLister.list(view, request)
+                        .setHeader(context.header(view.revision()))
+                        .build()));
+  }
+
+  private void history(HistoryRequest request, Responder responder) {
+    if (request.getKey().isEmpty()) {
+      responder.fail(EtcdError.EMPTY_KEY);
+      return;
+    }
+    context
+        .readHandler()
+        .read(
+            request.getLinearizable(),
+            context.readExecutors().scans(),
+            permissionChecker -> permissionChecker.checkRead(request.getKey(), ByteString.EMPTY),
+            responder,
+            view -> CompositeMessage.of(versions(view, request)));
+  }
+
+  private HistoryResponse versions(ReadView view, HistoryRequest request) {
+    int limit = clampLimit(request.getLimit(), DEFAULT_VERSIONS, MAX_VERSIONS);
+    HistoryResponse.Builder response =
+        HistoryResponse.newBuilder()
+            .setHeader(context.header(view.revision()))
+            .setCompactRevision(view.compactRevision());
+    int[] bytes = {0};
+    view.forEachVersion(
+        request.getKey(),
+        request.getBefore(),
+        version -> {
+          if (response.getVersionsCount() == limit || bytes[0] > MAX_HISTORY_BYTES) {
+            response.setMore(true);
+            return false;
+          }
+          KeyVersion.Builder keyVersion = KeyVersion.newBuilder().setRevision(version.revision());
+          RevisionStamp stamp = StampTable.find(view, version.revision());
+          if (stamp != null) {
+            keyVersion
+                .setTimeMillis(stamp.timeMillis())
+                .setUser(stamp.user())
+                .setLeaseExpired(stamp.leaseExpiry());
+          }
+          if (version.kv() == null) {
+            response.addVersions(keyVersion.setDeleted(true));
+          } else {
+            response.addVersions(keyVersion.setKv(version.kv()));
+            view.reserveResponseBytes(2L * version.kv().getSerializedSize()); // as read and as sent
+            bytes[0] += version.kv().getSerializedSize();
+          }
+          return true;
+        });
+    return response.build();
+  }
+
+  /** Any authenticated user may call this, so the response names no user and no key. */
+  private void revisionTime(RevisionTimeRequest request, Responder responder) {
+    long now = StepoutClock.nowMillis();
+    long time = request.getTimeMillis();
+    if (request.getRevision() == 0 && time >= 0 && time <= now) {
+      search(new RevisionSearch(time, now), request.getLinearizable(), now, responder);
+    } else {
+      readStamps(
+          request.getLinearizable(),
+          responder,
+          view -> CompositeMessage.of(describeRevision(view, request.getRevision(), now)));
+    }
+  }
+
+  private void search(RevisionSearch search, boolean linearizable, long now, Responder responder) {
+    readStamps(
+        linearizable,
+        responder,
+        view -> {
+          RevisionSearch.Result result = search.advance(view, STAMPS_PER_TASK);
+          if (result == null) {
+            search(search, false, now, responder);
+          } else if (result.ambiguity() != null) {
+            responder.fail(Status.FAILED_PRECONDITION.withDescription(result.ambiguity()));
+          } else {
+            return CompositeMessage.of(describeRevision(view, result.revision(), now));
+          }
+          return null;
+        });
+  }
+
+  private void readStamps(
+      boolean linearizable,
+      Responder responder,
+      Function<ReadView, @Nullable CompositeMessage> reader) {
+    context
+        .readHandler()
+        .read(
+            linearizable,
+            context.readExecutors().scans(),
+            RequiredPermission.AUTHENTICATED,
+            responder,
+            reader);
+  }
+
+  private RevisionTimeResponse describeRevision(ReadView view, long revision, long now) {
+    RevisionStamp stamp = StampTable.find(view, revision);
+    RevisionStamp oldest = StampTable.ceiling(view, 0);
+    return RevisionTimeResponse.newBuilder()
+        .setHeader(context.header(view.revision()))
+        .setRevision(revision)
+        .setTimeMillis(stamp == null ? 0 : stamp.timeMillis())
+        .setNowMillis(now)
+        .setTimeline(timeline.get())
+        .setOldestTimeMillis(oldest == null ? 0 : oldest.timeMillis())
+        .build();
+  }
+
+  /**
+   * Returns the requested limit capped at {@code maxLimit}, or the default if it is 0 or negative.
+   */
+  static int clampLimit(int requested, int defaultLimit, int maxLimit) {
+    return requested <= 0 ? defaultLimit : Math.min(requested, maxLimit);
+  }
+}

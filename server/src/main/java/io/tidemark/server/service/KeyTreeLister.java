@@ -1,0 +1,121 @@
+package io.tidemark.server.service;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.api.tidemarkpb.Child;
+import io.tidemark.api.tidemarkpb.ChildrenRequest;
+import io.tidemark.api.tidemarkpb.ChildrenResponse;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.model.KeyRange;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lists one level of the flat key space as a directory tree. Keys that contain the separator after
+ * the prefix are grouped into a folder. The lister seeks past each folder, so the cost depends on
+ * the size of the result, not of the store. Not thread-safe.
+ */
+final class KeyTreeLister {
+  private static final int MAX_CHILDREN = 1000;
+  private static final int DEFAULT_CHILDREN = 200;
+
+  /** A soft limit on the keys of one response, because they may be long. */
+  private static final int MAX_KEY_BYTES = 1 << 20;
+
+  private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
+
+  private final ReadView view;
+  private final ChildrenRequest request;
+  private final KeyRange prefixRange;
+  private final int limit;
+  private final ChildrenResponse.Builder response = ChildrenResponse.newBuilder();
+
+  /** The key at which the scan resumes; null when the scan is complete. */
+  private @Nullable ByteString nextKey;
+
+  private long keyBytes;
+
+  private KeyTreeLister(ReadView view, ChildrenRequest request) {
+    this.view = view;
+    this.request = request;
+    this.prefixRange = KeyRange.prefix(request.getPrefix());
+    this.limit = ConsoleService.clampLimit(request.getLimit(), DEFAULT_CHILDREN, MAX_CHILDREN);
+    ByteString after = request.getAfter();
+    this.nextKey =
+        after.isEmpty() ? prefixRange.key() : keyAfter(after, indexOfSeparator(after) >= 0);
+  }
+
+  /**
+   * Returns the response without a header. If the request has {@code after}, it must start with the
+   * prefix, and the listing resumes after it.
+   *
+   * @throws io.tidemark.mvcc.model.RevisionException if the requested revision is compacted or in
+   *     the future
+   */
+  static ChildrenResponse.Builder list(ReadView view, ChildrenRequest request) {
+    KeyTreeLister lister = new KeyTreeLister(view, request);
+    lister.walk();
+    if (request.getCount()) {
+      lister.response.setCount(view.count(lister.prefixRange, request.getRevision()));
+    }
+    return lister.response;
+  }
+
+  private void walk() {
+    while (nextKey != null && !response.getMore()) {
+      KeyRange remaining = new KeyRange(nextKey, prefixRange.rangeEnd());
+      nextKey = null;
+      if (!remaining.isEmpty()) {
+        view.forEach(remaining, request.getRevision(), this::visit);
+      }
+    }
+  }
+
+  private boolean visit(KeyValue kv) {
+    if (response.getChildrenCount() == limit || keyBytes > MAX_KEY_BYTES) {
+      response.setMore(true);
+      return false;
+    }
+    ByteString key = kv.getKey();
+    keyBytes += key.size();
+    view.reserveResponseBytes(2L * key.size()); // as read and as sent
+    int separator = indexOfSeparator(key);
+    if (separator < 0) {
+      response.addChildren(
+          Child.newBuilder()
+              .setKey(key)
+              .setModRevision(kv.getModRevision())
+              .setVersion(kv.getVersion())
+              .setLease(kv.getLease())
+              .setValueSize(kv.getValue().size()));
+      return true;
+    }
+    ByteString folder = key.substring(0, separator + request.getSeparator().size());
+    Child.Builder child = Child.newBuilder().setKey(folder).setFolder(true);
+    if (request.getCount()) {
+      child.setCount(view.count(KeyRange.prefix(folder), request.getRevision()));
+    }
+    response.addChildren(child);
+    nextKey = keyAfter(folder, true);
+    return false;
+  }
+
+  /** Returns the smallest key that can belong to the next child, or null if there is none. */
+  private static @Nullable ByteString keyAfter(ByteString child, boolean folder) {
+    if (!folder) {
+      return child.concat(ZERO);
+    }
+    KeyRange inside = KeyRange.prefix(child);
+    return inside.isUnbounded() ? null : inside.rangeEnd();
+  }
+
+  /** Returns the index of the first separator after the prefix, or -1. */
+  private int indexOfSeparator(ByteString key) {
+    ByteString separator = request.getSeparator();
+    for (int i = request.getPrefix().size(); i + separator.size() <= key.size(); i++) {
+      if (key.substring(i, i + separator.size()).equals(separator)) {
+        return i;
+      }
+    }
+    return -1;
+  }
+}

@@ -1,0 +1,169 @@
+package io.tidemark.server.service;
+
+import io.grpc.Status;
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.CompactionRequest;
+import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
+import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.model.RangeResult;
+import io.tidemark.mvcc.model.ResponseTooLargeException;
+import io.tidemark.server.request.BackendQuota;
+import io.tidemark.server.request.ReadHandler;
+import io.tidemark.server.request.RequiredPermission;
+import io.tidemark.server.request.ServiceContext;
+import io.tidemark.server.rpc.CompositeMessage;
+import io.tidemark.server.rpc.MethodRegistry;
+import io.tidemark.server.rpc.Responder;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.kv.KvReader;
+import io.tidemark.statemachine.kv.ResponseEncoder;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Implements {@code etcdserverpb.KV}. Each call passes the quota check, if it can add data, and
+ * then request validation, and is then either read from the store or proposed to Raft.
+ *
+ * @param streamChunkBytes the target size of a RangeStream chunk
+ */
+public record KvService(ServiceContext context, int streamChunkBytes) {
+  /** Ranges with a higher limit than this run on the scan executor. */
+  private static final long MAX_SHORT_READ_KEYS = 500;
+
+  public void register(MethodRegistry methodRegistry) {
+    methodRegistry
+        .addWithLargeResponse(KVGrpc.getRangeMethod(), this::range)
+        .add(KVGrpc.getRangeStreamMethod(), this::rangeStream)
+        .add(KVGrpc.getPutMethod(), this::put)
+        .add(KVGrpc.getDeleteRangeMethod(), this::deleteRange)
+        .add(KVGrpc.getTxnMethod(), this::txn)
+        .add(KVGrpc.getCompactMethod(), context.asRoot(this::compact));
+  }
+
+  private void range(RangeRequest request, Responder responder) {
+    if (failIfError(responder, context.validator().validateRange(request))) {
+      return;
+    }
+    boolean linearizable = !request.getSerializable();
+    RequiredPermission required = permissionChecker -> permissionChecker.checkRange(request);
+    Function<ReadView, @Nullable CompositeMessage> reader =
+        view -> rangeResponse(view, request, responder);
+    if (request.getRangeEnd().isEmpty()) {
+      context
+          .readHandler()
+          .readKey(linearizable, context.readExecutors().shortReads(), required, responder, reader);
+    } else {
+      context.readHandler().read(linearizable, executorFor(request), required, responder, reader);
+    }
+  }
+
+  /** Returns the response, or null if it is so large that it is sent in parts. */
+  private @Nullable CompositeMessage rangeResponse(
+      ReadView view, RangeRequest request, Responder responder) {
+    RangeResult result;
+    try {
+      result = KvReader.range(view, request);
+    } catch (ResponseTooLargeException e) {
+      if (!KvReader.canReadInChunks(request)) {
+        throw e;
+      }
+      context.store().counters().countRange();
+      ReadHandler.submit(
+          context.readExecutors().scans(),
+          responder,
+          ChunkedRangeCall.forRange(context, request, responder)::start);
+      return null;
+    }
+    context.store().counters().countRange();
+    return CompositeMessage.of(
+        context.responseHeaders().encodeField(view.revision()),
+        result.kvs(),
+        ResponseEncoder.rangeTail(result.more(), result.count()));
+  }
+
+  private void rangeStream(RangeRequest request, Responder responder) {
+    if (failIfError(responder, context.validator().validateRange(request))) {
+      return;
+    }
+    String unsupported = context.validator().unsupportedStreamReason(request);
+    if (unsupported != null) {
+      responder.fail(Status.UNIMPLEMENTED.withDescription(unsupported));
+      return;
+    }
+    context.store().counters().countRange();
+    context
+        .readHandler()
+        .afterReadBarrier(
+            !request.getSerializable(),
+            context.readExecutors().scans(),
+            responder,
+            ChunkedRangeCall.forStream(context, request, responder, streamChunkBytes)::start);
+  }
+
+  private void put(PutRequest request, Responder responder) {
+    if (context.quota().checkAvailable(BackendQuota.cost(request), responder::fail)
+        && !failIfError(responder, context.validator().validatePut(request))) {
+      context.writeHandler().propose(new Command.Put(request), responder);
+    }
+  }
+
+  private void deleteRange(DeleteRangeRequest request, Responder responder) {
+    if (!failIfError(responder, context.validator().validateDeleteRange(request))) {
+      context.writeHandler().propose(new Command.DeleteRange(request), responder);
+    }
+  }
+
+  private void txn(TxnRequest request, Responder responder) {
+    if (!context.quota().checkAvailable(BackendQuota.cost(request), responder::fail)
+        || failIfError(responder, context.validator().validateTxn(request))) {
+      return;
+    }
+    if (!context.validator().isReadOnly(request)) {
+      context.writeHandler().propose(new Command.Txn(request), responder);
+      return;
+    }
+    responder.markReadOnlyTxn();
+    context
+        .readHandler()
+        .read(
+            !context.validator().isSerializableRead(request),
+            context.readExecutors().scans(),
+            permissionChecker -> permissionChecker.checkTxn(request),
+            responder,
+            view ->
+                context
+                    .responseHeaders()
+                    .withHeader(
+                        KvReader.readOnlyTxnResponse(
+                            view, request, context.store().counters(), responder::isDone)));
+  }
+
+  /** Compact requires the root role, which is checked before the request is validated. */
+  private void compact(CompactionRequest request, Responder responder) {
+    EtcdError validationError = context.validator().validateCompact(request);
+    if (validationError != null) {
+      responder.fail(validationError);
+    } else {
+      context.writeHandler().compact(request, responder);
+    }
+  }
+
+  private static boolean failIfError(Responder responder, @Nullable EtcdError rejection) {
+    if (rejection != null) {
+      responder.fail(rejection);
+    }
+    return rejection != null;
+  }
+
+  private Executor executorFor(RangeRequest request) {
+    boolean fewKeys = request.getLimit() > 0 && request.getLimit() <= MAX_SHORT_READ_KEYS;
+    return fewKeys && !KvReader.requiresFullScan(request)
+        ? context.readExecutors().shortReads()
+        : context.readExecutors().scans();
+  }
+}

@@ -1,0 +1,80 @@
+package io.tidemark.server.http.monitoring;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.grpc.StatusRuntimeException;
+import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.common.flow.Limit;
+import io.tidemark.server.testing.SingleMemberCluster;
+import io.tidemark.server.testing.TestPortAllocator;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(60)
+class MetricsPortTest {
+  private static HttpResponse<String> get(int port, String path) throws Exception {
+    return HttpClient.newHttpClient()
+        .send(
+            HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path)).build(),
+            BodyHandlers.ofString());
+  }
+
+  /** Access to the metrics port must not give access to the member's data. */
+  @Test
+  void showsMetricsAndHealthAndNothingElse(@TempDir Path data) throws Exception {
+    int port = TestPortAllocator.take();
+    try (SingleMemberCluster server =
+        SingleMemberCluster.start(
+            data, "--bcrypt-cost=4", "--listen-metrics-urls=http://127.0.0.1:" + port)) {
+      assertEquals("{\"health\":\"true\",\"reason\":\"\"}", get(port, "/health").body());
+      assertEquals("ok\n", get(port, "/readyz").body());
+      assertTrue(get(port, "/metrics").body().contains("\netcd_server_has_leader 1\n"));
+      for (String path : new String[] {"/version", "/tidemark/status", "/v3/kv/range"}) {
+        assertEquals(404, get(port, path).statusCode(), path);
+      }
+      int clientPort = server.member.clientPorts().get(0);
+      assertEquals(200, get(clientPort, "/version").statusCode());
+      assertEquals(200, get(clientPort, "/metrics").statusCode());
+      assertEquals(404, get(clientPort, "/nothing").statusCode());
+
+      // With authentication, only the metrics port names clients.
+      assertTrue(get(clientPort, "/metrics").body().contains("\ntidemark_client_requests_total{"));
+      server.enableAuth();
+      var put =
+          KVGrpc.newBlockingStub(server.asRoot("r"))
+              .put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build());
+      assertTrue(
+          get(port, "/metrics")
+              .body()
+              .contains("\ntidemark_client_requests_total{client=\"user:root\"} 1\n"));
+      long rejections = ClientAccount.totalRejections(Limit.WRITE_SIZE) + 1;
+      PutRequest large =
+          PutRequest.newBuilder().setKey(ByteString.copyFrom(new byte[1_600_000])).build();
+      KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(server.asRoot("r"));
+      assertThrows(StatusRuntimeException.class, () -> kv.put(large));
+      assertTrue(
+          get(port, "/metrics")
+              .body()
+              .contains("\ntidemark_client_rejections_total{client=\"user:root\"} 1\n"));
+      String onClientPort = get(clientPort, "/metrics").body();
+      assertTrue(
+          onClientPort.contains(
+              "\ntidemark_rejections_total{limit=\"write_size\"} " + rejections + "\n"));
+      assertTrue(onClientPort.contains("\netcd_server_has_leader 1\n"));
+      assertFalse(onClientPort.contains("tidemark_client_"));
+    }
+  }
+}

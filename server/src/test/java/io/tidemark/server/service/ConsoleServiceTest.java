@@ -1,0 +1,311 @@
+package io.tidemark.server.service;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.util.JsonFormat;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.tidemark.api.etcdserverpb.CompactionRequest;
+import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
+import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.tidemarkpb.Child;
+import io.tidemark.api.tidemarkpb.ChildrenRequest;
+import io.tidemark.api.tidemarkpb.ChildrenResponse;
+import io.tidemark.api.tidemarkpb.ConsoleGrpc;
+import io.tidemark.api.tidemarkpb.HistoryRequest;
+import io.tidemark.api.tidemarkpb.HistoryResponse;
+import io.tidemark.api.tidemarkpb.KeyVersion;
+import io.tidemark.api.tidemarkpb.MemberStatus;
+import io.tidemark.api.tidemarkpb.MemberView;
+import io.tidemark.api.tidemarkpb.MembersRequest;
+import io.tidemark.api.tidemarkpb.MembersResponse;
+import io.tidemark.server.testing.SingleMemberCluster;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the {@code tidemarkpb.Console} RPCs. */
+@Timeout(60)
+class ConsoleServiceTest {
+  @TempDir Path data;
+  private SingleMemberCluster server;
+  private KVGrpc.KVBlockingStub kv;
+  private ConsoleGrpc.ConsoleBlockingStub console;
+
+  @BeforeEach
+  void start() throws Exception {
+    server = SingleMemberCluster.start(data);
+    kv = KVGrpc.newBlockingStub(server.channel);
+    console = ConsoleGrpc.newBlockingStub(server.channel);
+  }
+
+  @AfterEach
+  void stop() {
+    server.close();
+  }
+
+  private static ByteString bytes(String text) {
+    return ByteString.copyFrom(text, StandardCharsets.ISO_8859_1);
+  }
+
+  private long put(String key, String value) {
+    return kv.put(PutRequest.newBuilder().setKey(bytes(key)).setValue(bytes(value)).build())
+        .getHeader()
+        .getRevision();
+  }
+
+  private long delete(String key) {
+    return kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(bytes(key)).build())
+        .getHeader()
+        .getRevision();
+  }
+
+  private static ChildrenRequest.Builder childrenOf(String prefix) {
+    return ChildrenRequest.newBuilder().setPrefix(bytes(prefix)).setSeparator(bytes("/"));
+  }
+
+  private static List<String> describe(ChildrenResponse response) {
+    List<String> texts = new ArrayList<>();
+    for (Child child : response.getChildrenList()) {
+      String key = child.getKey().toString(StandardCharsets.ISO_8859_1);
+      texts.add(
+          child.getFolder()
+              ? key + (child.getCount() == 0 ? "" : " holds " + child.getCount())
+              : key + " = " + child.getValueSize() + " B");
+    }
+    return texts;
+  }
+
+  @Test
+  void listsKeysAsFolders() {
+    long first = put("a", "1");
+    put("a/", "12");
+    put("a/b", "");
+    put("a/b/c", "123");
+    put("a0", "");
+    put("b/x", "");
+    put("\u00ff\u00ff/x", "");
+    put("\u00ff\u00ff/\u00ff\u00ff", "");
+    assertEquals(
+        List.of("a = 1 B", "a/", "a0 = 0 B", "b/", "\u00ff\u00ff/"),
+        describe(console.children(childrenOf("").build())));
+    assertEquals(
+        List.of("a/ = 2 B", "a/b = 0 B", "a/b/ holds 1"),
+        describe(console.children(childrenOf("a/").setCount(true).build())));
+    ChildrenResponse counted = console.children(childrenOf("").setCount(true).build());
+    assertEquals(
+        List.of("a = 1 B", "a/ holds 3", "a0 = 0 B", "b/ holds 1", "\u00ff\u00ff/ holds 2"),
+        describe(counted));
+    assertEquals(8, counted.getCount());
+    assertEquals(
+        List.of("a = 1 B"), describe(console.children(childrenOf("").setRevision(first).build())));
+    assertEquals(List.of(), describe(console.children(childrenOf("nowhere").build())));
+    ChildrenRequest customSeparator = childrenOf("").setSeparator(bytes("b/")).build();
+    assertEquals(
+        List.of(
+            "a = 1 B",
+            "a/ = 2 B",
+            "a/b = 0 B",
+            "a/b/",
+            "a0 = 0 B",
+            "b/",
+            "\u00ff\u00ff/x = 0 B",
+            "\u00ff\u00ff/\u00ff\u00ff = 0 B"),
+        describe(console.children(customSeparator)));
+  }
+
+  @Test
+  void paginatesChildren() {
+    for (int i = 0; i < 7; i++) {
+      put("d" + i + "/1", "");
+      put("d" + i + "/2", "");
+      put("k" + i, "");
+    }
+    List<String> all = describe(console.children(childrenOf("").build()));
+    assertEquals(14, all.size());
+    List<String> paged = new ArrayList<>();
+    ByteString after = ByteString.EMPTY;
+    boolean more = true;
+    while (more) {
+      ChildrenResponse page = console.children(childrenOf("").setLimit(3).setAfter(after).build());
+      assertTrue(page.getChildrenCount() <= 3);
+      paged.addAll(describe(page));
+      after = page.getChildren(page.getChildrenCount() - 1).getKey();
+      more = page.getMore();
+    }
+    assertEquals(all, paged);
+    assertFalse(console.children(childrenOf("").setLimit(14).build()).getMore());
+    assertTrue(console.children(childrenOf("").setLimit(13).build()).getMore());
+  }
+
+  @Test
+  void rejectsCompactedAndFutureRevisions() {
+    put("a", "1");
+    long second = put("a", "2");
+    var unused = kv.compact(CompactionRequest.newBuilder().setRevision(second).build());
+    assertEquals(
+        "etcdserver: mvcc: required revision has been compacted",
+        rejectionMessage(childrenOf("").setRevision(second - 1).build()));
+    assertEquals(
+        "etcdserver: mvcc: required revision is a future revision",
+        rejectionMessage(childrenOf("").setRevision(second + 1).build()));
+    assertEquals(
+        "console: separator is not provided",
+        rejectionMessage(childrenOf("").setSeparator(ByteString.EMPTY).build()));
+  }
+
+  /** The permission check covers only the keys under the prefix. */
+  @Test
+  void rejectsPageTokenOutsidePrefix() {
+    put("!", "foreign");
+    put("a/", "");
+    put("a/b", "");
+    put("b/c", "foreign");
+    for (String foreign : List.of("\0", "!", "a", "a.", "a0", "b/", "\u00ff")) {
+      assertEquals(
+          "console: after does not start with prefix",
+          rejectionMessage(childrenOf("a/").setAfter(bytes(foreign)).build()));
+    }
+    assertEquals(
+        List.of("a/b = 0 B"),
+        describe(console.children(childrenOf("a/").setAfter(bytes("a/")).build())));
+    for (String last : List.of("a/b", "a/b/", "a/\u00ff\u00ff/")) {
+      assertEquals(
+          List.of(),
+          describe(console.children(childrenOf("a/").setAfter(bytes(last)).build())),
+          last);
+    }
+  }
+
+  private String rejectionMessage(ChildrenRequest request) {
+    Status status =
+        Assertions.assertThrows(StatusRuntimeException.class, () -> console.children(request))
+            .getStatus();
+    return String.valueOf(status.getDescription());
+  }
+
+  @Test
+  void returnsKeyHistory() {
+    long one = put("k", "1");
+    long two = put("k", "2");
+    long deleted = delete("k");
+    long three = put("k", "3");
+    HistoryRequest request = HistoryRequest.newBuilder().setKey(bytes("k")).build();
+    HistoryResponse all = console.history(request);
+    assertEquals(
+        List.of(three + " 3 v1", deleted + " deleted", two + " 2 v2", one + " 1 v1"),
+        versions(all));
+    assertFalse(all.getMore());
+    assertEquals(-1, all.getCompactRevision());
+    HistoryResponse page = console.history(request.toBuilder().setLimit(2).build());
+    assertEquals(versions(all).subList(0, 2), versions(page));
+    assertTrue(page.getMore());
+    assertEquals(
+        versions(all).subList(2, 4),
+        versions(console.history(request.toBuilder().setBefore(deleted).build())));
+    var unused = kv.compact(CompactionRequest.newBuilder().setRevision(deleted).build());
+    HistoryResponse afterCompaction = console.history(request);
+    assertEquals(List.of(three + " 3 v1"), versions(afterCompaction));
+    assertEquals(deleted, afterCompaction.getCompactRevision());
+  }
+
+  private static List<String> versions(HistoryResponse response) {
+    List<String> texts = new ArrayList<>();
+    for (KeyVersion version : response.getVersionsList()) {
+      texts.add(
+          version.getRevision()
+              + (version.getDeleted()
+                  ? " deleted"
+                  : " "
+                      + version.getKv().getValue().toStringUtf8()
+                      + " v"
+                      + version.getKv().getVersion()));
+    }
+    return texts;
+  }
+
+  @Test
+  void reportsMemberStatus() {
+    long revision = put("a", "1");
+    MembersResponse response = console.members(MembersRequest.getDefaultInstance());
+    assertEquals(1, response.getMembersCount());
+    assertEquals("lone", response.getMembers(0).getMember().getName());
+    assertEquals(0, response.getMembers(0).getRoundTripMicros());
+    MemberStatus status = response.getMembers(0).getStatus();
+    assertEquals(response.getHeader().getMemberId(), status.getMemberId());
+    assertEquals(status.getMemberId(), status.getLeaderId());
+    assertEquals(revision, status.getRevision());
+    assertEquals(-1, status.getCompactRevision());
+    assertEquals(status.getCommitIndex(), status.getAppliedIndex());
+    assertEquals(revision, response.getLeaderRevision());
+    assertFalse(status.hasWatcherList());
+  }
+
+  @Test
+  void leaderRevisionIsThatOfTheLeaderOfTheHighestTerm() {
+    MemberView deposed = view(1, 1, 4, 10);
+    MemberView follower = view(2, 3, 5, 20);
+    MemberView silent = MemberView.getDefaultInstance();
+    assertEquals(30, ConsoleService.leaderRevision(List.of(deposed, follower, view(3, 3, 5, 30))));
+    assertEquals(0, ConsoleService.leaderRevision(List.of(deposed, follower, silent)));
+    assertEquals(0, ConsoleService.leaderRevision(List.of(view(1, 0, 5, 10), silent, silent)));
+  }
+
+  private static MemberView view(long id, long leader, long term, long revision) {
+    return MemberView.newBuilder()
+        .setStatus(
+            MemberStatus.newBuilder()
+                .setMemberId(id)
+                .setLeaderId(leader)
+                .setTerm(term)
+                .setRevision(revision))
+        .build();
+  }
+
+  @Test
+  void redactsTheWatchedKeysThatAnOlderMemberSends() throws Exception {
+    MemberView.Builder view = MemberView.newBuilder();
+    view.getStatusBuilder().getWatchersBuilder().setVictims(1);
+    MemberView withoutKeys = view.build();
+    // Field 9 of release 0.2, with one watcher of the key "k".
+    view.getStatusBuilder().getWatchersBuilder().mergeFrom(new byte[] {0x4a, 3, 0x1a, 1, 'k'});
+    assertEquals(withoutKeys, ConsoleService.redact(view.build()));
+  }
+
+  @Test
+  void servesSameResponseAsJson() throws Exception {
+    put("a/b", "1");
+    HttpResponse<String> response =
+        HttpClient.newHttpClient()
+            .send(
+                HttpRequest.newBuilder(
+                        URI.create(
+                            "http://127.0.0.1:"
+                                + server.member.clientPorts().get(0)
+                                + "/console/api/children"))
+                    .POST(
+                        HttpRequest.BodyPublishers.ofString(
+                            "{\"separator\":\"Lw==\",\"count\":true}"))
+                    .build(),
+                HttpResponse.BodyHandlers.ofString());
+    assertEquals(200, response.statusCode());
+    ChildrenResponse.Builder parsed = ChildrenResponse.newBuilder();
+    JsonFormat.parser().merge(response.body(), parsed);
+    assertEquals(List.of("a/ holds 1"), describe(parsed.build()));
+  }
+}

@@ -1,0 +1,108 @@
+package io.tidemark.server.service;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.tidemark.api.etcdserverpb.CompactionRequest;
+import io.tidemark.api.etcdserverpb.DefragmentRequest;
+import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.clusterconfig.MemberConfig;
+import io.tidemark.server.testing.SingleMemberCluster;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.ColumnFamilyDescriptor;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.FlushOptions;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+
+/**
+ * Verifies that a physical compaction that encounters a malformed row fails and reports the cause.
+ */
+@Timeout(60)
+final class FailedCompactionTest {
+  @TempDir Path data;
+
+  @Test
+  void compactAndDefragmentReportTheFailure() throws Exception {
+    MemberConfig config = SingleMemberCluster.config(data, List.of());
+    try (SingleMemberCluster server = SingleMemberCluster.start(config)) {
+      for (String value : List.of("first", "second", "third")) {
+        var unused =
+            KVGrpc.newBlockingStub(server.channel)
+                .put(
+                    PutRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("k"))
+                        .setValue(ByteString.copyFromUtf8(value))
+                        .build());
+      }
+    }
+    truncateFirstRevisionRow();
+
+    try (SingleMemberCluster server = SingleMemberCluster.start(config)) {
+      assertFails(
+          () ->
+              KVGrpc.newBlockingStub(server.channel)
+                  .withDeadlineAfter(20, TimeUnit.SECONDS)
+                  .compact(
+                      CompactionRequest.newBuilder().setRevision(4).setPhysical(true).build()));
+      assertFails(
+          () ->
+              MaintenanceGrpc.newBlockingStub(server.channel)
+                  .withDeadlineAfter(20, TimeUnit.SECONDS)
+                  .defragment(DefragmentRequest.getDefaultInstance()));
+    }
+  }
+
+  private static void assertFails(Executable call) {
+    Status status = assertThrows(StatusRuntimeException.class, call).getStatus();
+    assertEquals(Status.Code.UNKNOWN, status.getCode(), status::toString);
+    assertTrue(
+        String.valueOf(status.getDescription()).startsWith("etcdserver: internal error: "),
+        status::toString);
+  }
+
+  /**
+   * Corrupts the row through RocksDB's API, because a bad block checksum would fail RocksDB's own
+   * compaction first.
+   */
+  private void truncateFirstRevisionRow() throws RocksDBException {
+    String store = data.resolve("member/kv/store-1").toString();
+    List<ColumnFamilyHandle> handles = new ArrayList<>();
+    try (Options options = new Options();
+        RocksDB db =
+            RocksDB.open(
+                store,
+                RocksDB.listColumnFamilies(options, store).stream()
+                    .map(ColumnFamilyDescriptor::new)
+                    .toList(),
+                handles);
+        FlushOptions flush = new FlushOptions()) {
+      for (ColumnFamilyHandle handle : handles) {
+        if (new String(handle.getName(), StandardCharsets.US_ASCII).equals("events")) {
+          try (RocksIterator rows = db.newIterator(handle)) {
+            rows.seekToFirst();
+            db.put(handle, rows.key(), new byte[1]);
+          }
+          db.flush(flush, handle);
+        }
+        handle.close();
+      }
+    }
+  }
+}

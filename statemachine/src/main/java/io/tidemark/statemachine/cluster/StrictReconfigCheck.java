@@ -1,0 +1,73 @@
+package io.tidemark.statemachine.cluster;
+
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.Member;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Implements {@code --strict-reconfig-check}: rejects a membership change after which the started
+ * voters would not form a quorum. A member has started once it has published its name. The
+ * counterpart of etcd's {@code IsReadyToAddVotingMember} and related checks. Immutable. See also
+ * etcd's {@code IsReadyToRemoveVotingMember} and {@code IsReadyToPromoteMember}.
+ */
+public record StrictReconfigCheck(List<Member> members)
+    implements MemberChange.Visitor<Optional<EtcdError>> {
+  private static final Optional<EtcdError> ALLOWED = Optional.empty();
+  private static final Optional<EtcdError> NOT_ENOUGH_STARTED =
+      Optional.of(EtcdError.MEMBER_NOT_ENOUGH_STARTED);
+
+  public StrictReconfigCheck {
+    members = List.copyOf(members);
+  }
+
+  @Override
+  public Optional<EtcdError> add(MemberChange.Add add) {
+    if (!add.strict() || add.member().getIsLearner()) {
+      return ALLOWED;
+    }
+    long voters = countVoters(0, false) + 1;
+    long started = countVoters(0, true);
+    // Allow growing from one voter to two; otherwise a single-member cluster could never grow.
+    return voters == 2 && started == 1 ? ALLOWED : checkQuorum(voters, started);
+  }
+
+  @Override
+  public Optional<EtcdError> remove(MemberChange.Remove remove) {
+    long id = remove.id();
+    boolean learner = members.stream().anyMatch(m -> m.getID() == id && m.getIsLearner());
+    if (learner) {
+      return ALLOWED;
+    }
+    boolean voter = members.stream().anyMatch(m -> m.getID() == id);
+    if (voter && countVoters(id, false) == 0) {
+      return NOT_ENOUGH_STARTED; // the last voter can never be removed, even if not strict
+    }
+    return remove.strict() ? checkQuorum(countVoters(id, false), countVoters(id, true)) : ALLOWED;
+  }
+
+  @Override
+  public Optional<EtcdError> update(MemberChange.Update update) {
+    return ALLOWED;
+  }
+
+  /** Counts the learner as started, because it has caught up with the leader. */
+  @Override
+  public Optional<EtcdError> promote(MemberChange.Promote promote) {
+    return promote.strict()
+        ? checkQuorum(countVoters(0, false) + 1, countVoters(0, true) + 1)
+        : ALLOWED;
+  }
+
+  /** Counts the voters other than {@code excludedId}; 0 excludes none. */
+  private long countVoters(long excludedId, boolean startedOnly) {
+    return members.stream()
+        .filter(member -> !member.getIsLearner() && member.getID() != excludedId)
+        .filter(member -> !startedOnly || !member.getName().isEmpty())
+        .count();
+  }
+
+  private static Optional<EtcdError> checkQuorum(long voters, long started) {
+    return started < voters / 2 + 1 ? NOT_ENOUGH_STARTED : ALLOWED;
+  }
+}
