@@ -42,12 +42,25 @@ class KeyCountTest {
 
   private long index;
 
-  @Tag("slow")
+  private int rangesPerRevision = 30;
+
   @Test
   void countsMatchASortedSet() throws Exception {
+    rangesPerRevision = 2;
+    checkRandomHistory(20, 4);
+  }
+
+  @Tag("slow")
+  @Test
+  void countsMatchASortedSetOverALongHistory() throws Exception {
+    checkRandomHistory(40, 40);
+  }
+
+  /** The first round must create enough keys to split a bucket. */
+  private void checkRandomHistory(int firstRoundEntries, int laterRoundEntries) throws Exception {
     open();
     for (int round = 0; round < 6; round++) {
-      for (int i = 0; i < 40; i++) {
+      for (int i = 0; i < (round == 0 ? firstRoundEntries : laterRoundEntries); i++) {
         applyRandomEntry(round);
         if (i % 8 == 0) {
           keysByRevision.put(store.revision(), copy());
@@ -234,7 +247,7 @@ class KeyCountTest {
       keysByRevision.forEach(
           (at, keysAtRevision) -> {
             assertEquals(keysAtRevision.size(), view.count(KeyRange.ALL, at), () -> "seed " + SEED);
-            for (int i = 0; i < 30; i++) {
+            for (int i = 0; i < rangesPerRevision; i++) {
               check(view, at, keysAtRevision);
             }
           });

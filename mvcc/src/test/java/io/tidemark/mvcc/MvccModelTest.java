@@ -40,7 +40,7 @@ class MvccModelTest {
   // Batches of three rows and a reclaim threshold of one byte exercise every compaction path.
   private static final MvccLimits LIMITS = withCompactionThresholds(MvccLimits.defaults(), 3, 1);
 
-  @Property(seed = "1")
+  @Property(seed = "1", tries = 3)
   void matchesReferenceModel(
       @ForAll("steps") List<ModelStep> steps, @ForAll("queryLists") List<RangeQuery> queries)
       throws IOException {
@@ -67,6 +67,14 @@ class MvccModelTest {
     } finally {
       deleteTree(directory);
     }
+  }
+
+  @Tag("slow")
+  @Property(seed = "1", tries = 30)
+  void matchesReferenceModelOverMoreHistories(
+      @ForAll("steps") List<ModelStep> steps, @ForAll("queryLists") List<RangeQuery> queries)
+      throws IOException {
+    matchesReferenceModel(steps, queries);
   }
 
   @Tag("long")
