@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidemark-common</artifactId>
   <name>Tidemark common</name>
-  <description>What every layer needs: threads, the fair scheduler, the memory budget, durable files and failpoints.</description>
+  <description>What every layer needs: threads, the fair scheduler, the memory budget, durable files, failpoints, metric types and network listeners.</description>
 
   <dependencies>
     <dependency>
@@ -24,6 +24,27 @@
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
+    </dependency>
+    <!-- Optional, so that the modules below raft-core get neither Dropwizard nor Netty. -->
+    <dependency>
+      <groupId>io.dropwizard.metrics</groupId>
+      <artifactId>metrics-core</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-handler</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-transport-classes-epoll</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-pkitesting</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>

@@ -137,16 +137,23 @@ final class ModuleDependenciesTest {
                   "io.tidemark.backup..",
                   "io.tidemark.clusterconfig..",
                   "io.tidemark.api.errors.."))
+          .or(
+              resideInAPackage("io.tidemark.common..")
+                  .and(not(resideInAPackage("io.tidemark.common.net"))))
           .should()
-          .dependOnClassesThat(resideInAnyPackage("io.grpc..", "io.netty.."))
+          .dependOnClassesThat(
+              resideInAnyPackage("io.grpc..", "io.netty..", "io.tidemark.common.net"))
           .allowEmptyShould(true);
 
   @ArchTest
   static final ArchRule ONLY_THE_UPPER_LAYERS_USE_DROPWIZARD =
       noClasses()
-          .that(not(resideInAnyPackage("io.tidemark.[raftcore|member|server]..")))
+          .that(
+              not(
+                  resideInAnyPackage(
+                      "io.tidemark.[raftcore|member|server]..", "io.tidemark.common.metrics")))
           .should()
-          .dependOnClassesThat(resideInAPackage("com.codahale.."))
+          .dependOnClassesThat(resideInAnyPackage("com.codahale..", "io.tidemark.common.metrics"))
           .because("lower-level modules must expose metrics through plain counters or listeners")
           .allowEmptyShould(true);
 

@@ -2,7 +2,7 @@ package io.tidemark.member.lease;
 
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.MetricRegistry;
-import io.tidemark.raftcore.metrics.BucketHistogram;
+import io.tidemark.common.metrics.BucketHistogram;
 import io.tidemark.statemachine.lease.Lease;
 import io.tidemark.statemachine.lease.LeaseChanges;
 import io.tidemark.statemachine.lease.LeaseTable;

@@ -1,7 +1,7 @@
 package io.tidemark.member.metrics;
 
-import io.tidemark.raftcore.metrics.BucketHistogram;
-import io.tidemark.raftcore.metrics.LabeledMetric;
+import io.tidemark.common.metrics.BucketHistogram;
+import io.tidemark.common.metrics.LabeledMetric;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;

@@ -2,7 +2,7 @@ package io.tidemark.member.metrics;
 
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.MetricRegistry;
-import io.tidemark.raftcore.metrics.BucketHistogram;
+import io.tidemark.common.metrics.BucketHistogram;
 
 /**
  * Records the latency of each stage of the write path on one member. Observations are per entry,

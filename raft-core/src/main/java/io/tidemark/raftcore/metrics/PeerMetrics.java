@@ -1,10 +1,12 @@
 package io.tidemark.raftcore.metrics;
 
-import static io.tidemark.raftcore.metrics.LabeledMetric.counters;
+import static io.tidemark.common.metrics.LabeledMetric.counters;
 
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.MetricRegistry;
-import io.tidemark.raftcore.config.FileDescriptorLimits;
+import io.tidemark.common.io.FileDescriptorLimits;
+import io.tidemark.common.metrics.BucketHistogram;
+import io.tidemark.common.net.ConnectionQuota;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

@@ -9,6 +9,8 @@ import com.codahale.metrics.MetricRegistry;
 import com.codahale.metrics.SlidingWindowReservoir;
 import com.codahale.metrics.Timer;
 import io.grpc.Context;
+import io.tidemark.common.metrics.BucketHistogram;
+import io.tidemark.common.metrics.LabeledMetric;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

@@ -2,6 +2,8 @@ package io.tidemark.raftcore.metrics;
 
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.MetricRegistry;
+import io.tidemark.common.metrics.BucketHistogram;
+import io.tidemark.common.metrics.LabeledMetric;
 
 /** Metrics of the snapshots sent to, or received from, one peer. Thread-safe. */
 public final class SnapshotTransferMetrics {

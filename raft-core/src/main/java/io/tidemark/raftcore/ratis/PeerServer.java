@@ -16,8 +16,9 @@ import io.netty.channel.unix.DomainSocketAddress;
 import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.common.concurrent.DaemonThreads;
+import io.tidemark.common.net.ConnectionQuota;
+import io.tidemark.common.net.EventLoops;
 import io.tidemark.raftcore.config.RaftNodeConfig;
-import io.tidemark.raftcore.metrics.ConnectionQuota;
 import io.tidemark.raftcore.ratis.handler.RaftService;
 import io.tidemark.raftcore.ratis.rpc.PeerCompression;
 import io.tidemark.raftcore.ratis.transport.PeerConnectionLimiter;
@@ -70,7 +71,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     UUID group = RatisNode.group(config.clusterId());
     this.connectionLimiter = new PeerConnectionLimiter(negotiators(transport), quota, group);
     this.compression = new PeerCompression(group);
-    this.eventLoop = PeerTransport.newEventLoops("tidemark-" + id + "-peer-io", 1);
+    this.eventLoop = EventLoops.create("tidemark-" + id + "-peer-io", 1);
     this.blockingExecutor = DaemonThreads.cachedPool("tidemark-" + id + "-peer");
     this.grpcServer = newServer();
   }
@@ -150,7 +151,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
   @Override
   public void close() {
     grpcServer.shutdown(); // in case Ratis has never started
-    PeerTransport.shutDown(eventLoop);
+    EventLoops.shutDown(eventLoop);
     blockingExecutor.shutdown();
   }
 
@@ -185,7 +186,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
   }
 
   private ServerChannel newListener() {
-    return unix ? new EpollServerDomainSocketChannel() : PeerTransport.newTcpListener();
+    return unix ? new EpollServerDomainSocketChannel() : EventLoops.newTcpListener();
   }
 
   private NettyServerBuilder withEventLoop(NettyServerBuilder builder) {

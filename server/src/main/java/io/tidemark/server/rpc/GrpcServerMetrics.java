@@ -1,6 +1,6 @@
 package io.tidemark.server.rpc;
 
-import static io.tidemark.raftcore.metrics.LabeledMetric.counters;
+import static io.tidemark.common.metrics.LabeledMetric.counters;
 
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.MetricRegistry;
@@ -9,8 +9,8 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
-import io.tidemark.raftcore.metrics.BucketHistogram;
-import io.tidemark.raftcore.metrics.LabeledMetric;
+import io.tidemark.common.metrics.BucketHistogram;
+import io.tidemark.common.metrics.LabeledMetric;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;

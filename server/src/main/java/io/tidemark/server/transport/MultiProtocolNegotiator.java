@@ -20,7 +20,7 @@ import io.netty.handler.ssl.OptionalSslHandler;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AsciiString;
-import io.tidemark.raftcore.tls.TlsAcceptor;
+import io.tidemark.common.net.TlsAcceptor;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.transport.limits.SendProgressTracker;

@@ -4,9 +4,10 @@ import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.tidemark.clusterconfig.tls.CertificateReloader;
 import io.tidemark.clusterconfig.tls.LoggingReloadListener;
 import io.tidemark.clusterconfig.tls.TlsConfig;
-import io.tidemark.raftcore.tls.TlsAcceptor;
+import io.tidemark.common.net.TlsAcceptor;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
+import java.util.List;
 
 /**
  * The TLS context of the client ports. Reloads the certificates when their files change.
@@ -31,10 +32,12 @@ final class ServerTlsContext implements AutoCloseable {
       this.acceptor =
           TlsAcceptor.create(
               "tidemark-" + member + "-handshake",
-              certificates,
-              config,
-              ApplicationProtocolNames.HTTP_2,
-              ApplicationProtocolNames.HTTP_1_1);
+              certificates.keyManager(),
+              certificates.requiresClientCert() ? certificates.trustManager() : null,
+              new TlsAcceptor.Parameters(
+                  config.protocols(),
+                  config.enabledCipherSuites(),
+                  List.of(ApplicationProtocolNames.HTTP_2, ApplicationProtocolNames.HTTP_1_1)));
     } catch (GeneralSecurityException e) {
       certificates.close();
       throw new IOException("TLS files of the client port: " + e.getMessage(), e);

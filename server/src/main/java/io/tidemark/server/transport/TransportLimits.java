@@ -1,7 +1,7 @@
 package io.tidemark.server.transport;
 
+import io.tidemark.common.io.FileDescriptorLimits;
 import io.tidemark.common.memory.MemoryBudget;
-import io.tidemark.raftcore.config.FileDescriptorLimits;
 import io.tidemark.server.transport.limits.Budget;
 import io.tidemark.server.transport.limits.ConnectionLimiter;
 

@@ -21,8 +21,8 @@ import io.netty.util.concurrent.GlobalEventExecutor;
 import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.common.concurrent.ThreadCounts;
-import io.tidemark.raftcore.metrics.ConnectionQuota;
-import io.tidemark.raftcore.ratis.transport.PeerTransport;
+import io.tidemark.common.net.ConnectionQuota;
+import io.tidemark.common.net.EventLoops;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RequestParser;
@@ -95,10 +95,9 @@ public final class TransportServer implements AutoCloseable {
   private TransportServer(TransportConfig config) {
     this.config = config;
     String threadPrefix = "tidemark-" + config.member();
-    this.bossGroup = PeerTransport.newEventLoops(threadPrefix + "-accept", 1);
+    this.bossGroup = EventLoops.create(threadPrefix + "-accept", 1);
     this.workerGroup =
-        PeerTransport.newEventLoops(
-            threadPrefix + "-transport", ThreadCounts.current().clientEventLoops());
+        EventLoops.create(threadPrefix + "-transport", ThreadCounts.current().clientEventLoops());
     this.limiters = TransportLimiters.of(config.limits(), connections::size);
     String listener = config.listenUrls().isEmpty() ? "metrics" : "client";
     this.quota = new ConnectionQuota(listener, config.limits().maxConnections());

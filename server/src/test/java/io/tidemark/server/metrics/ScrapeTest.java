@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.codahale.metrics.MetricRegistry;
-import io.tidemark.raftcore.metrics.BucketHistogram;
-import io.tidemark.raftcore.metrics.LabeledMetric;
+import io.tidemark.common.metrics.BucketHistogram;
+import io.tidemark.common.metrics.LabeledMetric;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 

@@ -7,7 +7,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
-import io.tidemark.raftcore.metrics.LabeledMetric;
+import io.tidemark.common.metrics.LabeledMetric;
 import org.junit.jupiter.api.Test;
 
 final class GrpcServerMetricsTest {

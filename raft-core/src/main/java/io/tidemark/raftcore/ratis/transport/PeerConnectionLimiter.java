@@ -13,7 +13,7 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.AsciiString;
-import io.tidemark.raftcore.metrics.ConnectionQuota;
+import io.tidemark.common.net.ConnectionQuota;
 import io.tidemark.raftcore.ratis.rpc.PeerCompression;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;

@@ -12,7 +12,7 @@ import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.AsciiString;
 import io.tidemark.clusterconfig.tls.HandshakeFailureLogger;
-import io.tidemark.raftcore.tls.TlsAcceptor;
+import io.tidemark.common.net.TlsAcceptor;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

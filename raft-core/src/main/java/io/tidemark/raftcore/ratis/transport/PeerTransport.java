@@ -8,18 +8,10 @@ import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.ServerChannel;
-import io.netty.channel.epoll.Epoll;
-import io.netty.channel.epoll.EpollIoHandler;
-import io.netty.channel.epoll.EpollServerSocketChannel;
-import io.netty.channel.nio.NioIoHandler;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import io.tidemark.clusterconfig.tls.CertificateReloader;
 import io.tidemark.clusterconfig.tls.ClientTls;
 import io.tidemark.clusterconfig.tls.LoggingReloadListener;
@@ -27,12 +19,13 @@ import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.concurrent.ThreadCounts;
-import io.tidemark.raftcore.config.FileDescriptorLimits;
+import io.tidemark.common.io.FileDescriptorLimits;
+import io.tidemark.common.net.ConnectionQuota;
+import io.tidemark.common.net.EventLoops;
+import io.tidemark.common.net.TlsAcceptor;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.RaftLimits;
-import io.tidemark.raftcore.metrics.ConnectionQuota;
 import io.tidemark.raftcore.peer.PeerRpcMethods;
-import io.tidemark.raftcore.tls.TlsAcceptor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -43,7 +36,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -97,9 +89,12 @@ public final class PeerTransport implements AutoCloseable {
               ? null
               : TlsAcceptor.create(
                   "tidemark-" + name + "-peer-handshake",
-                  certificates,
-                  tls,
-                  ApplicationProtocolNames.HTTP_2);
+                  certificates.keyManager(),
+                  certificates.requiresClientCert() ? certificates.trustManager() : null,
+                  new TlsAcceptor.Parameters(
+                      tls.protocols(),
+                      tls.enabledCipherSuites(),
+                      List.of(ApplicationProtocolNames.HTTP_2)));
     } catch (GeneralSecurityException | IOException | RuntimeException e) {
       if (certificates != null) {
         certificates.close();
@@ -107,25 +102,8 @@ public final class PeerTransport implements AutoCloseable {
       throw new IOException("TLS files of the peer port: " + e.getMessage(), e);
     }
     this.eventLoops =
-        newEventLoops("tidemark-" + name + "-peer-out", ThreadCounts.current().peerEventLoops());
-  }
-
-  /** Creates event loops that use epoll where it is available, and NIO otherwise. */
-  public static EventLoopGroup newEventLoops(String name, int threads) {
-    return new MultiThreadIoEventLoopGroup(
-        threads,
-        new DefaultThreadFactory(name, true),
-        Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
-  }
-
-  /** Creates an unbound TCP listener for the loops of {@link #newEventLoops}. */
-  public static ServerChannel newTcpListener() {
-    return Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
-  }
-
-  /** Shuts event loops down in the background, once the calls on them have finished. */
-  public static void shutDown(EventLoopGroup eventLoops) {
-    var unused = eventLoops.shutdownGracefully(200, 2000, TimeUnit.MILLISECONDS);
+        EventLoops.create(
+            "tidemark-" + name + "-peer-out", ThreadCounts.current().peerEventLoops());
   }
 
   /** Returns whether writes or reads wait for an RPC, whose messages then skip the thread pools. */
@@ -173,7 +151,7 @@ public final class PeerTransport implements AutoCloseable {
     ConnectionQuota quota =
         new ConnectionQuota("peer", FileDescriptorLimits.ofProcess().peerConnections());
     return NettyServerBuilder.forAddress(address)
-        .channelFactory(PeerTransport::newTcpListener)
+        .channelFactory(EventLoops::newTcpListener)
         .bossEventLoopGroup(eventLoop)
         .workerEventLoopGroup(eventLoop)
         .protocolNegotiator(new PeerConnectionLimiter(listener -> negotiator, quota, group))
@@ -186,7 +164,7 @@ public final class PeerTransport implements AutoCloseable {
   public void close() {
     closed = true;
     channels.forEach(PeerChannel::shutdownNow);
-    shutDown(eventLoops);
+    EventLoops.shutDown(eventLoops);
     if (certificates != null) {
       certificates.close();
     }

@@ -12,6 +12,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.epoll.Epoll;
+import io.tidemark.common.net.EventLoops;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 class PeerChannelTest {
   private final PeerAddressBook addressBook =
       new PeerAddressBook(TimelineHeader.NONE, address -> address);
-  private final EventLoopGroup eventLoops = PeerTransport.newEventLoops("test", 2);
+  private final EventLoopGroup eventLoops = EventLoops.create("test", 2);
   private final EventLoop eventLoop = eventLoops.next();
   private final PeerTransport transport = new PeerTransport("test", null);
   private final PeerChannel channel = new PeerChannel(transport, addressBook, "1", eventLoop);
@@ -40,7 +41,7 @@ class PeerChannelTest {
   void close() {
     channel.shutdownNow();
     transport.close();
-    PeerTransport.shutDown(eventLoops);
+    EventLoops.shutDown(eventLoops);
   }
 
   /**

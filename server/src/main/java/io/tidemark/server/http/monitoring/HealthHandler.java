@@ -4,7 +4,7 @@ import com.codahale.metrics.Counter;
 import com.codahale.metrics.Gauge;
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.common.io.JsonText;
-import io.tidemark.raftcore.metrics.LabeledMetric;
+import io.tidemark.common.metrics.LabeledMetric;
 import io.tidemark.server.http.HttpRouter;
 import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;

@@ -4,7 +4,7 @@ import com.codahale.metrics.MetricRegistry;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.common.flow.FairExecutor;
-import io.tidemark.raftcore.metrics.BucketHistogram;
+import io.tidemark.common.metrics.BucketHistogram;
 import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ServiceContext;

@@ -7,7 +7,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
-import io.tidemark.raftcore.metrics.BucketHistogram;
+import io.tidemark.common.metrics.BucketHistogram;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.ResponseHeaders;

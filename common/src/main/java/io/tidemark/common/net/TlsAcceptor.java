@@ -1,4 +1,4 @@
-package io.tidemark.raftcore.tls;
+package io.tidemark.common.net;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.netty.buffer.ByteBuf;
@@ -16,8 +16,6 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.ReferenceCountUtil;
-import io.tidemark.clusterconfig.tls.CertificateReloader;
-import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.concurrent.ThreadCounts;
 import io.tidemark.common.memory.MemoryBudget;
@@ -28,6 +26,7 @@ import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Executor;
@@ -71,26 +70,32 @@ public final class TlsAcceptor {
   private long totalBytes;
 
   /**
+   * What a port offers in a handshake.
+   *
+   * @param protocols the TLS versions
+   * @param applicationProtocols the protocols to offer with ALPN, the preferred one first
+   */
+  public record Parameters(
+      List<String> protocols, List<String> cipherSuites, List<String> applicationProtocols) {}
+
+  /**
    * Creates an acceptor. It needs no closing, because its threads exit when they are idle.
    *
    * @param name the name of its threads
-   * @param certificates the port's certificate, and the CAs of clients if they need a certificate
-   * @param config the port's TLS versions and cipher suites
-   * @param applicationProtocols the protocols to offer with ALPN, the preferred one first
+   * @param keyManager provides the port's certificate
+   * @param clientVerifier verifies the certificates of clients, or null if they need none
    */
   public static TlsAcceptor create(
       String name,
-      CertificateReloader certificates,
-      TlsConfig config,
-      String... applicationProtocols)
+      KeyManager keyManager,
+      @Nullable X509TrustManager clientVerifier,
+      Parameters parameters)
       throws GeneralSecurityException {
-    X509TrustManager clientVerifier =
-        certificates.requiresClientCert() ? certificates.trustManager() : null;
     // Netty's SslContextBuilder would first parse a test key with Bouncy Castle's provider. That
     // loads hundreds of classes from a signed jar, which the AOT cache cannot hold.
     SSLContext jdkContext = SSLContext.getInstance("TLS");
     jdkContext.init(
-        new KeyManager[] {certificates.keyManager()},
+        new KeyManager[] {keyManager},
         clientVerifier == null ? new TrustManager[0] : new TrustManager[] {clientVerifier},
         null);
     if (clientVerifier != null) {
@@ -101,15 +106,15 @@ public final class TlsAcceptor {
         new JdkSslContext(
             jdkContext,
             /* isClient= */ false,
-            config.enabledCipherSuites(),
+            parameters.cipherSuites(),
             IdentityCipherSuiteFilter.INSTANCE,
             new ApplicationProtocolConfig(
                 Protocol.ALPN,
                 SelectorFailureBehavior.NO_ADVERTISE,
                 SelectedListenerFailureBehavior.ACCEPT,
-                applicationProtocols),
+                parameters.applicationProtocols()),
             clientVerifier == null ? ClientAuth.NONE : ClientAuth.REQUIRE,
-            config.protocols().toArray(String[]::new),
+            parameters.protocols().toArray(String[]::new),
             /* startTls= */ false);
     return new TlsAcceptor(
         name, context, clientVerifier, MemoryBudget.Heap.current().handshakeBytes());

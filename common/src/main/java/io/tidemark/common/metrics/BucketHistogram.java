@@ -1,4 +1,4 @@
-package io.tidemark.raftcore.metrics;
+package io.tidemark.common.metrics;
 
 import com.codahale.metrics.Metric;
 import java.util.Arrays;

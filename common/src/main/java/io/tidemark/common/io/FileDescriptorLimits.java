@@ -1,4 +1,4 @@
-package io.tidemark.raftcore.config;
+package io.tidemark.common.io;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import java.lang.management.ManagementFactory;

@@ -1,4 +1,4 @@
-package io.tidemark.raftcore.metrics;
+package io.tidemark.common.net;
 
 import java.net.SocketAddress;
 import java.util.concurrent.Semaphore;

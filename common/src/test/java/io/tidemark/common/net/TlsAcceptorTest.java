@@ -1,4 +1,4 @@
-package io.tidemark.raftcore.tls;
+package io.tidemark.common.net;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
