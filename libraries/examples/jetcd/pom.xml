@@ -21,7 +21,8 @@
       <dependency>
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-bom</artifactId>
-        <version>0.3.0-SNAPSHOT</version>
+        <!-- Set in ../.mvn/maven.config. In a copy, use the version that scripts/dist printed. -->
+        <version>${tidemark.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

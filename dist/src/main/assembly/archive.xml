@@ -30,6 +30,7 @@
       <includes>
         <include>CHANGELOG.md</include>
         <include>LICENSE</include>
+        <include>NOTICE</include>
       </includes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>

@@ -74,20 +74,17 @@ class LauncherIT {
         Pattern.compile("<revision>(.*?)</revision>")
             .matcher(Files.readString(Product.repositoryRoot().resolve("pom.xml")));
     assertTrue(pom.find());
-    for (String consumer :
-        List.of(
-            "libraries/examples/jetcd/pom.xml",
-            "libraries/examples/spring-boot/pom.xml",
-            "libraries/examples/spring-boot/pom-boot-3.xml",
-            "docs/guides/testkit.md",
-            "docs/guides/embedding.md",
-            "docs/guides/list-watch-cache.md",
-            "docs/guides/spring-boot.md")) {
-      assertTrue(
-          Files.readString(Product.repositoryRoot().resolve(consumer))
-              .contains("version>" + pom.group(1) + "<"),
-          consumer + " must depend on the version in pom.xml");
-    }
+    // These two files cannot refer to the POM.
+    assertEquals(
+        List.of("-Dtidemark.version=" + pom.group(1)),
+        Files.readAllLines(
+            Product.repositoryRoot().resolve("libraries/examples/.mvn/maven.config")));
+    assertEquals(
+        List.of("version: " + pom.group(1), "appVersion: " + pom.group(1)),
+        Files.readAllLines(Product.repositoryRoot().resolve("deploy/helm/tidemark/Chart.yaml"))
+            .stream()
+            .filter(line -> line.matches("(version|appVersion):.*"))
+            .toList());
     Result result =
         tidemark("--version").env(Map.of("TIDEMARK_JAVA_HOME", "/nowhere")).run(TIMEOUT);
     assertEquals(0, result.exitCode(), result::describe);

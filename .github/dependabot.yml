@@ -1,0 +1,39 @@
+# The rules for upgrades are in docs/adr/0002-dependencies.md.
+version: 2
+updates:
+  - package-ecosystem: maven
+    directories: [/, /libraries/examples/*]
+    schedule:
+      interval: weekly
+    groups:
+      # Tidemark uses internals of these libraries, so their upgrades need a review.
+      transport:
+        patterns: ['io.grpc:*', 'io.netty:*', 'com.google.protobuf:*']
+      ratis:
+        patterns: ['org.apache.ratis:*']
+      rocksdb:
+        patterns: ['org.rocksdb:*']
+      others:
+        patterns: ['*']
+        update-types: [minor, patch]
+    ignore:
+      # Later versions do not run on JDK 17.
+      - dependency-name: com.google.errorprone:error_prone_core
+      - dependency-name: com.google.googlejavaformat:google-java-format
+      # gRPC is built against protobuf 3.
+      - dependency-name: com.google.protobuf:*
+        update-types: [version-update:semver-major]
+  - package-ecosystem: github-actions
+    directories: [/, /.github/actions/setup]
+    schedule:
+      interval: monthly
+    groups:
+      actions:
+        patterns: ['*']
+  - package-ecosystem: pip
+    directory: /docs/.site
+    schedule:
+      interval: monthly
+    groups:
+      site:
+        patterns: ['*']
