@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.zip.CRC32C;
 
@@ -107,9 +108,15 @@ final class ApplyCorpus {
         "# Written by ApplyCorpusGenerator; never edit. ApplyCorpus describes the format.",
         "level " + level.number(),
         "release " + level.release(),
-        "kinds " + new TreeSet<>(level.commandKinds()),
+        "kinds " + kindCodes(level),
         level.limits().toString().replaceAll(".*\\[|]", "").replace(", ", "\n").replace('=', ' '),
         "sections " + String.join(" ", sections) + "\n");
+  }
+
+  static Set<Integer> kindCodes(FeatureLevel level) {
+    Set<Integer> codes = new TreeSet<>();
+    level.commandKinds().forEach(kind -> codes.add((int) kind.code()));
+    return codes;
   }
 
   static List<String> sections(FeatureLevel level) throws IOException {

@@ -125,7 +125,7 @@ final class ApplyCorpusTest {
       known.add(kind);
     }
     Set<Integer> inLevels = new TreeSet<>();
-    BUILD.levels().forEach(level -> inLevels.addAll(level.commandKinds()));
+    BUILD.levels().forEach(level -> inLevels.addAll(ApplyCorpus.kindCodes(level)));
     assertEquals(inLevels, known, ApplyCorpus.CHANGED);
   }
 
@@ -146,14 +146,15 @@ final class ApplyCorpusTest {
             if (outcome.startsWith("ok ") || outcome.startsWith("rejected ")) {
               ByteString command = entry.substring(at);
               Set<Integer> kinds = outcome.startsWith("ok ") ? accepted : rejected;
-              kinds.addAll(List.of((int) command.byteAt(0), EntryCodec.unwrappedKind(command)));
+              kinds.addAll(
+                  List.of((int) command.byteAt(0), (int) EntryCodec.unwrappedKind(command).code()));
               at += 1 + Integer.BYTES + command.substring(1).asReadOnlyByteBuffer().getInt();
             }
           }
         }
       }
-      assertEquals(new TreeSet<>(level.commandKinds()), accepted);
-      assertEquals(new TreeSet<>(level.commandKinds()), rejected);
+      assertEquals(ApplyCorpus.kindCodes(level), accepted);
+      assertEquals(ApplyCorpus.kindCodes(level), rejected);
     }
   }
 

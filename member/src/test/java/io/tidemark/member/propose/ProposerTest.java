@@ -25,6 +25,7 @@ import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandBatch;
+import io.tidemark.statemachine.command.CommandKind;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.feature.FeatureLevel;
@@ -70,10 +71,10 @@ class ProposerTest {
     Command put = new Command.Put(PutRequest.getDefaultInstance());
     Command authenticated = new Command.Authenticated(new AuthInfo("user", 1), put);
     ProposalResult rejected = new ProposalResult.NotStarted(EtcdError.NOT_CAPABLE);
-    level = new FeatureLevel(0, "0.0", Set.of(32), level.limits(), false);
+    level = new FeatureLevel(0, "0.0", Set.of(CommandKind.AUTHENTICATED), level.limits(), false);
     assertEquals(rejected, proposer.propose(put).get());
     assertEquals(rejected, proposer.propose(authenticated).get());
-    level = new FeatureLevel(0, "0.0", Set.of(1), level.limits(), false);
+    level = new FeatureLevel(0, "0.0", Set.of(CommandKind.PUT), level.limits(), false);
     assertEquals(rejected, proposer.propose(authenticated).get());
 
     level = FeatureLevel.LEVEL_1;

@@ -19,21 +19,8 @@ import io.tidemark.statemachine.auth.AuthInfo;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** Encodes and decodes the auth commands, which are kinds 32 to 44 of {@link CommandCodec}. */
+/** Encodes and decodes the auth commands for {@link CommandCodec}. */
 final class AuthCommandCodec implements AuthChange.Visitor<ByteString> {
-  static final byte AUTHENTICATED = 32;
-  static final byte ENABLE = 33;
-  static final byte DISABLE = 34;
-  static final byte USER_ADD = 35;
-  static final byte USER_DELETE = 36;
-  static final byte USER_CHANGE_PASSWORD = 37;
-  static final byte USER_GRANT_ROLE = 38;
-  static final byte USER_REVOKE_ROLE = 39;
-  static final byte ROLE_ADD = 40;
-  static final byte ROLE_DELETE = 41;
-  static final byte ROLE_GRANT_PERMISSION = 42;
-  static final byte ROLE_REVOKE_PERMISSION = 43;
-  static final byte ISSUE_TOKEN = 44;
 
   private AuthCommandCodec() {}
 
@@ -52,31 +39,25 @@ final class AuthCommandCodec implements AuthChange.Visitor<ByteString> {
     ByteBuffer header = ByteBuffer.allocate(Long.BYTES + Integer.BYTES + user.length + 1);
     header.putLong(authInfo.authRevision()).putInt(user.length).put(user).put(kind);
     return CommandCodec.encode(
-        AUTHENTICATED, UnsafeByteOperations.unsafeWrap(header.array()).concat(message));
+        CommandKind.AUTHENTICATED, UnsafeByteOperations.unsafeWrap(header.array()).concat(message));
   }
 
   /** Returns the kind of the command that {@link #encode(AuthInfo, ByteString)} has wrapped. */
-  static byte innerKind(ByteString wrapped) {
+  static CommandKind innerKind(ByteString wrapped) {
     int offset = CommandCodec.HEADER_BYTES + Long.BYTES;
     int userBytes =
         wrapped.substring(offset, offset + Integer.BYTES).asReadOnlyByteBuffer().getInt();
-    return wrapped.byteAt(offset + Integer.BYTES + userBytes);
+    return CommandKind.of(wrapped.byteAt(offset + Integer.BYTES + userBytes));
   }
 
-  static Command decode(byte kind, ByteString message) throws InvalidProtocolBufferException {
-    return kind == AUTHENTICATED
-        ? decodeAuthenticated(message)
-        : new Command.Auth(decodeChange(kind, message));
-  }
-
-  private static AuthChange decodeChange(byte kind, ByteString message)
+  static AuthChange decodeChange(CommandKind kind, ByteString message)
       throws InvalidProtocolBufferException {
     return switch (kind) {
-      case ENABLE -> {
+      case AUTH_ENABLE -> {
         CommandCodec.parse(AuthEnableRequest.parser(), message);
         yield new AuthChange.Enable();
       }
-      case DISABLE -> {
+      case AUTH_DISABLE -> {
         CommandCodec.parse(AuthDisableRequest.parser(), message);
         yield new AuthChange.Disable();
       }
@@ -95,19 +76,19 @@ final class AuthCommandCodec implements AuthChange.Visitor<ByteString> {
       case ROLE_REVOKE_PERMISSION ->
           new AuthChange.RoleRevokePermission(AuthRoleRevokePermissionRequest.parseFrom(message));
       case ISSUE_TOKEN -> issueToken(message);
-      default -> throw new EntryFormatException("unknown command kind " + (kind & 0xff));
+      default -> throw new EntryFormatException("unknown auth command kind " + kind.code());
     };
   }
 
-  private static Command decodeAuthenticated(ByteString message) {
+  static Command decodeAuthenticated(ByteString message) {
     ByteBuffer in = message.asReadOnlyByteBuffer().slice();
     long revision = readRevision(in);
     String user = readString(in, message);
     if (!in.hasRemaining()) {
       throw new EntryFormatException("authenticated command contains no inner command");
     }
-    byte kind = in.get();
-    if (kind == AUTHENTICATED) {
+    CommandKind kind = CommandKind.of(in.get());
+    if (kind == CommandKind.AUTHENTICATED) {
       throw new EntryFormatException("authenticated commands must not be nested");
     }
     return new Command.Authenticated(
@@ -144,68 +125,68 @@ final class AuthCommandCodec implements AuthChange.Visitor<ByteString> {
 
   @Override
   public ByteString enable(AuthChange.Enable change) {
-    return CommandCodec.encode(ENABLE, AuthEnableRequest.getDefaultInstance());
+    return CommandCodec.encode(CommandKind.AUTH_ENABLE, AuthEnableRequest.getDefaultInstance());
   }
 
   @Override
   public ByteString disable(AuthChange.Disable change) {
-    return CommandCodec.encode(DISABLE, AuthDisableRequest.getDefaultInstance());
+    return CommandCodec.encode(CommandKind.AUTH_DISABLE, AuthDisableRequest.getDefaultInstance());
   }
 
   @Override
   public ByteString userAdd(AuthChange.UserAdd change) {
-    return CommandCodec.encode(USER_ADD, change.request());
+    return CommandCodec.encode(CommandKind.USER_ADD, change.request());
   }
 
   @Override
   public ByteString userDelete(AuthChange.UserDelete change) {
-    return CommandCodec.encode(USER_DELETE, change.request());
+    return CommandCodec.encode(CommandKind.USER_DELETE, change.request());
   }
 
   @Override
   public ByteString userChangePassword(AuthChange.UserChangePassword change) {
-    return CommandCodec.encode(USER_CHANGE_PASSWORD, change.request());
+    return CommandCodec.encode(CommandKind.USER_CHANGE_PASSWORD, change.request());
   }
 
   @Override
   public ByteString userGrantRole(AuthChange.UserGrantRole change) {
-    return CommandCodec.encode(USER_GRANT_ROLE, change.request());
+    return CommandCodec.encode(CommandKind.USER_GRANT_ROLE, change.request());
   }
 
   @Override
   public ByteString userRevokeRole(AuthChange.UserRevokeRole change) {
-    return CommandCodec.encode(USER_REVOKE_ROLE, change.request());
+    return CommandCodec.encode(CommandKind.USER_REVOKE_ROLE, change.request());
   }
 
   @Override
   public ByteString roleAdd(AuthChange.RoleAdd change) {
-    return CommandCodec.encode(ROLE_ADD, change.request());
+    return CommandCodec.encode(CommandKind.ROLE_ADD, change.request());
   }
 
   @Override
   public ByteString roleDelete(AuthChange.RoleDelete change) {
-    return CommandCodec.encode(ROLE_DELETE, change.request());
+    return CommandCodec.encode(CommandKind.ROLE_DELETE, change.request());
   }
 
   @Override
   public ByteString roleGrantPermission(AuthChange.RoleGrantPermission change) {
-    return CommandCodec.encode(ROLE_GRANT_PERMISSION, change.request());
+    return CommandCodec.encode(CommandKind.ROLE_GRANT_PERMISSION, change.request());
   }
 
   @Override
   public ByteString roleRevokePermission(AuthChange.RoleRevokePermission change) {
-    return CommandCodec.encode(ROLE_REVOKE_PERMISSION, change.request());
+    return CommandCodec.encode(CommandKind.ROLE_REVOKE_PERMISSION, change.request());
   }
 
   @Override
   public ByteString issueToken(AuthChange.IssueToken change) {
     byte[] user = change.user().getBytes(StandardCharsets.UTF_8);
     byte[] tokenPrefix = change.tokenPrefix().getBytes(StandardCharsets.UTF_8);
-    int length = Long.BYTES + 2 * Integer.BYTES + user.length + tokenPrefix.length;
-    byte[] bytes = new byte[CommandCodec.HEADER_BYTES + length];
-    ByteBuffer out = ByteBuffer.wrap(bytes);
-    out.put(ISSUE_TOKEN).putInt(length).putLong(change.authRevision());
+    ByteBuffer out =
+        ByteBuffer.allocate(Long.BYTES + 2 * Integer.BYTES + user.length + tokenPrefix.length);
+    out.putLong(change.authRevision());
     out.putInt(user.length).put(user).putInt(tokenPrefix.length).put(tokenPrefix);
-    return UnsafeByteOperations.unsafeWrap(bytes);
+    return CommandCodec.encode(
+        CommandKind.ISSUE_TOKEN, UnsafeByteOperations.unsafeWrap(out.array()));
   }
 }

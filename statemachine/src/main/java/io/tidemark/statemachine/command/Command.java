@@ -75,7 +75,7 @@ public sealed interface Command {
   record Put(PutRequest request) implements Command {
     @Override
     public ByteString encode() {
-      return CommandCodec.encode(CommandCodec.PUT, request);
+      return CommandCodec.encode(CommandKind.PUT, request);
     }
 
     @Override
@@ -88,7 +88,7 @@ public sealed interface Command {
   record DeleteRange(DeleteRangeRequest request) implements Command {
     @Override
     public ByteString encode() {
-      return CommandCodec.encode(CommandCodec.DELETE_RANGE, request);
+      return CommandCodec.encode(CommandKind.DELETE_RANGE, request);
     }
 
     @Override
@@ -101,7 +101,7 @@ public sealed interface Command {
   record Txn(TxnRequest request) implements Command {
     @Override
     public ByteString encode() {
-      return CommandCodec.encode(CommandCodec.TXN, request);
+      return CommandCodec.encode(CommandKind.TXN, request);
     }
 
     @Override
@@ -114,7 +114,7 @@ public sealed interface Command {
   record Compact(CompactionRequest request) implements Command {
     @Override
     public ByteString encode() {
-      return CommandCodec.encode(CommandCodec.COMPACT, request);
+      return CommandCodec.encode(CommandKind.COMPACT, request);
     }
 
     @Override
@@ -127,7 +127,7 @@ public sealed interface Command {
   record AutoCompact(CompactionRequest request) implements Command {
     @Override
     public ByteString encode() {
-      return CommandCodec.encode(CommandCodec.AUTO_COMPACT, request);
+      return CommandCodec.encode(CommandKind.AUTO_COMPACT, request);
     }
 
     @Override
@@ -145,7 +145,7 @@ public sealed interface Command {
   record PublishMember(Member member) implements Command {
     @Override
     public ByteString encode() {
-      return CommandCodec.encode(CommandCodec.PUBLISH_MEMBER, member);
+      return CommandCodec.encode(CommandKind.PUBLISH_MEMBER, member);
     }
 
     @Override
@@ -171,7 +171,7 @@ public sealed interface Command {
   record RaiseAlarm(AlarmMember alarm) implements Command {
     @Override
     public ByteString encode() {
-      return CommandCodec.encode(CommandCodec.RAISE_ALARM, alarm);
+      return CommandCodec.encode(CommandKind.RAISE_ALARM, alarm);
     }
 
     @Override
@@ -184,7 +184,7 @@ public sealed interface Command {
   record Alarm(AlarmRequest request) implements Command {
     @Override
     public ByteString encode() {
-      return CommandCodec.encode(CommandCodec.ALARM, request);
+      return CommandCodec.encode(CommandKind.ALARM, request);
     }
 
     @Override
@@ -202,7 +202,7 @@ public sealed interface Command {
     @Override
     public ByteString encode() {
       return CommandCodec.encode(
-          CommandCodec.DOWNGRADE, CommandCodec.withLevel(level, info.toByteString()));
+          CommandKind.DOWNGRADE, CommandCodec.withLevel(level, info.toByteString()));
     }
 
     @Override
@@ -235,7 +235,7 @@ public sealed interface Command {
 
     @Override
     public ByteString encode() {
-      return CommandCodec.encode(CommandCodec.RAISE_FEATURE_LEVEL, message());
+      return CommandCodec.encode(CommandKind.RAISE_FEATURE_LEVEL, message());
     }
 
     @Override
@@ -256,7 +256,7 @@ public sealed interface Command {
 
     @Override
     public ByteString encode() {
-      return CommandCodec.encode(CommandCodec.CHANGE_POLICY, policy);
+      return CommandCodec.encode(CommandKind.CHANGE_POLICY, policy);
     }
 
     @Override
@@ -274,7 +274,7 @@ public sealed interface Command {
   record LeaseGrant(LeaseGrantRequest request) implements Command {
     @Override
     public ByteString encode() {
-      return CommandCodec.encode(CommandCodec.LEASE_GRANT, request);
+      return CommandCodec.encode(CommandKind.LEASE_GRANT, request);
     }
 
     @Override
@@ -287,7 +287,7 @@ public sealed interface Command {
   record LeaseRevoke(LeaseRevokeRequest request) implements Command {
     @Override
     public ByteString encode() {
-      return CommandCodec.encode(CommandCodec.LEASE_REVOKE, request);
+      return CommandCodec.encode(CommandKind.LEASE_REVOKE, request);
     }
 
     @Override
@@ -300,7 +300,7 @@ public sealed interface Command {
   record RenewLeases(LeaseRenewals renewals) implements Command {
     @Override
     public ByteString encode() {
-      return CommandCodec.encode(CommandCodec.RENEW_LEASES, renewals.encode());
+      return CommandCodec.encode(CommandKind.RENEW_LEASES, renewals.encode());
     }
 
     @Override
@@ -313,7 +313,7 @@ public sealed interface Command {
   record ExpireLease(LeaseExpiry expiry) implements Command {
     @Override
     public ByteString encode() {
-      return CommandCodec.encode(CommandCodec.EXPIRE_LEASE, expiry.encode());
+      return CommandCodec.encode(CommandKind.EXPIRE_LEASE, expiry.encode());
     }
 
     @Override

@@ -23,33 +23,10 @@ import io.tidemark.statemachine.lease.LeaseRenewals;
 import java.nio.ByteBuffer;
 
 /**
- * Encodes one command within a log entry: kind (1 byte), length (4 bytes, big-endian) and the
- * serialized message.
- *
- * <p>The kind values are part of the log format and must never be changed or reused. A new kind
- * needs a new feature level.
+ * Encodes one command within a log entry: {@link CommandKind} (1 byte), length (4 bytes,
+ * big-endian) and the serialized message.
  */
 final class CommandCodec {
-  static final byte PUT = 1;
-  static final byte DELETE_RANGE = 2;
-  static final byte TXN = 3;
-  static final byte COMPACT = 4;
-  static final byte PUBLISH_MEMBER = 5;
-  static final byte ALARM = 6;
-  static final byte RAISE_ALARM = 7;
-  static final byte DOWNGRADE = 8;
-  static final byte MEMBER_ADD = 9;
-  static final byte MEMBER_REMOVE = 10;
-  static final byte MEMBER_UPDATE = 11;
-  static final byte MEMBER_PROMOTE = 12;
-  static final byte AUTO_COMPACT = 13;
-  static final byte RAISE_FEATURE_LEVEL = 14;
-  static final byte READ_REPLICA_ADD = 15;
-  static final byte LEASE_GRANT = 16;
-  static final byte LEASE_REVOKE = 17;
-  static final byte RENEW_LEASES = 18;
-  static final byte EXPIRE_LEASE = 19;
-  static final byte CHANGE_POLICY = 20;
 
   /** The size of the kind and length fields. */
   static final int HEADER_BYTES = 5;
@@ -68,16 +45,17 @@ final class CommandCodec {
 
   private CommandCodec() {}
 
-  static ByteString encode(byte kind, Message message) {
+  static ByteString encode(CommandKind kind, Message message) {
     return encode(kind, MessageEncoder.encode(message));
   }
 
-  static ByteString encode(byte kind, ByteString message) {
-    byte[] header = ByteBuffer.allocate(HEADER_BYTES).put(kind).putInt(message.size()).array();
+  static ByteString encode(CommandKind kind, ByteString message) {
+    byte[] header =
+        ByteBuffer.allocate(HEADER_BYTES).put(kind.code()).putInt(message.size()).array();
     return UnsafeByteOperations.unsafeWrap(header).concat(message);
   }
 
-  static Command decode(byte kind, ByteString message) {
+  static Command decode(CommandKind kind, ByteString message) {
     try {
       return switch (kind) {
         case PUT -> new Command.Put(parsePut(message));
@@ -99,11 +77,12 @@ final class CommandCodec {
         case RENEW_LEASES -> new Command.RenewLeases(LeaseRenewals.decode(message));
         case EXPIRE_LEASE -> new Command.ExpireLease(LeaseExpiry.decode(message));
         case CHANGE_POLICY -> new Command.ChangePolicy(parse(Policy.parser(), message));
-        default -> AuthCommandCodec.decode(kind, message);
+        case AUTHENTICATED -> AuthCommandCodec.decodeAuthenticated(message);
+        default -> new Command.Auth(AuthCommandCodec.decodeChange(kind, message));
       };
     } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
       throw new EntryFormatException(
-          "unreadable command of kind " + kind + ": " + e.getMessage(), e);
+          "unreadable command of kind " + kind.code() + ": " + e.getMessage(), e);
     }
   }
 

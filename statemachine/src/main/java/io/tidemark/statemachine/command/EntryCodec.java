@@ -93,7 +93,8 @@ public final class EntryCodec {
             "command " + i + " has an invalid length of " + length + " bytes");
       }
       int start = in.position();
-      commands.add(CommandCodec.decode(kind, entry.substring(start, start + length)));
+      commands.add(
+          CommandCodec.decode(CommandKind.of(kind), entry.substring(start, start + length)));
       in.position(start + length);
     }
     if (in.hasRemaining()) {
@@ -127,18 +128,15 @@ public final class EntryCodec {
    *
    * @param command the result of {@link Command#encode()}
    */
-  public static int unwrappedKind(ByteString command) {
-    return command.byteAt(0) == AuthCommandCodec.AUTHENTICATED
-        ? AuthCommandCodec.innerKind(command)
-        : command.byteAt(0);
+  public static CommandKind unwrappedKind(ByteString command) {
+    CommandKind kind = CommandKind.of(command.byteAt(0));
+    return kind == CommandKind.AUTHENTICATED ? AuthCommandCodec.innerKind(command) : kind;
   }
 
   /** Returns whether an encoded command is a put, a deletion or a transaction. */
   public static boolean isKvWrite(ByteString command) {
-    int kind = unwrappedKind(command);
-    return kind == CommandCodec.PUT
-        || kind == CommandCodec.DELETE_RANGE
-        || kind == CommandCodec.TXN;
+    CommandKind kind = unwrappedKind(command);
+    return kind == CommandKind.PUT || kind == CommandKind.DELETE_RANGE || kind == CommandKind.TXN;
   }
 
   private static ByteBuffer header(ByteString entry) {

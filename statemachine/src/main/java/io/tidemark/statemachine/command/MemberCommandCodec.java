@@ -7,25 +7,25 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.statemachine.cluster.MemberChange;
 import java.nio.ByteBuffer;
 
-/** Encodes and decodes the membership commands, kinds 9 to 12 and 15 of {@link CommandCodec}. */
+/** Encodes and decodes the membership commands for {@link CommandCodec}. */
 final class MemberCommandCodec implements MemberChange.Visitor<ByteString> {
   private static final int ID_BYTES = 1 + Long.BYTES;
   private static final int ADD_HEADER_BYTES = 1 + Integer.BYTES;
 
-  static MemberChange decode(byte kind, ByteString message) throws InvalidProtocolBufferException {
+  static MemberChange decode(CommandKind kind, ByteString message)
+      throws InvalidProtocolBufferException {
     return switch (kind) {
-      case CommandCodec.MEMBER_ADD -> add(message);
-      case CommandCodec.READ_REPLICA_ADD ->
-          MemberChange.Add.ofReadReplica(Member.parseFrom(message));
-      case CommandCodec.MEMBER_REMOVE ->
+      case MEMBER_ADD -> add(message);
+      case READ_REPLICA_ADD -> MemberChange.Add.ofReadReplica(Member.parseFrom(message));
+      case MEMBER_REMOVE ->
           new MemberChange.Remove(requireIdMessage(message).getLong(1), decodeStrict(message));
-      case CommandCodec.MEMBER_PROMOTE ->
+      case MEMBER_PROMOTE ->
           new MemberChange.Promote(requireIdMessage(message).getLong(1), decodeStrict(message));
-      case CommandCodec.MEMBER_UPDATE -> {
+      case MEMBER_UPDATE -> {
         Member member = Member.parseFrom(message);
         yield new MemberChange.Update(member.getID(), member.getPeerURLsList());
       }
-      default -> throw new EntryFormatException("unknown membership command kind " + kind);
+      default -> throw new EntryFormatException("unknown membership command kind " + kind.code());
     };
   }
 
@@ -65,7 +65,7 @@ final class MemberCommandCodec implements MemberChange.Visitor<ByteString> {
   @Override
   public ByteString add(MemberChange.Add add) {
     if (add.readReplica()) {
-      return CommandCodec.encode(CommandCodec.READ_REPLICA_ADD, add.member());
+      return CommandCodec.encode(CommandKind.READ_REPLICA_ADD, add.member());
     }
     byte[] header =
         ByteBuffer.allocate(ADD_HEADER_BYTES)
@@ -73,21 +73,21 @@ final class MemberCommandCodec implements MemberChange.Visitor<ByteString> {
             .putInt(add.maxLearners())
             .array();
     return CommandCodec.encode(
-        CommandCodec.MEMBER_ADD,
+        CommandKind.MEMBER_ADD,
         UnsafeByteOperations.unsafeWrap(header).concat(add.member().toByteString()));
   }
 
   /** Encodes the strict flag (1 byte) and the member ID (8). */
   @Override
   public ByteString remove(MemberChange.Remove remove) {
-    return CommandCodec.encode(CommandCodec.MEMBER_REMOVE, encodeId(remove.strict(), remove.id()));
+    return CommandCodec.encode(CommandKind.MEMBER_REMOVE, encodeId(remove.strict(), remove.id()));
   }
 
   /** Encodes a {@link Member} with only its ID and peer URLs set. */
   @Override
   public ByteString update(MemberChange.Update update) {
     return CommandCodec.encode(
-        CommandCodec.MEMBER_UPDATE,
+        CommandKind.MEMBER_UPDATE,
         Member.newBuilder().setID(update.id()).addAllPeerURLs(update.peerUrls()).build());
   }
 
@@ -95,7 +95,7 @@ final class MemberCommandCodec implements MemberChange.Visitor<ByteString> {
   @Override
   public ByteString promote(MemberChange.Promote promote) {
     return CommandCodec.encode(
-        CommandCodec.MEMBER_PROMOTE, encodeId(promote.strict(), promote.id()));
+        CommandKind.MEMBER_PROMOTE, encodeId(promote.strict(), promote.id()));
   }
 
   private static ByteString encodeId(boolean strict, long id) {

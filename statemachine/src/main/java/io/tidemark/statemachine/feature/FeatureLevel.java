@@ -1,13 +1,14 @@
 package io.tidemark.statemachine.feature;
 
+import com.google.common.collect.ImmutableSet;
+import com.google.common.collect.Sets;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.statemachine.command.CommandKind;
 import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.request.AdmissionValidator;
-import java.util.Collections;
-import java.util.HashSet;
+import java.util.EnumSet;
 import java.util.Set;
-import java.util.TreeSet;
 
 /**
  * The rules by which entries are applied while the cluster is at one level. Immutable. Once a level
@@ -15,8 +16,7 @@ import java.util.TreeSet;
  *
  * @param number 1 for the first level, and consecutive from there
  * @param release the first release that supports this level, as {@code major.minor}
- * @param commandKinds the kinds of commands that may be proposed; see {@code
- *     docs/internals/format.md}
+ * @param commandKinds the kinds of commands that may be proposed
  * @param limits the limits that are checked at apply time
  * @param separatesLargeValues whether the store may keep large values in a column family of their
  *     own (store format 5), and find changes by key; this changes no outcome, hash or logical size
@@ -24,7 +24,7 @@ import java.util.TreeSet;
 public record FeatureLevel(
     int number,
     String release,
-    Set<Integer> commandKinds,
+    Set<CommandKind> commandKinds,
     ApplyLimits limits,
     boolean separatesLargeValues) {
   /** The level at which a new cluster starts, and one that was restored from a backup. */
@@ -32,9 +32,11 @@ public record FeatureLevel(
       new FeatureLevel(
           1,
           "0.1",
-          Set.of(
-              1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 16, 17, 18, 19, 32, 33, 34, 35, 36, 37,
-              38, 39, 40, 41, 42, 43, 44),
+          ImmutableSet.<CommandKind>builder()
+              .addAll(EnumSet.range(CommandKind.PUT, CommandKind.RAISE_FEATURE_LEVEL))
+              .addAll(EnumSet.range(CommandKind.LEASE_GRANT, CommandKind.EXPIRE_LEASE))
+              .addAll(EnumSet.range(CommandKind.AUTHENTICATED, CommandKind.ISSUE_TOKEN))
+              .build(),
           new ApplyLimits(
               /* maxResponseBytes= */ 32L << 20,
               /* maxSupersededBytes= */ 16L << 20,
@@ -56,7 +58,9 @@ public record FeatureLevel(
       new FeatureLevel(
           2,
           "0.2",
-          LEVEL_1.commandKindsWith(15, 20),
+          Sets.union(
+              LEVEL_1.commandKinds,
+              EnumSet.of(CommandKind.READ_REPLICA_ADD, CommandKind.CHANGE_POLICY)),
           new ApplyLimits(
               /* maxResponseBytes= */ 16L << 20,
               /* maxSupersededBytes= */ 4L << 20,
@@ -80,13 +84,7 @@ public record FeatureLevel(
           /* separatesLargeValues= */ true);
 
   public FeatureLevel {
-    commandKinds = Collections.unmodifiableSet(new HashSet<>(commandKinds));
-  }
-
-  private Set<Integer> commandKindsWith(Integer... added) {
-    Set<Integer> kinds = new TreeSet<>(commandKinds);
-    Collections.addAll(kinds, added);
-    return kinds;
+    commandKinds = Sets.immutableEnumSet(commandKinds);
   }
 
   /** Returns whether a new entry carries the time at which it is proposed. */
@@ -136,7 +134,7 @@ public record FeatureLevel(
    * must stay out of the log, because it would stop every member that cannot decode it.
    */
   public boolean allows(ByteString command) {
-    return commandKinds.contains((int) command.byteAt(0))
+    return commandKinds.contains(CommandKind.of(command.byteAt(0)))
         && commandKinds.contains(EntryCodec.unwrappedKind(command));
   }
 }
