@@ -15,7 +15,6 @@ import io.tidemark.member.store.LocalReplica;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.raftcore.snapshot.Snapshotter;
 import io.tidemark.statemachine.AppliedEntry;
-import io.tidemark.statemachine.command.BatchId;
 
 /**
  * Defines the order in which the remaining components of a member see an applied entry or an
@@ -35,17 +34,13 @@ record ApplyDispatcher(
     implements ApplyListener {
 
   @Override
-  public boolean awaitsResponses(BatchId id) {
-    return proposer.isInFlight(id);
-  }
-
-  @Override
   public void onApplied(
       AppliedEntry entry, long index, ByteString bytes, long startNanos, long endNanos) {
     applyLatency.record(bytes, index, startNanos, endNanos);
 
     if (entry.compactRevision() != 0) {
 
+      Failpoint.AFTER_COMPACT.hit();
       compactionMetrics.onScheduled(replica.store(), entry.compactRevision());
     }
     if (entry.membersChanged()) {

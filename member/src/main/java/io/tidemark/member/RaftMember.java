@@ -8,9 +8,9 @@ import io.tidemark.common.concurrent.OnDemandTimer;
 import io.tidemark.common.io.ResourceCloser;
 import io.tidemark.member.apply.AppliedEntryDumper;
 import io.tidemark.member.apply.ApplyLatencyRecorder;
+import io.tidemark.member.apply.ApplyListener;
 import io.tidemark.member.apply.MemberStateMachine;
 import io.tidemark.member.concurrent.MemberExecutors;
-import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.member.config.MemberEnvironment;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.datadir.FenceFile;
@@ -26,19 +26,14 @@ import io.tidemark.member.membership.ClusterAdmin;
 import io.tidemark.member.membership.MembershipManager;
 import io.tidemark.member.metrics.CompactionMetrics;
 import io.tidemark.member.metrics.WriteMetrics;
-import io.tidemark.member.monitor.ClusterMemory;
 import io.tidemark.member.monitor.DiskSpaceMonitor;
 import io.tidemark.member.monitor.LeaderContactMonitor;
 import io.tidemark.member.monitor.PeerProber;
-import io.tidemark.member.monitor.RaftStatus;
 import io.tidemark.member.monitor.StatusReporter;
 import io.tidemark.member.peer.MemberRpc;
 import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.member.propose.ProposalTransport;
-import io.tidemark.member.propose.Proposals;
 import io.tidemark.member.propose.Proposer;
-import io.tidemark.member.propose.ProposerStats;
-import io.tidemark.member.read.LinearizableReads;
 import io.tidemark.member.read.ReadIndexBatcher;
 import io.tidemark.member.store.LocalReplica;
 import io.tidemark.member.store.LocalStore;
@@ -47,7 +42,6 @@ import io.tidemark.member.timeline.TimelineMonitor;
 import io.tidemark.raftcore.RaftEventListener;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.config.RaftNodeConfig;
-import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.node.ReplicatedLog;
 import io.tidemark.raftcore.ratis.LogReader;
@@ -63,6 +57,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -72,9 +68,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One member of a Raft cluster, without the client API layer. The server uses it through {@link
- * Proposals}, {@link LinearizableReads} and {@link ClusterAdmin}, and reads its state from {@link
- * LocalStore} and {@link StatusReporter}. Comparable to etcd's {@code EtcdServer}.
+ * One member of a Raft cluster, without the client API layer. It starts and stops its components,
+ * and hands them to the code that assembles a server, which gives each service only the interface
+ * or component that it needs. Comparable to etcd's {@code EtcdServer}.
  *
  * <p>Thread-safe. Several members may run in one JVM. Only {@link #start}, {@link #awaitReady} and
  * {@link #stop} block. A disk error or corruption is reported once to the {@link
@@ -159,10 +155,7 @@ public final class RaftMember implements AutoCloseable {
         });
     this.appliedIndex = new AppliedIndexTracker(replica.applied().index(), executors.completion);
 
-    TimelineHeader timelineHeader =
-        new TimelineHeader(
-            storage.timelineFile()::timeline,
-            DirectoryIdentity.ofFirstRelease(config.clusterId()).timeline());
+    TimelineHeader timelineHeader = new TimelineHeader(storage.timelineFile()::timeline);
     this.log =
         resources.add(
             "replicated log",
@@ -261,6 +254,7 @@ public final class RaftMember implements AutoCloseable {
             appliedIndex,
             watchableStore,
             membership,
+            prober,
             rpc,
             executors.completion);
     this.backgroundTasks =
@@ -324,11 +318,11 @@ public final class RaftMember implements AutoCloseable {
     return e instanceof FileSystemException || message == null ? e.toString() : message;
   }
 
-  public Proposals proposals() {
+  public Proposer proposals() {
     return proposer;
   }
 
-  public LinearizableReads reads() {
+  public ReadIndexBatcher reads() {
     return readIndexBatcher;
   }
 
@@ -344,18 +338,8 @@ public final class RaftMember implements AutoCloseable {
     return statusReporter;
   }
 
-  /** Returns the ID of this member's timeline, or an empty string until it has one. */
-  public String timeline() {
-    return node.addressBook().timeline();
-  }
-
   public LogReader logReader() {
     return node.logReader();
-  }
-
-  /** Returns the term in which this member is a leader that has committed an entry, or -1. */
-  public long readyLeaderTerm() {
-    return node.readyLeaderTerm();
   }
 
   public BackgroundTasks backgroundTasks() {
@@ -366,46 +350,20 @@ public final class RaftMember implements AutoCloseable {
     return leases.keepAlives();
   }
 
-  /** Returns this member's estimate of the cluster's {@link LeaseClock}, in milliseconds. */
-  public long leaseClock() {
-    return leases.clock().now();
+  public LeaseClock leaseClock() {
+    return leases.clock();
   }
 
-  /** Returns statistics on the proposals that this member has accepted and not yet completed. */
-  public ProposerStats proposerStats() {
-    return proposer.stats();
+  public DiskSpaceMonitor diskSpace() {
+    return diskSpace;
   }
 
-  /** Returns whether a file system of this member has less free space than its reserve. */
-  public boolean isDiskSpaceLow() {
-    return diskSpace.isLow();
+  public PeerProber prober() {
+    return prober;
   }
 
-  public ClusterMemory clusterMemory() {
-    return prober.memory();
-  }
-
-  /** Returns how many of the applied entries this member did not have when it started. */
-  public long newEntriesSinceStart() {
-    return Math.max(0, status().appliedIndex() - node.lastIndexAtStart());
-  }
-
-  /** Returns whether the last probe found another voter that serves clients. */
-  public boolean isAnotherMemberServing() {
-    return membership.voters().stream().anyMatch(voter -> prober.servingMillis(voter.id()) > 0);
-  }
-
-  public PeerMetrics peerMetrics() {
-    return log.peerMetrics();
-  }
-
-  /** Returns the number of leader changes that this member has seen since it started. */
-  public long leaderChanges() {
-    return log.leaderChanges();
-  }
-
-  public ReadIndexBatcher readIndexBatcher() {
-    return readIndexBatcher;
+  public ReplicatedLog log() {
+    return log;
   }
 
   public WatchableStore watchableStore() {
@@ -425,11 +383,6 @@ public final class RaftMember implements AutoCloseable {
   /** Returns the bound peer port, or -1 for a Unix domain socket. */
   public int peerPort() {
     return node.peerPort();
-  }
-
-  /** Returns this member's local Raft and store status. */
-  public RaftStatus status() {
-    return statusReporter.status();
   }
 
   /**
@@ -578,9 +531,12 @@ public final class RaftMember implements AutoCloseable {
             statusReporter,
             prober,
             executors.completion);
+    List<ApplyListener> listeners = new ArrayList<>();
+    // The dump comes first, so that it has an entry before the dispatcher responds to a client.
+    AppliedEntryDumper.ifEnabled(config.name()).ifPresent(listeners::add);
+    listeners.add(dispatcher);
     log.start(
-        new MemberStateMachine(
-            replica, watchableStore, dispatcher, new AppliedEntryDumper(config.name())),
+        new MemberStateMachine(replica, watchableStore, proposer::isInFlight, listeners),
         appliedIndex,
         new RaftEvents(),
         peerHandler.services(rpc));
@@ -617,7 +573,9 @@ public final class RaftMember implements AutoCloseable {
         "fenced",
         () ->
             errorHandler.onFatalError(
-                config.name(), operation, FenceFile.record(config.memberDirectory(), timeline())));
+                config.name(),
+                operation,
+                FenceFile.record(config.memberDirectory(), statusReporter.timeline())));
   }
 
   private <T extends Throwable> Consumer<T> fatal(String operation) {

@@ -19,7 +19,7 @@ class SingleMemberClusterTest {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       assertEquals(2, cluster.putSync(0, "a", "1"));
       assertEquals("1", cluster.read(0, "a"));
-      RaftStatus status = cluster.member(0).status();
+      RaftStatus status = cluster.member(0).statusReporter().status();
       assertEquals(status.memberId(), status.leaderId());
       cluster.stop(0);
       cluster.startAll();

@@ -71,8 +71,8 @@ class ThreeMemberClusterTest {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int follower = (leader + 1) % 3;
-      long followerId = cluster.member(follower).status().memberId();
-      long leaderId = cluster.member(leader).status().memberId();
+      long followerId = cluster.member(follower).statusReporter().status().memberId();
+      long leaderId = cluster.member(leader).statusReporter().status().memberId();
       assertEquals(LeadershipTransferResult.NOT_LEADING, transfer(cluster, follower, followerId));
       assertEquals(LeadershipTransferResult.NO_SUCH_VOTER, transfer(cluster, leader, 77));
       assertEquals(LeadershipTransferResult.DONE, transfer(cluster, leader, leaderId));
@@ -89,7 +89,7 @@ class ThreeMemberClusterTest {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int dead = (leader + 1) % 3;
-      long deadId = cluster.member(dead).status().memberId();
+      long deadId = cluster.member(dead).statusReporter().status().memberId();
       cluster.abort(dead);
       var unused = cluster.member(leader).admin().transferLeadership(deadId);
       long begin = System.nanoTime();
@@ -111,7 +111,7 @@ class ThreeMemberClusterTest {
     try (TestCluster cluster = new TestCluster(directory, 3, limits, election).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int dead = (leader + 1) % 3;
-      long deadId = cluster.member(dead).status().memberId();
+      long deadId = cluster.member(dead).statusReporter().status().memberId();
       cluster.abort(dead);
       CompletableFuture<LeadershipTransferResult> move;
       do {
@@ -161,17 +161,19 @@ class ThreeMemberClusterTest {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int follower = (leader + 1) % 3;
-      long leaderId = cluster.member(leader).status().memberId();
+      long leaderId = cluster.member(leader).statusReporter().status().memberId();
       TestCluster.await(
           "the follower to learn the leader",
-          () -> cluster.member(follower).status().leaderId() == leaderId);
+          () -> cluster.member(follower).statusReporter().status().leaderId() == leaderId);
       cluster.isolate(follower);
       TestCluster.await(
           "the leader commit age to grow",
-          () -> cluster.member(follower).status().leaderCommitAge().toMillis() > 1500);
+          () ->
+              cluster.member(follower).statusReporter().status().leaderCommitAge().toMillis()
+                  > 1500);
       TestCluster.await(
           "the leader to be lost", () -> !cluster.member(follower).statusReporter().hasLeader());
-      assertEquals(0, cluster.member(follower).status().leaderId());
+      assertEquals(0, cluster.member(follower).statusReporter().status().leaderId());
       cluster.heal();
       TestCluster.await(
           "the follower to find a leader again",

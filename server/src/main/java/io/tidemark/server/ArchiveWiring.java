@@ -3,6 +3,7 @@ package io.tidemark.server;
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.api.tidemarkpb.BackupStatus;
 import io.tidemark.backup.archive.Archive;
+import io.tidemark.backup.archive.BackupSource;
 import io.tidemark.backup.archive.ContinuousBackup;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.model.BackupConfig;
@@ -30,6 +31,8 @@ final class ArchiveWiring {
       MemberConfig config, RaftMember raft, MetricRegistry metrics, ResourceCloser resources)
       throws IOException {
     BackupConfig settings = config.backup();
+    BackupSource source =
+        new BackupSource(raft.store(), raft.logReader(), raft.reads(), raft.statusReporter());
     Optional<ContinuousBackup> backup =
         settings == null
             ? Optional.empty()
@@ -40,7 +43,7 @@ final class ArchiveWiring {
                         config.name(),
                         Archive.open(settings.url(), settings.keyFile()),
                         settings,
-                        raft)));
+                        source)));
     Supplier<Optional<BackupStatus>> status = () -> backup.map(ContinuousBackup::status);
     raft.statusReporter().setBackupStatus(status);
     metrics.registerGauge("tidemark_backup_enabled", () -> backup.isPresent() ? 1 : 0);

@@ -4,6 +4,7 @@ import io.tidemark.clusterconfig.LoggingConfig;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.common.io.ResourceCloser;
 import io.tidemark.member.RaftMember;
+import io.tidemark.member.monitor.StatusReporter;
 import io.tidemark.server.http.HttpRouter;
 import io.tidemark.server.http.console.ConsoleAssetHandler;
 import io.tidemark.server.http.gateway.GatewayHandler;
@@ -44,16 +45,32 @@ final class HttpWiring {
       ResourceCloser resources) {
     MemberConfig config = member.config();
     RaftMember raft = member.raft();
+    StatusReporter status = raft.statusReporter();
     ReadinessGate readiness = methods.readiness();
-    new HealthHandler(
-            new ReplicaHealthChecks(context, raft.statusReporter(), readiness), member.metrics())
+    new HealthHandler(new ReplicaHealthChecks(context, status, readiness), member.metrics())
         .register(probeRouter);
 
+    MemberGauges memberGauges =
+        new MemberGauges(
+            status,
+            raft.store(),
+            raft.watchableStore(),
+            member.version(),
+            config,
+            readiness::isOpen);
+    RaftGauges raftGauges =
+        new RaftGauges(
+            raft.log(),
+            raft.proposals(),
+            raft.reads(),
+            raft.store(),
+            raft.admin(),
+            member.raftConfig());
     Consumer<Scrape> gauges =
         transportMetrics
             .andThen(ClientMetrics::addRejections)
-            .andThen(new MemberGauges(raft, member.version(), config, readiness::isOpen)::addTo)
-            .andThen(new RaftGauges(raft, member.raftConfig())::addTo);
+            .andThen(memberGauges::addTo)
+            .andThen(raftGauges::addTo);
     MetricsHandler metrics =
         resources.add(
             "metrics handler", new MetricsHandler(config.name(), member.metrics(), gauges));
@@ -82,9 +99,9 @@ final class HttpWiring {
             "/version",
             new VersionHandler(
                 member.version(),
-                raft.statusReporter()::hadLeaderRecently,
+                status::hadLeaderRecently,
                 () -> raft.store().clusterVersion().level().number()))
-        .addGet("/tidemark/status", new StatusHandler(raft::status, readiness::isOpen))
-        .addGet("/debug/vars", new DebugVarsHandler(StartupLog.effectiveFlags(config), raft));
+        .addGet("/tidemark/status", new StatusHandler(status::status, readiness::isOpen))
+        .addGet("/debug/vars", new DebugVarsHandler(StartupLog.effectiveFlags(config), status));
   }
 }

@@ -120,7 +120,7 @@ public final class Member implements AutoCloseable {
     this.raft = RaftMember.start(raftConfig, options.environment(), termination, metrics);
     resources.add("replica", () -> raft.stop(SHUTDOWN_TIMEOUT));
     if (config.corruption().initialCheck()) {
-      MemberBootstrap.runInitialCorruptCheck(raft);
+      MemberBootstrap.runInitialCorruptCheck(raft.backgroundTasks());
     }
     ArchiveWiring.startBackup(config, raft, metrics, resources);
     servingState.addListener(raft.statusReporter()::setServing);
@@ -160,7 +160,9 @@ public final class Member implements AutoCloseable {
     resources.add("client listeners", transport::drain);
     this.warmUp =
         new WarmUp(
-            raft, transportConfig, new KvService(context, config.limits().maxRequestBytes()));
+            raft.statusReporter(),
+            transportConfig,
+            new KvService(context, config.limits().maxRequestBytes()));
   }
 
   /**
@@ -241,7 +243,7 @@ public final class Member implements AutoCloseable {
 
   /** Returns the member ID, as shown in member lists and response headers. */
   public long id() {
-    return raft.status().memberId();
+    return raft.statusReporter().status().memberId();
   }
 
   /**
@@ -249,7 +251,7 @@ public final class Member implements AutoCloseable {
    * may return true.
    */
   public boolean isLeader() {
-    RaftStatus status = raft.status();
+    RaftStatus status = raft.statusReporter().status();
     return status.leaderId() == status.memberId();
   }
 

@@ -5,11 +5,11 @@ import io.tidemark.clusterconfig.DiscoveryConfig;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.model.BootstrapConfig;
 import io.tidemark.clusterconfig.types.Urls;
-import io.tidemark.member.RaftMember;
 import io.tidemark.member.bootstrap.ClusterBootstrap;
 import io.tidemark.member.bootstrap.ForceNewCluster;
 import io.tidemark.member.config.MemberEnvironment;
 import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.member.maintenance.BackgroundTasks;
 import io.tidemark.server.discovery.Discovery;
 import io.tidemark.server.discovery.SrvDiscovery;
 import io.tidemark.server.transport.SelfSignedCertificates;
@@ -147,9 +147,9 @@ final class MemberBootstrap {
    * Compares this member's KV hash with its peers' before it serves clients (etcd's initial
    * corruption check). Blocks until hashing completes.
    */
-  static void runInitialCorruptCheck(RaftMember raft) throws IOException {
+  static void runInitialCorruptCheck(BackgroundTasks tasks) throws IOException {
     try {
-      List<Long> differing = raft.backgroundTasks().findHashMismatches().get();
+      List<Long> differing = tasks.findHashMismatches().get();
       if (!differing.isEmpty()) {
         throw new IOException(
             "found data inconsistency with peers: "

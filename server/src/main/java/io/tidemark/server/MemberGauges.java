@@ -3,10 +3,12 @@ package io.tidemark.server;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.clusterconfig.types.MemberIds;
-import io.tidemark.member.RaftMember;
 import io.tidemark.member.monitor.RaftStatus;
+import io.tidemark.member.monitor.StatusReporter;
+import io.tidemark.member.store.LocalStore;
 import io.tidemark.server.metrics.Scrape;
 import io.tidemark.statemachine.feature.SupportedLevels;
+import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.model.WatchStats;
 import java.util.function.BooleanSupplier;
 
@@ -15,11 +17,16 @@ import java.util.function.BooleanSupplier;
  * Thread-safe.
  */
 record MemberGauges(
-    RaftMember raft, TidemarkVersion version, MemberConfig config, BooleanSupplier ready) {
+    StatusReporter reporter,
+    LocalStore store,
+    WatchableStore watchableStore,
+    TidemarkVersion version,
+    MemberConfig config,
+    BooleanSupplier ready) {
 
   void addTo(Scrape scrape) {
-    RaftStatus status = raft.status();
-    WatchStats watchStats = raft.watchableStore().stats();
+    RaftStatus status = reporter.status();
+    WatchStats watchStats = watchableStore.stats();
     scrape.add("etcd_server_has_leader", status.leaderId() == 0 ? 0 : 1);
     scrape.add("etcd_server_is_leader", status.leaderId() == status.memberId() ? 1 : 0);
     scrape.add("etcd_server_is_learner", status.isLearner() ? 1 : 0);
@@ -42,11 +49,11 @@ record MemberGauges(
     addFeatureGate(
         scrape, "CompactHashCheck", !config.corruption().compactHashCheckInterval().isZero());
     scrape.add("tidemark_build_info", 1, "version", TidemarkVersion.TIDEMARK);
-    scrape.add("tidemark_feature_level", raft.store().clusterVersion().level().number());
+    scrape.add("tidemark_feature_level", store.clusterVersion().level().number());
     scrape.add("tidemark_min_feature_level", SupportedLevels.OF_PROCESS.min().number());
     scrape.add("tidemark_max_feature_level", SupportedLevels.OF_PROCESS.max().number());
-    scrape.add("tidemark_is_read_replica", raft.statusReporter().isReadReplica() ? 1 : 0);
-    raft.statusReporter()
+    scrape.add("tidemark_is_read_replica", reporter.isReadReplica() ? 1 : 0);
+    reporter
         .readReplicaLags()
         .forEach(
             (id, lag) -> scrape.add("tidemark_read_replica_lag_entries", lag, "member_id", id));
@@ -67,8 +74,8 @@ record MemberGauges(
     // reported before a restart.
     if (ready.getAsBoolean()) {
       scrape.add("etcd_debugging_mvcc_current_revision", status.appliedRevision());
-      scrape.add("etcd_debugging_mvcc_compact_revision", raft.store().compactRevision());
-      scrape.add("etcd_debugging_auth_revision", raft.store().authStore().state().revision());
+      scrape.add("etcd_debugging_mvcc_compact_revision", store.compactRevision());
+      scrape.add("etcd_debugging_auth_revision", store.authStore().state().revision());
       scrape.add("tidemark_applied_revision", status.appliedRevision());
       scrape.add("tidemark_watch_dispatched_revision", status.dispatchedRevision());
     }

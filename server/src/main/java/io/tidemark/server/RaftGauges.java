@@ -3,15 +3,18 @@ package io.tidemark.server;
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.clusterconfig.types.MemberIds;
-import io.tidemark.member.RaftMember;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.datadir.DiskUsage;
+import io.tidemark.member.membership.ClusterAdmin;
+import io.tidemark.member.propose.Proposer;
 import io.tidemark.member.propose.ProposerStats;
 import io.tidemark.member.read.ReadIndexBatcher;
+import io.tidemark.member.store.LocalStore;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.StorageStats;
 import io.tidemark.raftcore.metrics.PeerMetrics;
+import io.tidemark.raftcore.node.ReplicatedLog;
 import io.tidemark.server.metrics.Scrape;
 import io.tidemark.statemachine.kv.KvCounters;
 import java.nio.file.Path;
@@ -24,13 +27,19 @@ import java.util.TreeMap;
  * Exports the Raft, proposal, ReadIndex, store and peer metrics of a member, under etcd's metric
  * names where they exist. Thread-safe.
  */
-record RaftGauges(RaftMember raft, RaftMemberConfig config) {
+record RaftGauges(
+    ReplicatedLog log,
+    Proposer proposer,
+    ReadIndexBatcher barriers,
+    LocalStore store,
+    ClusterAdmin admin,
+    RaftMemberConfig config) {
 
   void addTo(Scrape scrape) {
-    scrape.add("etcd_server_leader_changes_seen_total", (double) raft.leaderChanges());
-    ProposerStats proposerStats = raft.proposerStats();
+    scrape.add("etcd_server_leader_changes_seen_total", (double) log.leaderChanges());
+    ProposerStats proposerStats = proposer.stats();
     scrape.add("etcd_server_proposals_pending", proposerStats.commands());
-    ReadIndexBatcher barriers = raft.readIndexBatcher();
+
     scrape.add("etcd_server_slow_read_indexes_total", (double) barriers.slowReadIndexes());
     scrape.add("etcd_server_read_indexes_failed_total", (double) barriers.failedReads());
     scrape.add("tidemark_write_queued_bytes", (double) proposerStats.queuedBytes());
@@ -42,21 +51,21 @@ record RaftGauges(RaftMember raft, RaftMemberConfig config) {
 
   /** Adds the MVCC metrics. Blocks on disk I/O, because the number of keys is read from RocksDB. */
   private void addStore(Scrape scrape) {
-    KvCounters counters = raft.store().counters();
+    KvCounters counters = store.counters();
     scrape.add("etcd_mvcc_range_total", (double) counters.ranges());
     scrape.add("etcd_mvcc_put_total", (double) counters.puts());
     scrape.add("etcd_mvcc_delete_total", (double) counters.deletes());
     scrape.add("etcd_mvcc_txn_total", (double) counters.txns());
     scrape.add("etcd_debugging_mvcc_total_put_size_in_bytes", (double) counters.putBytes());
-    scrape.add("etcd_mvcc_db_open_read_transactions", (double) raft.store().openViews());
-    try (ReadView view = raft.store().view()) {
+    scrape.add("etcd_mvcc_db_open_read_transactions", (double) store.openViews());
+    try (ReadView view = store.view()) {
       scrape.add("etcd_debugging_mvcc_keys_total", (double) view.count(KeyRange.ALL, 0));
     }
   }
 
   /** Adds the metrics of RocksDB and the file systems. Blocks on disk I/O. */
   private void addDisk(Scrape scrape) {
-    StorageStats stats = raft.store().storageStats();
+    StorageStats stats = store.storageStats();
     scrape.add("tidemark_store_level0_files", (double) stats.level0Files());
     scrape.add("tidemark_store_pending_compaction_bytes", (double) stats.pendingCompactionBytes());
     scrape.add("tidemark_store_block_cache_hits_total", (double) stats.blockCacheHits());
@@ -82,16 +91,16 @@ record RaftGauges(RaftMember raft, RaftMemberConfig config) {
   }
 
   private void addPeers(Scrape scrape) {
-    PeerMetrics traffic = raft.peerMetrics();
+    PeerMetrics traffic = log.peerMetrics();
     scrape.add(
         "tidemark_connections_rejected_total",
         (double) traffic.connectionQuota().rejections(),
         "listener",
         "peer");
-    String self = MemberIds.hex(raft.status().memberId());
+    String self = MemberIds.hex(config.memberId());
     Map<String, Integer> known = new TreeMap<>(Map.of(self, 0));
     traffic.peerIds().forEach(id -> known.put(id, 0));
-    raft.admin().members().forEach(member -> known.put(MemberIds.hex(member.getID()), 1));
+    admin.members().forEach(member -> known.put(MemberIds.hex(member.getID()), 1));
     known.forEach(
         (id, value) -> scrape.add("etcd_network_known_peers", value, "Local", self, "Remote", id));
 
@@ -106,10 +115,10 @@ record RaftGauges(RaftMember raft, RaftMemberConfig config) {
    * member has not raised.
    */
   private void addAlarms(Scrape scrape) {
-    List<AlarmMember> raised = raft.store().alarms().all();
+    List<AlarmMember> raised = store.alarms().all();
     for (AlarmType type : new AlarmType[] {AlarmType.NOSPACE, AlarmType.CORRUPT}) {
       AlarmMember localAlarm =
-          AlarmMember.newBuilder().setMemberID(raft.status().memberId()).setAlarm(type).build();
+          AlarmMember.newBuilder().setMemberID(config.memberId()).setAlarm(type).build();
       if (!raised.contains(localAlarm)) {
         addAlarm(scrape, localAlarm, 0);
       }

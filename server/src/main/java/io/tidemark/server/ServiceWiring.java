@@ -73,8 +73,8 @@ record ServiceWiring(
             store,
             raft.proposals(),
             limits.quotaBackendBytes(),
-            raft::clusterMemory,
-            raft::isDiskSpaceLow,
+            raft.prober()::memory,
+            raft.diskSpace()::isLow,
             raft.statusReporter()::isReadReplica,
             raftConfig.memberId());
     return new ServiceContext(
@@ -136,10 +136,18 @@ record ServiceWiring(
     new ClusterService(
             context, bootstrap.token(), bootstrap.strictReconfigCheck(), limits.maxLearners())
         .register(methods);
-    new MaintenanceService(context, raft, version, limits.quotaBackendBytes(), metrics)
+    new MaintenanceService(
+            context,
+            raft.statusReporter(),
+            raft.admin(),
+            raft.backgroundTasks(),
+            version,
+            limits.quotaBackendBytes(),
+            metrics)
         .register(methods);
     new DowngradeRpcHandler(context, version.cluster()).register(methods);
-    new ConsoleService(context, raft.statusReporter(), raft::timeline).register(methods);
+    new ConsoleService(context, raft.statusReporter(), raft.statusReporter()::timeline)
+        .register(methods);
     new PolicyService(context).register(methods);
     new HealthService(servingState).register(methods);
 
@@ -161,7 +169,8 @@ record ServiceWiring(
     resources
         .add(
             "lease service",
-            new LeaseService(context, leaderLoss, raft.keepAlives(), raft::leaseClock, grants))
+            new LeaseService(
+                context, leaderLoss, raft.keepAlives(), raft.leaseClock()::now, grants))
         .register(methods);
     resources
         .add(

@@ -11,7 +11,7 @@ import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.common.flow.ClientRegistry;
-import io.tidemark.member.RaftMember;
+import io.tidemark.member.monitor.StatusReporter;
 import io.tidemark.server.http.HttpRouter;
 import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.server.rpc.CallFilter;
@@ -56,19 +56,19 @@ final class WarmUp {
   static final Metadata.Key<String> SECRET =
       Metadata.Key.of("tidemark-warm-up", Metadata.ASCII_STRING_MARSHALLER);
 
-  private final RaftMember raft;
+  private final StatusReporter status;
   private final TransportConfig transportConfig;
   private final KvService kvService;
 
-  WarmUp(RaftMember raft, TransportConfig transportConfig, KvService kvService) {
-    this.raft = raft;
+  WarmUp(StatusReporter status, TransportConfig transportConfig, KvService kvService) {
+    this.status = status;
     this.transportConfig = transportConfig;
     this.kvService = kvService;
   }
 
   /** Blocks for a few seconds at most, and only while other members serve a load. */
   void run() {
-    if (raft.newEntriesSinceStart() < MIN_MISSED_ENTRIES || !raft.isAnotherMemberServing()) {
+    if (status.newEntriesSinceStart() < MIN_MISSED_ENTRIES || !status.isAnotherMemberServing()) {
       return;
     }
     long startNanos = System.nanoTime();
@@ -123,7 +123,7 @@ final class WarmUp {
     for (;
         sent < MAX_REQUESTS
             && System.nanoTime() - endNanos < 0
-            && raft.isAnotherMemberServing()
+            && status.isAnotherMemberServing()
             && !Thread.currentThread().isInterrupted();
         sent++) {
       try {

@@ -49,7 +49,7 @@ final class GracefulCloseTest {
       var unused = KVGrpc.newBlockingStub(server.channel).put(put);
       var unknown = Failpoint.setAll("raftBeforeLeaderAppend=1*sleep(150)");
       var response = KVGrpc.newFutureStub(server.channel).put(put);
-      while (!response.isDone() && server.member.raft().proposerStats().commands() == 0) {
+      while (!response.isDone() && server.member.raft().proposals().stats().commands() == 0) {
         Thread.onSpinWait();
       }
 

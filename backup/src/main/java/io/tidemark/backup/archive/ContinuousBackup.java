@@ -8,7 +8,6 @@ import io.tidemark.backup.archive.TimelineWriter.Start;
 import io.tidemark.clusterconfig.model.BackupConfig;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.common.concurrent.DaemonThreads;
-import io.tidemark.member.RaftMember;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.statemachine.feature.ClusterVersion;
 import java.io.IOException;
@@ -53,7 +52,7 @@ public final class ContinuousBackup implements AutoCloseable {
 
   private final Archive archive;
   private final BackupConfig config;
-  private final RaftMember member;
+  private final BackupSource member;
   private final long checkIntervalNanos;
 
   private final ScheduledExecutorService segmentThread;
@@ -112,7 +111,7 @@ public final class ContinuousBackup implements AutoCloseable {
    *
    * @param name the member's name, used in thread names
    */
-  public ContinuousBackup(String name, Archive archive, BackupConfig config, RaftMember member) {
+  public ContinuousBackup(String name, Archive archive, BackupConfig config, BackupSource member) {
     this.archive = archive;
     this.config = config;
     this.member = member;
@@ -138,7 +137,7 @@ public final class ContinuousBackup implements AutoCloseable {
 
   /** Returns the newest restorable point and its age; both are 0 unless this is the leader. */
   public BackupStatus status() {
-    long term = member.readyLeaderTerm();
+    long term = member.status().readyLeaderTerm();
     if (term < 0) {
       return BackupStatus.getDefaultInstance();
     }
@@ -171,7 +170,7 @@ public final class ContinuousBackup implements AutoCloseable {
   }
 
   private void pollLog(boolean closing) {
-    long term = member.readyLeaderTerm();
+    long term = member.status().readyLeaderTerm();
     // A stopping leader may already have transferred leadership. Its successor may be stopping too.
     if (term < 0 && !closing) {
       leadership = null;
@@ -200,7 +199,8 @@ public final class ContinuousBackup implements AutoCloseable {
       TimelineWriter writer =
           run == null ? TimelineWriter.open(archive, member) : run.writer.resume();
       if (run == null || writer != run.writer) {
-        if (writer.start() != Start.CONTINUED && member.readyLeaderTerm() != current.term) {
+        if (writer.start() != Start.CONTINUED
+            && member.status().readyLeaderTerm() != current.term) {
           return; // no snapshot would follow
         }
         run = begin(writer);

@@ -3,7 +3,6 @@ package io.tidemark.backup.archive;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.backup.archive.ArchiveObject.Kind;
 import io.tidemark.backup.archive.ArchiveObject.State;
-import io.tidemark.member.RaftMember;
 import io.tidemark.member.read.ReadBarrierResult;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.statemachine.stamp.LogDigest;
@@ -24,7 +23,7 @@ final class TimelineWriter {
   private static final int LOOK_BACK_ENTRIES = 1000;
 
   private final Archive archive;
-  private final RaftMember member;
+  private final BackupSource member;
   private final String timeline;
 
   /** The value of {@link System#nanoTime} at which the elapsed time of the timeline was 0. */
@@ -53,7 +52,7 @@ final class TimelineWriter {
 
   private TimelineWriter(
       Archive archive,
-      RaftMember member,
+      BackupSource member,
       String timeline,
       long elapsedMillis,
       Start start,
@@ -79,8 +78,8 @@ final class TimelineWriter {
    * ones have then been lost. The timelines of a cluster are its own ID, and that ID with a dot and
    * a number from 2 on.
    */
-  static TimelineWriter open(Archive archive, RaftMember member) throws IOException {
-    String id = member.timeline();
+  static TimelineWriter open(Archive archive, BackupSource member) throws IOException {
+    String id = member.status().timeline();
     int count =
         archive.timelines().stream()
             .filter(timeline -> Archive.clusterOf(timeline).equals(id))
@@ -102,7 +101,7 @@ final class TimelineWriter {
 
   /** Stores list only forwards, so this looks ever further back instead of listing all segments. */
   private static @Nullable ArchiveObject newestObject(
-      Archive archive, RaftMember member, String timeline) {
+      Archive archive, BackupSource member, String timeline) {
     Optional<ArchiveObject> snapshot =
         archive.list(Kind.SNAPSHOT, timeline, 0).stream().max(ArchiveObject.OLDEST_FIRST);
     Optional<ArchiveObject> segment = Optional.empty();
@@ -119,7 +118,7 @@ final class TimelineWriter {
   }
 
   /** Returns whether the log proves that this member's store was once in a state. */
-  private static boolean isInHistory(RaftMember member, State state) throws IOException {
+  private static boolean isInHistory(BackupSource member, State state) throws IOException {
     // A leader that has been deposed without noticing finds the segments of its successor.
     if (state.index() > appliedIndex(member)
         && member.reads().readBarrier().join() instanceof ReadBarrierResult.Failed) {
@@ -135,16 +134,16 @@ final class TimelineWriter {
       return false;
     }
     for (; index > state.index(); index--) {
-      checksum -= LogDigest.checksumOf(index, member.logReader().get(index).commands());
+      checksum -= LogDigest.checksumOf(index, member.log().get(index).commands());
     }
     return State.of(index, checksum).equals(state);
   }
 
-  private static boolean hasEntriesAfter(RaftMember member, long index) {
-    return index >= appliedIndex(member) || member.logReader().contains(index + 1);
+  private static boolean hasEntriesAfter(BackupSource member, long index) {
+    return index >= appliedIndex(member) || member.log().contains(index + 1);
   }
 
-  private static long appliedIndex(RaftMember member) {
+  private static long appliedIndex(BackupSource member) {
     try (ReadView view = member.store().view()) {
       return view.applied().index();
     }
@@ -177,7 +176,7 @@ final class TimelineWriter {
       if (view.applied().index() > tail.lastIndex()) {
         ArchiveObject segment = describe(Kind.SEGMENT, tail.end(), tail.time(), view);
         attempted = segment;
-        archive.upload(segment, out -> SegmentCodec.write(segment, member.logReader()::get, out));
+        archive.upload(segment, out -> SegmentCodec.write(segment, member.log()::get, out));
         tail = segment;
       }
       return view;

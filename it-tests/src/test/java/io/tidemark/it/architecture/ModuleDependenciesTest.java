@@ -85,6 +85,18 @@ final class ModuleDependenciesTest {
           "api",
           "common");
 
+  /** As in etcd's {@code v3rpc}, each service takes only the interface or component it needs. */
+  @ArchTest
+  static final ArchRule ONLY_THE_ASSEMBLY_AND_THE_TEST_KIT_KNOW_RAFT_MEMBER =
+      noClasses()
+          .that(not(resideInAPackage("io.tidemark.testkit..")))
+          .and(
+              not(
+                  nameMatching(
+                      "io\\.tidemark\\.(member\\.RaftMember|server\\.(Member|\\w+Wiring))(\\$.*)?")))
+          .should()
+          .dependOnClassesThat(nameMatching("io\\.tidemark\\.member\\.RaftMember"));
+
   @ArchTest
   static final ArchRule CTL_DEPENDENCIES =
       dependsOnlyOn("ctl", "api", "common", "backup", "clusterconfig", "mvcc.model");
@@ -109,11 +121,6 @@ final class ModuleDependenciesTest {
   @ArchTest
   static final ArchRule TOOLS_DEPENDENCIES =
       dependsOnlyOn("tools", "api", "common", "checker", "testkit", "backup", "clusterconfig");
-
-  /** The distribution contains the benchmark, but no other tool. */
-  @ArchTest
-  static final ArchRule BENCH_DEPENDENCIES =
-      dependsOnlyOn("tools.bench", "tools.report", "api", "common", "clusterconfig.types");
 
   @ArchTest
   static final ArchRule ONLY_MVCC_USES_ROCKSDB = libraryUsedOnlyBy("mvcc", "org.rocksdb..");

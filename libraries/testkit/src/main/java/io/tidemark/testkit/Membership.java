@@ -66,7 +66,7 @@ final class Membership {
     }
     for (TidemarkMember member : members) {
       RaftMember raft = member.servingRaft().orElse(null);
-      long index = raft == null ? -1 : raft.status().appliedIndex();
+      long index = raft == null ? -1 : raft.statusReporter().status().appliedIndex();
       if (raft != null && index >= memberListIndex) {
         memberListIndex = index;
         memberList = raft.admin().members();

@@ -1,6 +1,7 @@
 package io.tidemark.member.apply;
 
 import com.google.gson.stream.JsonWriter;
+import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.common.io.JsonText;
 import io.tidemark.mvcc.model.Change;
@@ -13,46 +14,54 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
- * Records every applied entry as a line of JSON for external checkers, before any watcher or client
- * sees the entry. The format is described in {@code docs/internals/fault-injection.md}. Entries
+ * Records every applied entry as a line of JSON for external checkers, before its proposer responds
+ * to a client. The format is described in {@code docs/internals/fault-injection.md}. Entries
  * replayed after a crash are recorded again.
  *
  * <p>For tests only: it adds one file write per entry to the apply thread.
  */
-public final class AppliedEntryDumper {
+public final class AppliedEntryDumper implements ApplyListener {
   /**
    * System property that enables the dump and names the directory in which each member writes its
    * file.
    */
   public static final String PROPERTY = "tidemark.applied.dump";
 
-  private final @Nullable Path file;
+  private final Path file;
 
-  /** Creates the dumper of a member, which does nothing unless {@link #PROPERTY} is set. */
-  public AppliedEntryDumper(String member) {
-    String directory = System.getProperty(PROPERTY, "");
-    this.file = directory.isEmpty() ? null : Path.of(directory, member + ".jsonl");
+  private AppliedEntryDumper(Path file) {
+    this.file = file;
   }
 
-  void onApplied(AppliedEntry entry, long index) {
+  /** Returns the dumper of a member, or empty unless {@link #PROPERTY} is set. */
+  public static Optional<ApplyListener> ifEnabled(String member) {
+    String directory = System.getProperty(PROPERTY, "");
+    return directory.isEmpty()
+        ? Optional.empty()
+        : Optional.of(new AppliedEntryDumper(Path.of(directory, member + ".jsonl")));
+  }
+
+  @Override
+  public void onApplied(
+      AppliedEntry entry, long index, ByteString bytes, long startNanos, long endNanos) {
     write(index, json -> writeEntry(json, entry));
   }
 
-  void onAdvanced(long index) {
+  @Override
+  public void onAdvanced(long index) {
     write(index, json -> {});
   }
 
-  void onRestored(long index) {
+  @Override
+  public void onRestored(long index) {
     write(index, json -> json.name("restored").value(true));
   }
 
   private void write(long index, JsonText.Content fields) {
-    if (file == null) {
-      return;
-    }
+
     try {
       Files.writeString(
           file,

@@ -2,15 +2,12 @@ package io.tidemark.member.apply;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.statemachine.AppliedEntry;
-import io.tidemark.statemachine.command.BatchId;
 
 /**
  * Receives every applied entry in log order, after its effects have become visible to reads and
  * watchers. Called on the apply thread; implementations must not block.
  */
 public interface ApplyListener {
-  /** Returns whether a client waits for the responses of the entry that is about to be applied. */
-  boolean awaitsResponses(BatchId id);
 
   /**
    * Called after an entry with commands has been applied.

@@ -5,11 +5,14 @@ import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.member.store.LocalReplica;
 import io.tidemark.raftcore.ReplicatedStateMachine;
 import io.tidemark.statemachine.AppliedEntry;
+import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.watch.WatchableStore;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,18 +27,24 @@ public final class MemberStateMachine implements ReplicatedStateMachine {
 
   private final LocalReplica store;
   private final WatchableStore watchableStore;
-  private final ApplyListener listener;
-  private final AppliedEntryDumper dumper;
+  private final Predicate<BatchId> awaitsResponses;
+  private final List<ApplyListener> listeners;
 
+  /**
+   * Creates the state machine.
+   *
+   * @param awaitsResponses whether a client of this member waits for the responses of a batch
+   * @param listeners are notified in this order, after the watchable store
+   */
   public MemberStateMachine(
       LocalReplica store,
       WatchableStore watchableStore,
-      ApplyListener listener,
-      AppliedEntryDumper dumper) {
+      Predicate<BatchId> awaitsResponses,
+      List<ApplyListener> listeners) {
     this.store = store;
     this.watchableStore = watchableStore;
-    this.listener = listener;
-    this.dumper = dumper;
+    this.awaitsResponses = awaitsResponses;
+    this.listeners = List.copyOf(listeners);
   }
 
   @Override
@@ -46,24 +55,22 @@ public final class MemberStateMachine implements ReplicatedStateMachine {
   private void applyAndNotify(long term, long index, ByteString bytes) {
     long startNanos = System.nanoTime();
     AppliedEntry entry =
-        store.apply(term, index, bytes, listener.awaitsResponses(EntryCodec.peekId(bytes)));
+        store.apply(term, index, bytes, awaitsResponses.test(EntryCodec.peekId(bytes)));
     Failpoint.AFTER_APPLY_ENTRY.hit();
     long endNanos = System.nanoTime();
-    dumper.onApplied(entry, index);
+
     if (!entry.batches().isEmpty()) {
       watchableStore.notify(entry.batches());
     }
-    if (entry.compactRevision() != 0) {
-      Failpoint.AFTER_COMPACT.hit();
+    for (ApplyListener listener : listeners) {
+      listener.onApplied(entry, index, bytes, startNanos, endNanos);
     }
-    listener.onApplied(entry, index, bytes, startNanos, endNanos);
   }
 
   @Override
   public void advance(long term, long index) {
     store.watchdog().run(() -> 0, () -> store.advance(term, index));
-    dumper.onAdvanced(index);
-    listener.onAdvanced(index);
+    listeners.forEach(listener -> listener.onAdvanced(index));
   }
 
   /** Replaces the store, and moves every synced watcher back to unsynced. */
@@ -76,12 +83,12 @@ public final class MemberStateMachine implements ReplicatedStateMachine {
         .watchdog()
         .run(() -> threads.getThreadCpuTime(thread), () -> store.restore(checkpoint, index));
     Failpoint.AFTER_APPLY_SNAPSHOT.hit();
-    dumper.onRestored(store.applied().index());
+
     watchableStore.restore();
     LOG.atInfo()
         .addKeyValue("watchers", watchableStore.stats().watchers())
         .log("resuming watchers on the restored store");
-    listener.onRestored(store.applied().index());
+    listeners.forEach(listener -> listener.onRestored(store.applied().index()));
   }
 
   @Override

@@ -54,6 +54,7 @@ public final class StatusReporter {
   private final AppliedIndexTracker appliedIndex;
   private final WatchableStore watchableStore;
   private final MembershipManager membership;
+  private final PeerProber prober;
   private final MemberRpc rpc;
   private final Executor completionExecutor;
   private volatile Supplier<List<ClientUsage>> clientUsage = List::of;
@@ -67,6 +68,7 @@ public final class StatusReporter {
       AppliedIndexTracker appliedIndex,
       WatchableStore watchableStore,
       MembershipManager membership,
+      PeerProber prober,
       MemberRpc rpc,
       Executor completionExecutor) {
     this.config = config;
@@ -75,6 +77,7 @@ public final class StatusReporter {
     this.appliedIndex = appliedIndex;
     this.watchableStore = watchableStore;
     this.membership = membership;
+    this.prober = prober;
     this.rpc = rpc;
     this.completionExecutor = completionExecutor;
   }
@@ -123,6 +126,21 @@ public final class StatusReporter {
     return node.term();
   }
 
+  /** Returns the term in which this member is a leader that has committed an entry, or -1. */
+  public long readyLeaderTerm() {
+    return node.readyLeaderTerm();
+  }
+
+  /** Returns the ID of this member's timeline, or an empty string until it has one. */
+  public String timeline() {
+    return node.addressBook().timeline();
+  }
+
+  /** Returns how many of the applied entries this member did not have when it started. */
+  public long newEntriesSinceStart() {
+    return Math.max(0, appliedIndex.get() - node.lastIndexAtStart());
+  }
+
   /** Returns whether this member currently has a known leader. */
   public boolean hasLeader() {
     return node.leader() != null;
@@ -150,6 +168,11 @@ public final class StatusReporter {
     return since.isEmpty()
         ? 0
         : 1 + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - since.getAsLong());
+  }
+
+  /** Returns whether the last probe found another voter that serves clients. */
+  public boolean isAnotherMemberServing() {
+    return membership.voters().stream().anyMatch(voter -> prober.servingMillis(voter.id()) > 0);
   }
 
   /** Returns whether this member is a read replica. */

@@ -96,12 +96,12 @@ final class ForceNewClusterTest {
       }
       assertTrue(cluster.forceNewCluster(0).awaitReady(READY));
       assertEquals(revision + 1, cluster.putSync(0, "k", "alone"));
-      long term = cluster.member(0).status().term();
+      long term = cluster.member(0).statusReporter().status().term();
       cluster.stop(0);
 
       cluster.start(1);
       cluster.start(2);
-      while (cluster.member(cluster.awaitLeader(0)).status().term() <= term + 1) {
+      while (cluster.member(cluster.awaitLeader(0)).statusReporter().status().term() <= term + 1) {
         int leader = cluster.awaitLeader(0);
         cluster.stop(leader);
         cluster.start(leader);
@@ -113,7 +113,7 @@ final class ForceNewClusterTest {
 
       assertEquals(revision + 2, cluster.putSync(0, "k", "still alone"));
       assertEquals("still alone", cluster.read(0, "k"));
-      assertEquals(term + 1, cluster.member(0).status().term());
+      assertEquals(term + 1, cluster.member(0).statusReporter().status().term());
       assertEquals(List.of(cluster.initialMembers().get(0).id()), ids(cluster.member(0)));
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }

@@ -138,7 +138,7 @@ class ClusterLeaseTest {
       assertEquals(
           new KeepAliveResult.Renewed(3600),
           cluster.member(0).keepAlives().keepAlive(7).get(20, TimeUnit.SECONDS));
-      assertTrue(cluster.member(0).leaseClock() >= clock);
+      assertTrue(cluster.member(0).leaseClock().now() >= clock);
     }
   }
 
@@ -170,7 +170,7 @@ class ClusterLeaseTest {
               .transferLeadership(cluster.initialMembers().get(follower).id());
       assertEquals(follower, cluster.awaitLeader(leader), moved::toString);
 
-      long left = millisLeft(cluster, follower, 7, cluster.member(follower).leaseClock());
+      long left = millisLeft(cluster, follower, 7, cluster.member(follower).leaseClock().now());
       long passed = 1 + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - grantNanos);
       assertTrue(left >= 600_000 - passed && left <= 598_000, left + " ms left after " + passed);
       assumeTrue(

@@ -34,7 +34,7 @@ class BackgroundTasksTest {
           cluster
               .member(leader)
               .admin()
-              .transferLeadership(cluster.member(next).status().memberId())
+              .transferLeadership(cluster.member(next).statusReporter().status().memberId())
               .get());
       awaitCompaction(cluster, next, before);
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));

@@ -21,6 +21,7 @@ import io.tidemark.raftcore.fixtures.FakeRaftPeer;
 import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.peer.PeerRpcMethods;
 import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.ratis.transport.TimelineHeader;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -88,7 +89,7 @@ final class PeerPortLimitsTest {
     cluster = new TestCluster(directory, 3);
     port = cluster.start(0).peerPort();
     group = RatisNode.group(cluster.initialMemberConfig(0).clusterId());
-    channel = NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
+    channel = cluster.openPeerChannel(port);
   }
 
   @AfterEach
@@ -231,8 +232,37 @@ final class PeerPortLimitsTest {
     assertRejected(unknown, () -> preVote(header(group, "fff", id(0))));
     assertTrue(preVote(header(group, "1", id(0))));
     assertAcceptsEntries();
-    Set<String> series = cluster.member(0).peerMetrics().peerIds();
+    Set<String> series = cluster.member(0).log().peerMetrics().peerIds();
     assertEquals(64, series.stream().filter(id -> !Set.of(id(1), id(2)).contains(id)).count());
+  }
+
+  @Test
+  void membersOfRelease01AreRejectedWithTheRemedy() {
+    channel.shutdownNow();
+    channel = NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
+    assertRejected(TimelineHeader.UNSUPPORTED_PEER, () -> preVote(header(group, id(1), id(0))));
+    CompletableFuture<?> forward = callWithEmptyRequest(new PeerRpcMethods(group).forward);
+    assertEquals(
+        TimelineHeader.UNSUPPORTED_PEER,
+        Status.fromThrowable(assertThrows(ExecutionException.class, forward::get))
+            .getDescription());
+  }
+
+  @Test
+  void raftMethodNamesOfRelease02AreServed() throws Exception {
+    var method = RaftServerProtocolServiceGrpc.getRequestVoteMethod();
+    var renamed =
+        method.toBuilder().setFullMethodName(method.getFullMethodName() + "OnTimeline").build();
+    RequestVoteRequestProto request =
+        RequestVoteRequestProto.newBuilder()
+            .setServerRequest(header(group, id(1), id(0)))
+            .setPreVote(true)
+            .build();
+    assertTrue(
+        PeerClient.call(channel, renamed, request, CALL_TIMEOUT_NANOS)
+            .get()
+            .getServerReply()
+            .getSuccess());
   }
 
   /** Through these services, anyone could append raw entries or change the configuration. */
@@ -377,7 +407,7 @@ final class PeerPortLimitsTest {
   }
 
   /** Encodes the headers of a gRPC request as HPACK literals (RFC 7541, section 6.2.2). */
-  private static byte[] headers(int stream, String method, byte... moreFields) {
+  private byte[] headers(int stream, String method, byte... moreFields) {
     ByteArrayOutputStream block = new ByteArrayOutputStream();
     for (String field :
         List.of(
@@ -385,6 +415,7 @@ final class PeerPortLimitsTest {
             ":scheme=http",
             ":path=/" + method,
             "content-type=application/grpc",
+            "tidemark-timeline=" + cluster.timeline(),
             "te=trailers")) {
       block.write(0);
       for (String text : field.split("=", 2)) {

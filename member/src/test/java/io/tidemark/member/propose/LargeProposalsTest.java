@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
-import io.grpc.netty.NettyChannelBuilder;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
@@ -65,7 +64,7 @@ class LargeProposalsTest {
     try (TestCluster cluster =
         new TestCluster(directory, 3, defaults, ELECTION_TIMEOUT).startAll()) {
       int leader = cluster.awaitLeader(-1);
-      long term = cluster.member(leader).status().term();
+      long term = cluster.member(leader).statusReporter().status().term();
       ByteString largest = ByteString.copyFrom(new byte[MAX_REQUEST_BYTES - 100]);
       List<CompletableFuture<ProposalResult>> puts = new ArrayList<>();
       for (int n = 0; n < commands; n++) {
@@ -77,11 +76,12 @@ class LargeProposalsTest {
           applied++;
         }
       }
-      assertEquals(term, cluster.member(leader).status().term(), applied + " were applied");
+      assertEquals(
+          term, cluster.member(leader).statusReporter().status().term(), applied + " were applied");
       for (int n = 0; n < 20; n++) {
         cluster.putSync(n % 3, "small", "s" + n);
       }
-      assertEquals(term, cluster.member(leader).status().term());
+      assertEquals(term, cluster.member(leader).statusReporter().status().term());
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
@@ -98,7 +98,7 @@ class LargeProposalsTest {
     try (TestCluster cluster =
         new TestCluster(directory, 3, defaults, ELECTION_TIMEOUT).startAll()) {
       int leader = cluster.awaitLeader(-1);
-      long term = cluster.member(leader).status().term();
+      long term = cluster.member(leader).statusReporter().status().term();
       for (int member : List.of(leader, (leader + 1) % 3)) {
         TestCluster.revision(
             cluster.member(member).proposals().propose(put(value)).get(30, TimeUnit.SECONDS));
@@ -108,7 +108,7 @@ class LargeProposalsTest {
             cluster.member(member).proposals().propose(put(value + 1)).get(30, TimeUnit.SECONDS));
         assertEquals(last, cluster.committedIndex(leader));
       }
-      assertEquals(term, cluster.member(leader).status().term());
+      assertEquals(term, cluster.member(leader).statusReporter().status().term());
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
@@ -145,7 +145,7 @@ class LargeProposalsTest {
       try (PeerClient peer =
           new PeerClient(
               methods,
-              any -> NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build(),
+              any -> cluster.openPeerChannel(port),
               new ReverseStreamRegistry(
                   methods, "test", sender -> false, TestCluster.ELECTION_TIMEOUT),
               new PeerMetrics(new MetricRegistry(), "1"))) {

@@ -42,7 +42,7 @@ class StaleReadTest {
       TestCluster.await(
           "the old leader to step down",
           () -> {
-            RaftStatus status = cluster.member(oldLeader).status();
+            RaftStatus status = cluster.member(oldLeader).statusReporter().status();
             return status.leaderId() != status.memberId();
           });
       for (CompletableFuture<ReadBarrierResult> barrier : barriers) {

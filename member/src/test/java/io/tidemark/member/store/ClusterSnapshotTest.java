@@ -347,7 +347,7 @@ public class ClusterSnapshotTest {
   void newMemberGetsFreshSnapshotInsteadOfLongLog() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       long last = 0;
-      while (cluster.member(0).status().appliedIndex() < 2_100) {
+      while (cluster.member(0).statusReporter().status().appliedIndex() < 2_100) {
         last = cluster.putSync(0, "k" + last % 10, "v");
       }
       assertEquals(
@@ -377,13 +377,13 @@ public class ClusterSnapshotTest {
       for (int n = 0; n < 40; n++) {
         TestCluster.revision(cluster.put(0, "k" + n, value).get(20, TimeUnit.SECONDS));
       }
-      long applied = cluster.member(0).status().appliedIndex();
+      long applied = cluster.member(0).statusReporter().status().appliedIndex();
       for (int i = 0; i < 3; i++) {
         cluster.stop(i);
       }
       cluster.startAll();
       assertEquals(42, cluster.putSync(1, "again", "x"));
-      assertTrue(cluster.member(0).status().appliedIndex() >= applied);
+      assertTrue(cluster.member(0).statusReporter().status().appliedIndex() >= applied);
       assertEquals("x", cluster.read(2, "again"));
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
@@ -435,7 +435,7 @@ public class ClusterSnapshotTest {
         for (int n = 0; n < 8; n++) {
           TestCluster.revision(cluster.put(0, "k" + n, value).get(20, TimeUnit.SECONDS));
         }
-        long applied = cluster.member(0).status().appliedIndex();
+        long applied = cluster.member(0).statusReporter().status().appliedIndex();
         cluster.stop(0);
         cluster.startAll();
         assertEquals(applied, cluster.gauge(0, "tidemark_snapshot_index"));

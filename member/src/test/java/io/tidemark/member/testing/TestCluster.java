@@ -103,6 +103,11 @@ public final class TestCluster extends LocalCluster {
     return this;
   }
 
+  @Override
+  public String timeline() {
+    return DirectoryIdentity.ofFirstRelease(clusterId()).timeline();
+  }
+
   public TestCluster startAll() throws InterruptedException {
     for (int i = 0; i < initialMembers().size(); i++) {
       start(i);
@@ -110,7 +115,7 @@ public final class TestCluster extends LocalCluster {
     for (RaftMember member : runningMembers()) {
       if (!member.awaitReady(Duration.ofSeconds(30))) {
         close();
-        throw new AssertionError("not ready: " + member.status());
+        throw new AssertionError("not ready: " + member.statusReporter().status());
       }
     }
     // Otherwise the entry that raises the level could be appended during the test.
@@ -283,7 +288,7 @@ public final class TestCluster extends LocalCluster {
     if (member == null) {
       return false;
     }
-    RaftStatus status = member.status();
+    RaftStatus status = member.statusReporter().status();
     return status.leaderId() == status.memberId();
   }
 
@@ -320,7 +325,7 @@ public final class TestCluster extends LocalCluster {
    */
   public long committedIndex(int i) throws Exception {
     assertInstanceOf(ReadBarrierResult.Passed.class, readBarrier(i));
-    return member(i).status().appliedIndex();
+    return member(i).statusReporter().status().appliedIndex();
   }
 
   /**

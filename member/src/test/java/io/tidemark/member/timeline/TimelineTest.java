@@ -60,7 +60,7 @@ final class TimelineTest {
   void volumeOfAnEarlierClusterStopsAndKeepsItsData() throws Exception {
     try (TestCluster cluster = newCluster(3).startAll()) {
       cluster.awaitRevision(0, cluster.putSync(0, "k", "old"));
-      String oldTimeline = cluster.member(0).timeline();
+      String oldTimeline = cluster.member(0).statusReporter().timeline();
       Path volume = detach(cluster, 0, "old");
       detach(cluster, 1, "old");
       detach(cluster, 2, "old");
@@ -68,7 +68,7 @@ final class TimelineTest {
       for (int i = 0; i < 5; i++) {
         cluster.putSync(1, "k", "new");
       }
-      String newTimeline = cluster.member(1).timeline();
+      String newTimeline = cluster.member(1).statusReporter().timeline();
       detach(cluster, 0, "new");
       Files.move(volume, cluster.directoryOf(0));
 
@@ -130,7 +130,9 @@ final class TimelineTest {
       cluster.start(1);
       String error = awaitFatalError(cluster);
       assertTrue(
-          error.endsWith(TimelineRules.alreadyBootstrapped(empty.status().memberId())), error);
+          error.endsWith(
+              TimelineRules.alreadyBootstrapped(empty.statusReporter().status().memberId())),
+          error);
       assertEquals(0, empty.statusReporter().term());
     }
   }
@@ -154,7 +156,9 @@ final class TimelineTest {
       RaftMember again = cluster.start(0);
       String error = awaitFatalError(cluster);
       assertTrue(
-          error.contains(again.timeline()) && error.contains(cluster.member(1).timeline()), error);
+          error.contains(again.statusReporter().timeline())
+              && error.contains(cluster.member(1).statusReporter().timeline()),
+          error);
       assertNull(cluster.readSerializable(0, "k"));
       assertEquals(3, cluster.putSync(1, "k", "after"));
     }
@@ -163,11 +167,11 @@ final class TimelineTest {
   @Test
   void forcedClusterBeginsATimelineAndItsOldMembersLearnOfTheirRemoval() throws Exception {
     try (TestCluster cluster = newCluster(3).startAll()) {
-      String before = cluster.member(0).timeline();
+      String before = cluster.member(0).statusReporter().timeline();
       for (int i = 0; i < 3; i++) {
         cluster.stop(i);
       }
-      assertNotEquals(before, cluster.forceNewCluster(0).timeline());
+      assertNotEquals(before, cluster.forceNewCluster(0).statusReporter().timeline());
       cluster.start(1);
       cluster.awaitFenced(1);
       assertEquals(2, cluster.putSync(0, "k", "1"));
@@ -203,7 +207,7 @@ final class TimelineTest {
       for (int i = 0; i < 4; i++) {
         revision = cluster.putSync(witness, "k", "acknowledged");
       }
-      long term = cluster.member(witness).status().term();
+      long term = cluster.member(witness).statusReporter().status().term();
       cluster.abort(others.get(0));
       cluster.abort(others.get(1));
       if (killed) {
@@ -216,7 +220,7 @@ final class TimelineTest {
         Files.move(directory.resolve("copy" + member), cluster.directoryOf(member));
         cluster.start(member);
       }
-      while (cluster.member(cluster.awaitLeader(witness)).status().term() < term) {
+      while (cluster.member(cluster.awaitLeader(witness)).statusReporter().status().term() < term) {
         int leader = cluster.awaitLeader(witness);
         cluster.stop(leader);
         cluster.start(leader);

@@ -61,7 +61,7 @@ public final class ReadExecutorSaturationTest {
           kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(owner.getKey()).build())
               .getHeader()
               .getRevision();
-      await(() -> server.member.raft().status().dispatchedRevision() >= deleted);
+      await(() -> server.member.raft().statusReporter().status().dispatchedRevision() >= deleted);
       unblock.countDown();
       assertEquals(Status.OK, waiter.closed.get());
       assertEquals(

@@ -108,7 +108,7 @@ final class KvServiceTest {
     ResponseHeader written = kv.put(put("header/a", "1")).getHeader();
     RangeResponse read = kv.range(prefix("header/"));
     assertTrue(written.getClusterId() != 0 && written.getRaftTerm() > 0);
-    assertEquals(server.member.raft().status().memberId(), written.getMemberId());
+    assertEquals(server.member.raft().statusReporter().status().memberId(), written.getMemberId());
     assertEquals(written, read.getHeader());
     assertEquals(written.getRevision(), read.getKvs(0).getModRevision());
     assertEquals(1, read.getCount());

@@ -21,6 +21,7 @@ import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.request.WriteHandler;
+import io.tidemark.server.rpc.Budget;
 import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.server.rpc.CallFilter;
 import io.tidemark.server.rpc.CallInterceptors;
@@ -28,7 +29,6 @@ import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.ReadinessGate;
 import io.tidemark.server.service.concurrency.ConcurrencyServices;
 import io.tidemark.server.service.lease.LeaseGrantFactory;
-import io.tidemark.server.transport.limits.Budget;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.request.AdmissionValidator;
@@ -97,7 +97,7 @@ public final class ServiceFixture implements AutoCloseable {
     proposals = intercept(Proposals.class, raft.proposals());
     authorizer = new Authorizer(new AnonymousAuthenticator(), store.authStore(), raft.reads());
     backendQuota =
-        new BackendQuota(store, proposals, -1, raft::clusterMemory, () -> false, () -> false, 2);
+        new BackendQuota(store, proposals, -1, raft.prober()::memory, () -> false, () -> false, 2);
     leaderLossMonitor = new LeaderLossMonitor("direct", () -> true, Duration.ofHours(1));
   }
 

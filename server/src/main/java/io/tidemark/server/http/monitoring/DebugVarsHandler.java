@@ -4,8 +4,8 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import com.sun.management.UnixOperatingSystemMXBean;
-import io.tidemark.member.RaftMember;
 import io.tidemark.member.monitor.RaftStatus;
+import io.tidemark.member.monitor.StatusReporter;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;
@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
  *
  * @param settings the effective settings by flag name
  */
-public record DebugVarsHandler(Map<String, Object> settings, RaftMember raft)
+public record DebugVarsHandler(Map<String, Object> settings, StatusReporter reporter)
     implements HttpHandler {
 
   @Override
@@ -78,9 +78,9 @@ public record DebugVarsHandler(Map<String, Object> settings, RaftMember raft)
   }
 
   private JsonObject raftStatus() {
-    RaftStatus status = raft.status();
+    RaftStatus status = reporter.status();
     JsonObject progress = new JsonObject();
-    raft.statusReporter()
+    reporter
         .matchIndexes()
         .forEach(
             (id, match) -> {
@@ -97,7 +97,7 @@ public record DebugVarsHandler(Map<String, Object> settings, RaftMember raft)
         "raftState",
         status.leaderId() == status.memberId()
             ? "StateLeader"
-            : raft.statusReporter().isCampaigning() ? "StateCandidate" : "StateFollower");
+            : reporter.isCampaigning() ? "StateCandidate" : "StateFollower");
     json.addProperty("applied", status.appliedIndex());
     json.add("progress", progress);
     return json;

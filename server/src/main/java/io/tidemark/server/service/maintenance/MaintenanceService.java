@@ -18,7 +18,6 @@ import io.tidemark.api.etcdserverpb.StatusResponse;
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.common.metrics.BucketHistogram;
-import io.tidemark.member.RaftMember;
 import io.tidemark.member.maintenance.BackgroundTasks;
 import io.tidemark.member.membership.ClusterAdmin;
 import io.tidemark.member.monitor.RaftStatus;
@@ -29,6 +28,7 @@ import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
+import io.tidemark.server.rpc.RequestHandler;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.cluster.ActiveAlarms;
 import io.tidemark.statemachine.command.Command;
@@ -68,16 +68,18 @@ public final class MaintenanceService {
    */
   public MaintenanceService(
       ServiceContext context,
-      RaftMember raft,
+      StatusReporter statusReporter,
+      ClusterAdmin admin,
+      BackgroundTasks backgroundTasks,
       TidemarkVersion version,
       long quotaBytes,
       MetricRegistry registry) {
     registry.register("etcd_disk_backend_defrag_duration_seconds", defragSeconds);
     this.defragsInFlight = registry.counter("etcd_disk_defrag_inflight");
     this.context = context;
-    this.statusReporter = raft.statusReporter();
-    this.admin = raft.admin();
-    this.backgroundTasks = raft.backgroundTasks();
+    this.statusReporter = statusReporter;
+    this.admin = admin;
+    this.backgroundTasks = backgroundTasks;
     this.version = version;
     this.quotaBytes = quotaBytes;
   }
@@ -124,33 +126,23 @@ public final class MaintenanceService {
   }
 
   private void alarm(AlarmRequest request, Responder responder) {
-    if (request.getAction() == AlarmRequest.AlarmAction.GET) {
-      context
-          .authorizer()
-          .authorizeThen(
-              responder,
-              RequiredPermission.AUTHENTICATED,
-              authorization -> listAlarms(request, responder));
-    } else {
-      context
-          .authorizer()
-          .authorizeThen(
-              responder,
-              RequiredPermission.ADMIN,
-              authorization ->
-                  context.writeHandler().propose(new Command.Alarm(request), responder));
-    }
+    RequestHandler<AlarmRequest> handler =
+        request.getAction() == AlarmRequest.AlarmAction.GET
+            ? context.requiring(RequiredPermission.AUTHENTICATED, this::listAlarms)
+            : context.asRoot(this::changeAlarm);
+    handler.handle(request, responder);
+  }
+
+  private void changeAlarm(AlarmRequest request, Responder responder) {
+    context.writeHandler().propose(new Command.Alarm(request), responder);
   }
 
   private void listAlarms(AlarmRequest request, Responder responder) {
-    context
-        .readHandler()
-        .read(
-            true,
-            context.readExecutors().shortReads(),
-            RequiredPermission.AUTHENTICATED,
-            responder,
-            view -> alarmResponse(view, request.getAlarm()));
+    context.shortRead(
+        true,
+        RequiredPermission.AUTHENTICATED,
+        responder,
+        view -> alarmResponse(view, request.getAlarm()));
   }
 
   private CompositeMessage alarmResponse(ReadView view, AlarmType type) {

@@ -50,9 +50,9 @@ final class LockRejectionTest {
   }
 
   private void assertRejected(EtcdError error, Executable call) {
-    long index = server.member.raft().status().appliedIndex();
+    long index = server.member.raft().statusReporter().status().appliedIndex();
     assertError(error, call);
-    assertEquals(index, server.member.raft().status().appliedIndex());
+    assertEquals(index, server.member.raft().statusReporter().status().appliedIndex());
   }
 
   private static void assertError(EtcdError error, Executable call) {

@@ -89,7 +89,7 @@ final class KeepAliveFaultTest {
                 services.newContext(),
                 leaderLossMonitor,
                 server.member.raft().keepAlives(),
-                server.member.raft()::leaseClock,
+                server.member.raft().leaseClock()::now,
                 new LeaseGrantFactory(second))) {
       leases.register(services.methodRegistry);
       services.classifier =

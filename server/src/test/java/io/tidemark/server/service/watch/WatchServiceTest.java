@@ -227,7 +227,8 @@ final class WatchServiceTest {
     long revision = put("life", "1");
     WatchResponse event = client.next();
     assertEquals(revision, event.getHeader().getRevision());
-    assertEquals(server.member.raft().status().memberId(), event.getHeader().getMemberId());
+    assertEquals(
+        server.member.raft().statusReporter().status().memberId(), event.getHeader().getMemberId());
     assertEquals(1, event.getEventsCount());
     assertEquals("1", event.getEvents(0).getKv().getValue().toStringUtf8());
     assertEquals("0", event.getEvents(0).getPrevKv().getValue().toStringUtf8());
