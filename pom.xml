@@ -50,9 +50,7 @@
     <module>libraries/jetcd-cache</module>
     <module>libraries/spring-boot-starter</module>
     <module>libraries/bom</module>
-    <module>devtools/bench</module>
     <module>devtools/chaos</module>
-    <module>devtools/compare</module>
     <module>dist</module>
     <module>it-tests</module>
   </modules>
@@ -454,11 +452,6 @@
         <artifactId>tidemark-chaos</artifactId>
         <version>${project.version}</version>
       </dependency>
-      <dependency>
-        <groupId>io.tidemark</groupId>
-        <artifactId>tidemark-compare</artifactId>
-        <version>${project.version}</version>
-      </dependency>
     </dependencies>
   </dependencyManagement>
 
@@ -726,6 +719,14 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- Adds the load generator and the comparison with etcd; see scripts/compare. -->
+      <id>bench</id>
+      <modules>
+        <module>devtools/bench</module>
+        <module>devtools/compare</module>
+      </modules>
+    </profile>
     <profile>
       <!-- The second tier: the simulation tests and every *IT, without the tag "long". -->
       <id>it</id>

@@ -31,12 +31,6 @@
       <artifactId>tidemark-ctl</artifactId>
     </dependency>
     <dependency>
-      <!-- This scope keeps it off a member's class path. The installation has it in lib/bench. -->
-      <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-bench</artifactId>
-      <scope>provided</scope>
-    </dependency>
-    <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-backup-s3</artifactId>
       <scope>runtime</scope>

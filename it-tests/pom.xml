@@ -13,8 +13,6 @@
   <description>Conformance, chaos and operations tests with member processes, and the architecture rules.</description>
 
   <properties>
-    <!-- The mirror tests hold the JDK's sources and three copies of them, with their events, in the heap. -->
-    <test.heap>2g</test.heap>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
@@ -34,15 +32,7 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-bench</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.tidemark</groupId>
       <artifactId>tidemark-chaos</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-compare</artifactId>
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
@@ -102,6 +92,13 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>long</id>
+      <properties>
+        <!-- The client of WatchScaleIT holds 10,000 connections and 100,000 streams. -->
+        <test.heap>2g</test.heap>
+      </properties>
+    </profile>
     <profile>
       <!-- Writes target/site/jacoco-aggregate, which covers direct dependencies only. -->
       <id>coverage</id>

@@ -56,11 +56,16 @@ exec_installed() {
   exec "$INSTALLATION/bin/$1" "${@:2}"
 }
 
-# exec_devtool JVM_FLAGS... CLASS ARGUMENTS...: builds the installation and the tools that are not part of it, if
-# their sources have changed, and replaces this shell with one of those tools.
+# exec_devtool chaos|compare JVM_FLAGS... CLASS ARGUMENTS...: builds the installation and that module of devtools, if
+# their sources have changed, and replaces this shell with a class of that module or of its dependencies.
 exec_devtool() {
-  local stamp=$ROOT/devtools/compare/target/built path="$INSTALLATION/lib/tidemark.jar:$INSTALLATION/lib/bench/*" module
-  local modules=(devtools/{checker,chaos,compare} libraries/testkit) maven=(mvn -q -B -f "$ROOT" -Pquick -pl devtools/compare -am package)
+  local stamp=$ROOT/devtools/$1/target/built path=$INSTALLATION/lib/tidemark.jar module
+  local modules=(devtools/{checker,chaos} libraries/testkit) maven=(mvn -q -B -f "$ROOT" -Pquick -Pbench -pl "devtools/$1" -am package)
+  if [ "$1" = compare ]; then
+    modules+=(devtools/{bench,compare})
+    path+=":$ROOT/devtools/bench/target/dependency/*"
+  fi
+  shift
   "$ROOT/scripts/cluster" build
   if [[ ! -e $stamp || -n $(cd "$ROOT" && find "${modules[@]/%//src/main}" "$INSTALLATION/lib" -newer "$stamp" -print -quit) ]]; then
     say 'building the tools (mvn package) ...'

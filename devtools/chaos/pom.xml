@@ -20,10 +20,6 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-bench</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.tidemark</groupId>
       <artifactId>tidemark-checker</artifactId>
     </dependency>
     <dependency>

@@ -47,16 +47,6 @@
       <useProjectArtifact>false</useProjectArtifact>
     </dependencySet>
     <dependencySet>
-      <!-- What only bin/tidemark-bench needs. -->
-      <outputDirectory>lib/bench</outputDirectory>
-      <useProjectArtifact>false</useProjectArtifact>
-      <scope>provided</scope>
-      <includes>
-        <include>io.tidemark:tidemark-bench</include>
-        <include>org.hdrhistogram:HdrHistogram</include>
-      </includes>
-    </dependencySet>
-    <dependencySet>
       <!-- Unpacked, so that a start needs no directory that is both writable and executable. -->
       <outputDirectory>lib/native</outputDirectory>
       <useProjectArtifact>false</useProjectArtifact>

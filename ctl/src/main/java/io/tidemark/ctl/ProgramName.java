@@ -13,7 +13,7 @@ public enum ProgramName {
 
   private static final Map<String, String> ETCDCTL_ALTERNATIVES =
       Map.of(
-          "check", "measure the cluster with tidemark-bench",
+          "check", "use etcd's own etcdctl, which works with Tidemark",
           "make-mirror", "use etcd's own etcdctl, which works with Tidemark");
 
   private static final Map<String, String> ETCDUTL_ALTERNATIVES =

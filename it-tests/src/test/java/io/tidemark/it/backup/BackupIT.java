@@ -102,6 +102,7 @@ class BackupIT {
   }
 
   @Test
+  @RequiresEtcd37
   void tidemarkRestoresEtcdSnapshot() {
     ProcessCluster etcd = clustersExtension.start(ClusterSpec.of(1, Product.ETCD));
     VisibleContents visibleContents = VisibleContents.populate(etcd.client(0), 150, 2);
@@ -134,6 +135,7 @@ class BackupIT {
   }
 
   @Test
+  @RequiresEtcd37
   void makeMirrorWorksInBothDirections() {
     ProcessCluster etcd = clustersExtension.start(ClusterSpec.of(1, Product.ETCD));
     ProcessCluster tidemark = clustersExtension.startEmbedded(ClusterSpec.of(1));

@@ -9,8 +9,8 @@ import io.tidemark.checker.Violation;
 import io.tidemark.tools.chaos.ChaosConfig;
 import io.tidemark.tools.chaos.ChaosResult;
 import io.tidemark.tools.chaos.ChaosRunner;
+import io.tidemark.tools.chaos.JsonReport;
 import io.tidemark.tools.chaos.checker.RecordingChecker;
-import io.tidemark.tools.chaos.checker.RecordingFile;
 import io.tidemark.tools.chaos.checker.RunRecording;
 import io.tidemark.tools.chaos.history.KvRequest;
 import io.tidemark.tools.chaos.nemesis.FaultKind;
@@ -20,6 +20,7 @@ import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -54,7 +55,7 @@ final class ChaosTestRunner {
    * Injects each requested fault that this machine supports once, in an order derived from the
    * seed.
    *
-   * @param directory the directory for the members' logs and the recorded history
+   * @param directory the directory for the members' logs and the report
    */
   static void run(
       long seed, int members, List<FaultKind> requestedKinds, Duration thinkTime, Path directory)
@@ -107,10 +108,7 @@ final class ChaosTestRunner {
     try {
       RunRecording runRecording =
           new ChaosRunner(config, System.out::println).run(ChaosTestRunner::withManyProcessors);
-      Path file = directory.resolve("history.jsonl.gz");
-      RecordingFile.write(file, runRecording);
-      check(runRecording, config.kinds().size());
-      assertEquals(runRecording, RecordingFile.read(file));
+      check(runRecording, config);
     } catch (AssertionError | RuntimeException failure) {
       throw new AssertionError(failure.getMessage() + "\n" + replayHint, failure);
     }
@@ -121,10 +119,14 @@ final class ChaosTestRunner {
     return member.withEnvironment(Map.of("TIDEMARK_JVM_FLAGS", flags + " " + MANY_PROCESSORS));
   }
 
-  private static void check(RunRecording runRecording, int faults) {
+  private static void check(RunRecording runRecording, ChaosConfig config) throws IOException {
+    int faults = config.kinds().size();
     List<Violation> violations = RecordingChecker.check(runRecording);
     ChaosResult result = ChaosResult.of(runRecording, violations);
     System.out.println(result.summary());
+    Files.writeString(
+        config.directory().resolve("result.json"),
+        JsonReport.of(runRecording, violations, result.passed(), result));
     assertEquals(List.of(), violations.stream().limit(5).toList());
     assertTrue(result.passed(), result::summary);
     assertEquals(faults, result.faults());

@@ -113,9 +113,17 @@ class CtlRemediesIT {
   }
 
   @Test
-  void theBenchmarkReplacesCheck() {
-    assertFails(run("etcdctl check perf"), "measure the cluster with tidemark-bench");
-    assertSucceeds(run("tidemark-bench put --endpoints=$AT --duration=1s --warmup=1s"));
+  @RequiresEtcd37
+  void etcdsOwnClientChecksThePerformance() {
+    assertFails(run("etcdctl check perf"), "use etcd's own etcdctl");
+    ProcessCluster checked = CLUSTERS.start(ClusterSpec.of(1));
+    // The check lasts a minute. Its exit code depends on the speed of the machine.
+    Result result =
+        EtcdBinaries.etcdctl("--endpoints=" + checked.endpoint(0), "check", "perf")
+            .run(TIMEOUT.multipliedBy(3));
+    assertTrue(
+        result.out().contains("Throughput") && !result.out().contains("too many errors"),
+        result::describe);
   }
 
   @Test

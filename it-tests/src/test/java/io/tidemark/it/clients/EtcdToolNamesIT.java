@@ -52,7 +52,7 @@ class EtcdToolNamesIT {
   /** What Tidemark does not support, and the alternative that the error must name. */
   private static final Map<String, String> UNSUPPORTED =
       Map.of(
-          "ETCDCTL check", "tidemark-bench",
+          "ETCDCTL check", "etcd's own etcdctl",
           "ETCDCTL make-mirror", "etcd's own etcdctl",
           "ETCDCTL completion fish", "--help",
           "ETCDCTL watch --interactive", "one 'watch KEY' command",

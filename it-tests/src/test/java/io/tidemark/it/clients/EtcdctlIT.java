@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Runs an unmodified etcdctl against each member and expects the output that it prints for etcd.
  */
 @Tag("clients")
+@RequiresEtcd37
 class EtcdctlIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -200,7 +201,6 @@ class EtcdctlIT {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
-  @RequiresEtcd37
   void endpointStatus(int member) {
     Result result = etcdctl(member).withArgs("endpoint", "status").run(TIMEOUT);
     assertEquals(0, result.exitCode(), result::describe);

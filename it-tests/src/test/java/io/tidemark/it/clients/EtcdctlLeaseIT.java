@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.it.support.RequiresEtcd37;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Await;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests leases, locks and elections with an unmodified etcdctl against each member. */
 @Tag("clients")
+@RequiresEtcd37
 class EtcdctlLeaseIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Pattern GRANTED =

@@ -129,6 +129,7 @@ class EtcdctlMaintenanceIT {
   }
 
   @Test
+  @RequiresEtcd37
   void moveLeaderTransfersLeadership() {
     int leader = cluster.awaitLeader();
     for (boolean useTidemarkctl : new boolean[] {false, true}) {

@@ -3,6 +3,7 @@ package io.tidemark.it.clients;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.it.support.RequiresEtcd37;
 import io.tidemark.spring.EtcdAutoConfiguration;
 import io.tidemark.spring.EtcdConfigChangedEvent;
 import io.tidemark.tools.harness.ClusterSpec;
@@ -25,6 +26,7 @@ import org.springframework.context.PayloadApplicationEvent;
 /** Tests that the Spring Boot starter, and the List-Watch cache in it, work with etcd itself. */
 @Tag("clients")
 @Timeout(120)
+@RequiresEtcd37
 class SpringStarterIT {
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 

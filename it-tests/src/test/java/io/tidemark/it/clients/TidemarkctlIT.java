@@ -10,6 +10,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.it.support.RequiresEtcd37;
 import io.tidemark.it.support.TidemarkctlRunner;
 import io.tidemark.tools.client.WatchProbe;
 import io.tidemark.tools.harness.ClusterSpec;
@@ -377,6 +378,7 @@ class TidemarkctlIT {
    * the Lock service.
    */
   @Test
+  @RequiresEtcd37
   void contendsWithEtcdctlForOneLock() {
     ExternalCommand etcdctlLock =
         EtcdBinaries.etcdctl("--endpoints=" + cluster.endpoint(0))

@@ -15,6 +15,7 @@ import io.tidemark.backup.archive.Archive;
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.it.backup.S3Server;
 import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.it.support.RequiresEtcd37;
 import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.EtcdBinaries;
 import io.tidemark.tools.process.ExternalCommand;
@@ -188,6 +189,7 @@ final class HelmChartIT {
 
   @Test
   @Tag("long")
+  @RequiresEtcd37
   void installsAndReplacesALostVolume() throws IOException {
     install();
     String withoutPassword =
@@ -204,6 +206,7 @@ final class HelmChartIT {
 
   @Test
   @Tag("long")
+  @RequiresEtcd37
   void scalesAndRollsWithoutLosingAWrite() throws IOException {
     install();
     Set<String> acknowledged = ConcurrentHashMap.newKeySet();
@@ -257,6 +260,7 @@ final class HelmChartIT {
 
   @Test
   @Tag("long")
+  @RequiresEtcd37
   void backsUpToS3AndStartsFromTheArchive() throws IOException {
     prepare();
     S3Server s3 = clustersExtension.register(S3Server.start(directory.resolve("s3")));

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.it.support.RequiresEtcd37;
 import io.tidemark.testkit.pki.TestCertificateAuthority;
 import io.tidemark.tools.process.EtcdBinaries;
 import io.tidemark.tools.process.ExternalCommand;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("operations")
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
+@RequiresEtcd37
 final class HelmRecoveryIT {
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
   @TempDir Path directory;

@@ -7,8 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.grpc.netty.NettyChannelBuilder;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
@@ -18,12 +20,10 @@ import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.it.support.ResourceIntensive;
-import io.tidemark.tools.bench.client.BenchChannelPool;
-import io.tidemark.tools.bench.client.BenchEndpoint;
-import io.tidemark.tools.bench.client.BenchTarget;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -90,16 +90,24 @@ final class WatchScaleIT {
 
   @Test
   void servesPutsBesideTenMillionWatchers() throws Exception {
+    List<ManagedChannel> channels = new ArrayList<>();
     try (ProcessCluster cluster =
-            ClusterSpec.of(1)
-                .start(
-                    member ->
-                        member.withEnvironment(
-                            Map.of("TIDEMARK_JVM_FLAGS", "-Xmx16g -XX:MaxDirectMemorySize=2g")));
-        BenchChannelPool channels =
-            new BenchChannelPool(
-                new BenchTarget(
-                    List.of(BenchEndpoint.parse(cluster.endpoint(0))), CONNECTIONS, 1))) {
+        ClusterSpec.of(1)
+            .start(
+                member ->
+                    member.withEnvironment(
+                        Map.of("TIDEMARK_JVM_FLAGS", "-Xmx16g -XX:MaxDirectMemorySize=2g")))) {
+      InetSocketAddress address =
+          new InetSocketAddress("127.0.0.1", cluster.member(0).spec().clientPort());
+      for (int i = 0; i < CONNECTIONS; i++) {
+        channels.add(
+            NettyChannelBuilder.forAddress(address)
+                .directExecutor()
+                .disableRetry()
+                .flowControlWindow(4 << 20)
+                .usePlaintext()
+                .build());
+      }
       cluster.client(0).put("warm-up", "").orThrow();
       long empty = cluster.member(0).liveHeapBytes();
       connect(channels);
@@ -127,14 +135,16 @@ final class WatchScaleIT {
           createSeconds,
           nanos[nanos.length / 2] / 1e6,
           nanos[nanos.length * 99 / 100] / 1e6);
+    } finally {
+      channels.forEach(ManagedChannel::shutdownNow);
     }
   }
 
-  private static void connect(BenchChannelPool channels) throws Exception {
+  private static void connect(List<ManagedChannel> channels) throws Exception {
     Queue<Future<?>> pending = new ArrayDeque<>();
     for (int i = 0; i < CONNECTIONS; i++) {
       pending.add(
-          KVGrpc.newFutureStub(channels.channel(i, 0))
+          KVGrpc.newFutureStub(channels.get(i))
               .range(RangeRequest.newBuilder().setKey(key(i)).build()));
       if (pending.size() == MAX_PENDING_CONNECTIONS) {
         pending.remove().get();
@@ -145,13 +155,13 @@ final class WatchScaleIT {
     }
   }
 
-  private List<ClientCall<WatchRequest, WatchResponse>> openStreams(BenchChannelPool channels)
+  private List<ClientCall<WatchRequest, WatchResponse>> openStreams(List<ManagedChannel> channels)
       throws InterruptedException {
     List<ClientCall<WatchRequest, WatchResponse>> streams = new ArrayList<>();
     for (int i = 0; i < STREAMS; i++) {
       acquire(1);
       ClientCall<WatchRequest, WatchResponse> call =
-          channels.channel(i, 0).newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+          channels.get(i % CONNECTIONS).newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
       call.start(listener, new Metadata());
       call.request(Integer.MAX_VALUE);
       streams.add(call);

@@ -16,6 +16,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.Remedies;
+import io.tidemark.it.support.RequiresEtcd37;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
@@ -219,6 +220,7 @@ class BootstrapRemediesIT {
   }
 
   @Test
+  @RequiresEtcd37
   void etcdsWalLeadsToTheImportCommand() {
     ProcessCluster etcd = clusters.start(ClusterSpec.of(1, Product.ETCD));
     etcd.client(0).put("key", "value").orThrow();
@@ -245,6 +247,7 @@ class BootstrapRemediesIT {
   }
 
   @Test
+  @RequiresEtcd37
   void aSnapshotReplacesAnEtcdDirectoryWithoutAV3Backend() {
     ProcessCluster etcd = startWithKey(clusters, ClusterSpec.of(1, Product.ETCD));
     shell(etcd, "cp -a m0 v2; rm v2/member/snap/db");

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.etcdserverpb.RangeResponse;
+import io.tidemark.it.support.RequiresEtcd37;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.process.EtcdBinaries;
 import io.tidemark.tools.process.ExternalCommand;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * snapshot.
  */
 @Tag("operations")
+@RequiresEtcd37
 class EtcdDataDirImportIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 

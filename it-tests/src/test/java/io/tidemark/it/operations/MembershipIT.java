@@ -10,6 +10,7 @@ import io.tidemark.checker.EventLog;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.HistoryAssertions;
 import io.tidemark.it.support.PrometheusScraper;
+import io.tidemark.it.support.RequiresEtcd37;
 import io.tidemark.tools.chaos.history.KvOperation;
 import io.tidemark.tools.chaos.history.KvWorkload;
 import io.tidemark.tools.client.MemberClient;
@@ -47,6 +48,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * write may be lost, and all members must end up with the same data.
  */
 @Tag("clients")
+@RequiresEtcd37
 class MembershipIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Pattern INITIAL_CLUSTER = Pattern.compile("ETCD_INITIAL_CLUSTER=\"(.*)\"");

@@ -3,6 +3,7 @@ package io.tidemark.it.operations;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.it.support.RequiresEtcd37;
 import io.tidemark.tools.process.EtcdBinaries;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.PortAllocator;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * arguments.
  */
 @Tag("operations")
+@RequiresEtcd37
 final class NonAsciiSettingsIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

@@ -3,6 +3,7 @@ package io.tidemark.it.security;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.it.support.RequiresEtcd37;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.EtcdBinaries;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * be the same for etcd and for Tidemark, whose members are used round-robin.
  */
 @Tag("security")
+@RequiresEtcd37
 class EtcdctlAuthIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

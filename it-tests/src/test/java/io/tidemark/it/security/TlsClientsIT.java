@@ -10,6 +10,7 @@ import io.etcd.jetcd.Client;
 import io.etcd.jetcd.ClientBuilder;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.NodeScripts;
+import io.tidemark.it.support.RequiresEtcd37;
 import io.tidemark.testkit.pki.TestCertificateAuthority;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ClusterSpec;
@@ -99,6 +100,7 @@ class TlsClientsIT {
   }
 
   @Test
+  @RequiresEtcd37
   void etcdctlWithCertificateAndUser() {
     assertEquals("OK\n", etcdctl(trustedIdentity, "alice:alice", "put", "a", "1").out());
     assertEquals("a\n1\n", etcdctl(trustedIdentity, "alice:alice", "get", "a").out());
@@ -112,6 +114,7 @@ class TlsClientsIT {
 
   /** Without {@code --user}, the common name of the client certificate is the user name. */
   @Test
+  @RequiresEtcd37
   void commonNameIdentifiesUser() {
     Result named = etcdctl(trustedIdentity, "", "put", "a-named", "1");
     assertEquals("OK\n", named.out(), named::describe);
@@ -120,6 +123,7 @@ class TlsClientsIT {
   }
 
   @Test
+  @RequiresEtcd37
   void rejectsEtcdctlWithoutTrustedCertificate() {
     for (TestCertificateAuthority.Identity identity :
         new TestCertificateAuthority.Identity[] {null, untrustedIdentity}) {

@@ -1,6 +1,6 @@
 package io.tidemark.tools.bench;
 
-import io.tidemark.tools.bench.workload.BenchWorkload;
+import io.tidemark.tools.bench.runner.BenchWorkload;
 import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.tools.bench.client.BenchEndpoint;
-import io.tidemark.tools.bench.workload.BenchWorkload;
+import io.tidemark.tools.bench.runner.BenchWorkload;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;

@@ -58,16 +58,8 @@ final class ChaosFlags {
   @Option(
       names = "--out",
       paramLabel = "<directory>",
-      description =
-          "Directory for result.json, history.jsonl.gz and logs (default:"
-              + " target/chaos/seed-<seed>).")
+      description = "Directory for result.json and logs (default: target/chaos/seed-<seed>).")
   private @Nullable Path out;
-
-  @Option(
-      names = "--recheck",
-      paramLabel = "<file>",
-      description = "Check a recorded history again; results are written to its directory.")
-  @Nullable Path recheck;
 
   @Option(
       names = {"-h", "--help"},
@@ -96,14 +88,7 @@ final class ChaosFlags {
         Integer.MAX_VALUE,
         1_000,
         ChaosConfig.FULL_LOAD_THINK_TIME,
-        out != null ? out : defaultDirectory());
-  }
-
-  private Path defaultDirectory() {
-    Path recordingDir = recheck == null ? null : recheck.toAbsolutePath().getParent();
-    return recordingDir != null
-        ? recordingDir
-        : Product.repositoryRoot().resolve("target/chaos/seed-" + seed);
+        out != null ? out : Product.repositoryRoot().resolve("target/chaos/seed-" + seed));
   }
 
   static final class FaultNames implements Iterable<String> {

@@ -2,10 +2,8 @@ package io.tidemark.tools.chaos;
 
 import io.tidemark.checker.Violation;
 import io.tidemark.tools.chaos.checker.RecordingChecker;
-import io.tidemark.tools.chaos.checker.RecordingFile;
 import io.tidemark.tools.chaos.checker.RunRecording;
 import io.tidemark.tools.chaos.nemesis.FaultKind;
-import io.tidemark.tools.chaos.report.JsonReport;
 import io.tidemark.tools.harness.ProcessCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -44,10 +42,6 @@ public final class ChaosMain {
       CommandLine.usage(flags, System.out);
       return 0;
     }
-    if (flags.recheck != null) {
-      RunRecording runRecording = RecordingFile.read(flags.recheck);
-      return checkAndReport(runRecording, config.directory()) ? 0 : 1;
-    }
     Files.createDirectories(config.directory());
     System.out.printf(
         "seed %d, %d members, %d s, faults %s%n",
@@ -74,9 +68,6 @@ public final class ChaosMain {
           "FAILED: seed " + config.seed() + ": run aborted: " + firstMessageLine(failure));
       return 1;
     }
-    Path history = config.directory().resolve("history.jsonl.gz");
-    RecordingFile.write(history, runRecording);
-    System.out.println("history: " + history);
     boolean noLeaks = !flags.soak || reportLeaks(leakDetector);
     return checkAndReport(runRecording, config.directory()) && noLeaks ? 0 : 1;
   }
@@ -102,7 +93,6 @@ public final class ChaosMain {
     List<Violation> violations = RecordingChecker.check(runRecording);
     violations.stream().limit(MAX_PRINTED_VIOLATIONS).forEach(System.out::println);
     ChaosResult result = ChaosResult.of(runRecording, violations);
-    Files.createDirectories(directory);
     Path reportFile = directory.resolve("result.json");
     Files.writeString(reportFile, JsonReport.of(runRecording, violations, result.passed(), result));
     System.out.println("report: " + reportFile);

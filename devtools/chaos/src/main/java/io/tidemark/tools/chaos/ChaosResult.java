@@ -6,8 +6,8 @@ import io.tidemark.tools.chaos.history.KvRequest;
 import io.tidemark.tools.chaos.history.KvResult;
 import io.tidemark.tools.chaos.load.BackupRecord;
 import io.tidemark.tools.chaos.load.MemberChangeRecord;
+import io.tidemark.tools.chaos.load.WatchRecording;
 import io.tidemark.tools.chaos.nemesis.FaultRecord;
-import io.tidemark.tools.chaos.recording.WatchRecording;
 import java.util.List;
 
 /**

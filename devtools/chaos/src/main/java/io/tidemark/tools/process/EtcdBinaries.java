@@ -5,8 +5,7 @@ import java.nio.file.Path;
 
 /**
  * Locates the etcd binaries that {@code scripts/tools} installs in {@code .tools}; {@code PATH} is
- * not searched. etcd 3.7 is the reference version. It cannot be built on a machine without Go, in
- * which case etcd 3.4 is used.
+ * not searched. etcd 3.7 is the reference version. It cannot be built on a machine without Go.
  *
  * <p>Thread-safe. A lookup throws {@link IllegalStateException} if the binary is missing.
  */
@@ -21,33 +20,29 @@ public final class EtcdBinaries {
     return Files.isExecutable(directory(REFERENCE).resolve("etcd"));
   }
 
-  /** Returns the directory of etcd 3.7 if it is installed, otherwise that of 3.4. */
+  /** Returns the directory of etcd 3.7, whether or not it is installed. */
   public static Path directory() {
-    return directory(release());
+    return directory(REFERENCE);
   }
 
   /** Returns the path of the etcd server binary. */
   static String etcd() {
-    return path(release(), "etcd");
+    return path(REFERENCE, "etcd");
   }
 
   /** Returns an etcdctl command with the given arguments. */
   public static ExternalCommand etcdctl(String... arguments) {
-    return binary(release(), "etcdctl").withArgs(arguments);
+    return binary(REFERENCE, "etcdctl").withArgs(arguments);
   }
 
-  /** Returns an etcdutl command. Falls back to etcdctl in 3.4, which has no etcdutl. */
+  /** Returns an etcdutl command. */
   public static ExternalCommand etcdutl(String... arguments) {
-    return binary(release(), hasReference() ? "etcdutl" : "etcdctl").withArgs(arguments);
+    return binary(REFERENCE, "etcdutl").withArgs(arguments);
   }
 
   /** Returns an etcdctl 3.4 command, for testing compatibility with old clients. */
   public static ExternalCommand legacyEtcdctl(String... arguments) {
     return binary(LEGACY, "etcdctl").withArgs(arguments);
-  }
-
-  private static String release() {
-    return hasReference() ? REFERENCE : LEGACY;
   }
 
   private static Path directory(String release) {

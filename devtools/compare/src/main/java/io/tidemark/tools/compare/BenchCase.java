@@ -1,9 +1,9 @@
 package io.tidemark.tools.compare;
 
 import io.tidemark.tools.bench.report.BenchPhases;
-import io.tidemark.tools.bench.workload.BenchKeySpace;
-import io.tidemark.tools.bench.workload.BenchWorkload;
-import io.tidemark.tools.bench.workload.ClusterEvent;
+import io.tidemark.tools.bench.runner.BenchKeySpace;
+import io.tidemark.tools.bench.runner.BenchWorkload;
+import io.tidemark.tools.bench.runner.ClusterEvent;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

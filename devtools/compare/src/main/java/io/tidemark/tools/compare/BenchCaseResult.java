@@ -1,8 +1,9 @@
 package io.tidemark.tools.compare;
 
 import io.tidemark.tools.bench.report.BenchReport;
+import io.tidemark.tools.bench.report.ReportJson;
+import io.tidemark.tools.chaos.MinMedianMax;
 import io.tidemark.tools.compare.BenchRunResult.Footprint;
-import io.tidemark.tools.report.MinMedianMax;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -81,18 +82,26 @@ record BenchCaseResult(
       }
       Map<String, Object> summaries = new LinkedHashMap<>();
       if (!etcd.isEmpty()) {
-        summaries.put("etcd", MinMedianMax.of(values(etcd, metric)).toJson());
+        summaries.put("etcd", toJson(MinMedianMax.of(values(etcd, metric))));
       }
       if (!tidemark.isEmpty()) {
-        summaries.put("tidemark", MinMedianMax.of(values(tidemark, metric)).toJson());
+        summaries.put("tidemark", toJson(MinMedianMax.of(values(tidemark, metric))));
       }
       if (!etcd.isEmpty() && !tidemark.isEmpty()) {
-        summaries.put("ratio", ratio(metric).toJson());
+        summaries.put("ratio", toJson(ratio(metric)));
       }
       json.put(metric, summaries);
     }
     json.put("etcd_runs", etcd.stream().map(BenchRunResult::toJson).toList());
     json.put("tidemark_runs", tidemark.stream().map(BenchRunResult::toJson).toList());
+    return json;
+  }
+
+  private static Map<String, Object> toJson(MinMedianMax statistics) {
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("median", ReportJson.round(statistics.median(), 4));
+    json.put("min", ReportJson.round(statistics.min(), 4));
+    json.put("max", ReportJson.round(statistics.max(), 4));
     return json;
   }
 

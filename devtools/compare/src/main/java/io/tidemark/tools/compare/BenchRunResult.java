@@ -1,7 +1,7 @@
 package io.tidemark.tools.compare;
 
 import io.tidemark.tools.bench.report.BenchReport;
-import io.tidemark.tools.report.ReportJson;
+import io.tidemark.tools.bench.report.ReportJson;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

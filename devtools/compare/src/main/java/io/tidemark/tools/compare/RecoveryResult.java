@@ -1,6 +1,6 @@
 package io.tidemark.tools.compare;
 
-import io.tidemark.tools.report.MinMedianMax;
+import io.tidemark.tools.chaos.MinMedianMax;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;

@@ -1,6 +1,5 @@
 package io.tidemark.tools.bench.report;
 
-import io.tidemark.tools.report.ReportJson;
 import java.util.LinkedHashMap;
 import java.util.Map;
 

@@ -7,7 +7,7 @@ import io.tidemark.tools.bench.report.LatencyRecorder;
 import io.tidemark.tools.bench.report.LatencySummary;
 import io.tidemark.tools.bench.report.Measurement;
 import io.tidemark.tools.bench.report.MeasurementListener;
-import io.tidemark.tools.report.ReportJson;
+import io.tidemark.tools.bench.report.ReportJson;
 import java.time.Duration;
 import java.util.List;
 

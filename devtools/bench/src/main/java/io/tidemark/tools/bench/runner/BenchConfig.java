@@ -3,7 +3,6 @@ package io.tidemark.tools.bench.runner;
 import io.tidemark.tools.bench.client.BenchTarget;
 import io.tidemark.tools.bench.report.BenchPhases;
 import io.tidemark.tools.bench.report.MeasurementListener;
-import io.tidemark.tools.bench.workload.BenchKeySpace;
 
 /**
  * The configuration common to all workloads.

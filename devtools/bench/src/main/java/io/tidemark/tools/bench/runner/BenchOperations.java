@@ -10,8 +10,6 @@ import io.tidemark.tools.bench.client.BenchMethodDescriptors;
 import io.tidemark.tools.bench.client.BenchOperation;
 import io.tidemark.tools.bench.client.ResponseScanner;
 import io.tidemark.tools.bench.report.LatencyRecorder;
-import io.tidemark.tools.bench.workload.BenchKeySpace;
-import io.tidemark.tools.bench.workload.BenchWorkload;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.SplittableRandom;

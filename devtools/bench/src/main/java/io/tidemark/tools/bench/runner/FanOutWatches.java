@@ -13,7 +13,6 @@ import io.tidemark.tools.bench.client.BenchMethodDescriptors;
 import io.tidemark.tools.bench.client.ClientLoops;
 import io.tidemark.tools.bench.client.ResponseScanner;
 import io.tidemark.tools.bench.report.LatencyRecorder;
-import io.tidemark.tools.bench.workload.BenchKeySpace;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.concurrent.CountDownLatch;

@@ -18,8 +18,6 @@ import io.tidemark.tools.bench.client.ClientLoops;
 import io.tidemark.tools.bench.report.BenchReport;
 import io.tidemark.tools.bench.report.LatencyRecorder;
 import io.tidemark.tools.bench.report.Measurement;
-import io.tidemark.tools.bench.workload.BenchKeySpace;
-import io.tidemark.tools.bench.workload.BenchWorkload;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;

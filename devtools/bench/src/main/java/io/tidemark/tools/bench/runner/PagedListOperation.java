@@ -6,8 +6,6 @@ import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.tools.bench.client.BenchMethodDescriptors;
 import io.tidemark.tools.bench.client.BenchOperation;
-import io.tidemark.tools.bench.workload.BenchKeySpace;
-import io.tidemark.tools.bench.workload.BenchWorkload;
 import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 

@@ -9,7 +9,6 @@ import io.tidemark.tools.bench.client.BenchMethodDescriptors;
 import io.tidemark.tools.bench.client.BenchOperation;
 import io.tidemark.tools.bench.client.ClientLoops;
 import io.tidemark.tools.bench.report.LatencyRecorder;
-import io.tidemark.tools.bench.workload.BenchKeySpace;
 import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.concurrent.ArrayBlockingQueue;

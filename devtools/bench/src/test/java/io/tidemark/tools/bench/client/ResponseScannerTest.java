@@ -11,7 +11,7 @@ import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.tools.bench.workload.BenchKeySpace;
+import io.tidemark.tools.bench.runner.BenchKeySpace;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,7 +2,6 @@ package io.tidemark.tools.bench.report;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.tools.report.ReportJson;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

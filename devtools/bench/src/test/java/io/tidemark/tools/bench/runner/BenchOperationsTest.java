@@ -16,8 +16,6 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.tools.bench.client.BenchMethodDescriptors;
 import io.tidemark.tools.bench.client.BenchOperation;
 import io.tidemark.tools.bench.report.LatencyRecorder;
-import io.tidemark.tools.bench.workload.BenchKeySpace;
-import io.tidemark.tools.bench.workload.BenchWorkload;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 

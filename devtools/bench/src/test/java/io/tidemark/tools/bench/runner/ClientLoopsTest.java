@@ -19,8 +19,6 @@ import io.tidemark.tools.bench.report.BenchReport;
 import io.tidemark.tools.bench.report.LatencyRecorder;
 import io.tidemark.tools.bench.report.Measurement;
 import io.tidemark.tools.bench.report.MeasurementListener;
-import io.tidemark.tools.bench.workload.BenchKeySpace;
-import io.tidemark.tools.bench.workload.BenchWorkload;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -11,7 +11,6 @@ import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.tools.bench.client.BenchTarget;
 import io.tidemark.tools.bench.report.BenchPhases;
 import io.tidemark.tools.bench.report.MeasurementListener;
-import io.tidemark.tools.bench.workload.BenchKeySpace;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

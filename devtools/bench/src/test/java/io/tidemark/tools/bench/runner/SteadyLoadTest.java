@@ -25,8 +25,6 @@ import io.tidemark.tools.bench.client.BenchTarget;
 import io.tidemark.tools.bench.report.BenchPhases;
 import io.tidemark.tools.bench.report.BenchReport;
 import io.tidemark.tools.bench.report.MeasurementListener;
-import io.tidemark.tools.bench.workload.BenchKeySpace;
-import io.tidemark.tools.bench.workload.BenchWorkload;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -4,7 +4,7 @@ import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.checker.EventLog;
 import io.tidemark.tools.chaos.history.CompactionRecord;
-import io.tidemark.tools.chaos.recording.WatchRecording;
+import io.tidemark.tools.chaos.load.WatchRecording;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

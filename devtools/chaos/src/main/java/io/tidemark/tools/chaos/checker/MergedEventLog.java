@@ -3,7 +3,7 @@ package io.tidemark.tools.chaos.checker;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.checker.EventLog;
 import io.tidemark.checker.Violation;
-import io.tidemark.tools.chaos.recording.WatchRecording;
+import io.tidemark.tools.chaos.load.WatchRecording;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -10,7 +10,7 @@ import io.tidemark.tools.chaos.history.HistoryChecker;
 import io.tidemark.tools.chaos.load.BackupRecord;
 import io.tidemark.tools.chaos.load.LockWorkload;
 import io.tidemark.tools.chaos.load.MemberChangeRecord;
-import io.tidemark.tools.chaos.recording.WatchRecording;
+import io.tidemark.tools.chaos.load.WatchRecording;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -7,8 +7,8 @@ import io.tidemark.tools.chaos.load.LeaderPoller;
 import io.tidemark.tools.chaos.load.LeaseLifetimeRecord;
 import io.tidemark.tools.chaos.load.LockHoldRecord;
 import io.tidemark.tools.chaos.load.MemberChangeRecord;
+import io.tidemark.tools.chaos.load.WatchRecording;
 import io.tidemark.tools.chaos.nemesis.FaultRecord;
-import io.tidemark.tools.chaos.recording.WatchRecording;
 import java.util.List;
 
 /**

@@ -1,6 +1,6 @@
 /**
- * The recording of a chaos run, its file format, and the checkers for keys, watches, locks, leases
- * and final member state.
+ * The recording of a chaos run and the checkers for keys, watches, locks, leases and final member
+ * state.
  *
  * <p>The checkers are pure functions. Tests and {@code scripts/chaos} use them.
  */

@@ -2,8 +2,6 @@ package io.tidemark.tools.chaos.load;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
-import io.tidemark.tools.chaos.recording.RecordingWatchStream;
-import io.tidemark.tools.chaos.recording.WatchRecording;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ReplicaStates;
 import java.time.Duration;

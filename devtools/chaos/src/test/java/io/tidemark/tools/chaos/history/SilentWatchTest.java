@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.api.etcdserverpb.WatchResponse;
-import io.tidemark.tools.chaos.recording.WatchRecording;
+import io.tidemark.tools.chaos.load.WatchRecording;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;

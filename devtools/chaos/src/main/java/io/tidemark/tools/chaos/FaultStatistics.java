@@ -1,11 +1,10 @@
-package io.tidemark.tools.chaos.report;
+package io.tidemark.tools.chaos;
 
 import io.tidemark.tools.chaos.checker.RunRecording;
 import io.tidemark.tools.chaos.history.KvOperation;
 import io.tidemark.tools.chaos.history.KvResult;
 import io.tidemark.tools.chaos.nemesis.FaultKind;
 import io.tidemark.tools.chaos.nemesis.FaultRecord;
-import io.tidemark.tools.report.MinMedianMax;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;

@@ -1,4 +1,4 @@
-package io.tidemark.tools.report;
+package io.tidemark.tools.bench.report;
 
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;

@@ -1,4 +1,4 @@
-package io.tidemark.tools.bench.workload;
+package io.tidemark.tools.bench.runner;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;

@@ -1,4 +1,4 @@
-package io.tidemark.tools.report;
+package io.tidemark.tools.chaos;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -38,10 +38,8 @@ final class MinMedianMaxTest {
   }
 
   @Test
-  void formatsAsTextAndJson() {
+  void formatsAsText() {
     MinMedianMax summary = new MinMedianMax(1.23456, 1, 2.005);
     assertEquals("1.23 (1.00-2.01)", summary.toText());
-    assertEquals(
-        "{\"median\":1.2346,\"min\":1,\"max\":2.005}", ReportJson.encode(summary.toJson()));
   }
 }

@@ -1,10 +1,8 @@
-package io.tidemark.tools.report;
+package io.tidemark.tools.chaos;
 
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 
 /** The median, minimum and maximum of a sample. All are 0 for an empty sample. */
 public record MinMedianMax(double median, double min, double max) {
@@ -34,14 +32,6 @@ public record MinMedianMax(double median, double min, double max) {
       }
     }
     return of(ratios);
-  }
-
-  public Map<String, Object> toJson() {
-    Map<String, Object> json = new LinkedHashMap<>();
-    json.put("median", ReportJson.round(median, 4));
-    json.put("min", ReportJson.round(min, 4));
-    json.put("max", ReportJson.round(max, 4));
-    return json;
   }
 
   /** Formats the statistics as {@code median (min-max)}. */

@@ -1,4 +1,4 @@
-package io.tidemark.tools.chaos.recording;
+package io.tidemark.tools.chaos.load;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.Channel;

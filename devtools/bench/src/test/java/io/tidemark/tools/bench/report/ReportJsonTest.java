@@ -1,4 +1,4 @@
-package io.tidemark.tools.report;
+package io.tidemark.tools.bench.report;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

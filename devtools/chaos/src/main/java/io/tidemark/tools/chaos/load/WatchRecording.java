@@ -1,4 +1,4 @@
-package io.tidemark.tools.chaos.recording;
+package io.tidemark.tools.chaos.load;
 
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.api.etcdserverpb.WatchResponse;

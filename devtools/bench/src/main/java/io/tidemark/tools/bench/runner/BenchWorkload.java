@@ -1,4 +1,4 @@
-package io.tidemark.tools.bench.workload;
+package io.tidemark.tools.bench.runner;
 
 import io.tidemark.tools.bench.client.BenchEndpoint;
 import java.time.Duration;

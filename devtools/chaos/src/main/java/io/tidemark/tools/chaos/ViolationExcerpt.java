@@ -1,10 +1,10 @@
-package io.tidemark.tools.chaos.report;
+package io.tidemark.tools.chaos;
 
 import io.tidemark.checker.Violation;
 import io.tidemark.tools.chaos.checker.RunRecording;
 import io.tidemark.tools.chaos.history.KvOperation;
+import io.tidemark.tools.chaos.load.WatchRecording;
 import io.tidemark.tools.chaos.nemesis.FaultRecord;
-import io.tidemark.tools.chaos.recording.WatchRecording;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,33 +1,16 @@
 package io.tidemark.tools.chaos.checker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.checker.Violation;
 import io.tidemark.tools.chaos.ChaosResult;
-import io.tidemark.tools.chaos.report.JsonReport;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import io.tidemark.tools.chaos.JsonReport;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests that a recording and its violations survive a round trip through a file, and that the
- * reports show the violations.
- */
-class RecordingFileTest {
-  @TempDir Path directory;
-
-  @Test
-  void roundTripsThroughFile() throws IOException {
-    Path file = directory.resolve("history.jsonl.gz");
-    RecordingFile.write(file, RecordingFixtures.VALID);
-    assertEquals(RecordingFixtures.VALID, RecordingFile.read(file));
-  }
-
+/** Tests that the checkers find the violation in each recording, and that the reports show it. */
+class RecordingCheckerTest {
   @Test
   void validRecordingsHaveNoViolations() {
     assertEquals(List.of(), RecordingChecker.check(RecordingFixtures.VALID));
@@ -36,22 +19,13 @@ class RecordingFileTest {
   }
 
   @Test
-  void violationsSurviveRoundTrip() throws IOException {
-    Path file = directory.resolve("history.jsonl.gz");
+  void invalidRecordingsHaveTheirViolations() {
     for (RecordingFixtures.InvalidRecording invalid : RecordingFixtures.INVALID) {
-      RecordingFile.write(file, invalid.runRecording());
       assertEquals(
           invalid.kind(),
-          RecordingChecker.check(RecordingFile.read(file)).get(0).kind(),
+          RecordingChecker.check(invalid.runRecording()).get(0).kind(),
           invalid.name());
     }
-  }
-
-  @Test
-  void rejectsOtherFileFormats() throws IOException {
-    Path file = directory.resolve("other");
-    Files.writeString(file, "{}");
-    assertThrows(IOException.class, () -> RecordingFile.read(file));
   }
 
   @Test

@@ -1,4 +1,4 @@
-package io.tidemark.tools.chaos.report;
+package io.tidemark.tools.chaos;
 
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
