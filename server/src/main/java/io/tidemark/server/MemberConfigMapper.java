@@ -11,7 +11,7 @@ import io.tidemark.server.service.auth.AuthenticationManager;
 import io.tidemark.server.transport.HttpAccessPolicy;
 import io.tidemark.server.transport.SelfSignedCertificates;
 import io.tidemark.server.transport.TransportConfig;
-import io.tidemark.server.transport.TransportLimits;
+import io.tidemark.server.transport.limits.TransportLimits;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;

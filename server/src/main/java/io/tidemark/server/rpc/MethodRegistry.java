@@ -17,7 +17,6 @@ import io.tidemark.common.flow.ClientOptions;
 import io.tidemark.common.flow.ClientRegistry;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Limit;
-import io.tidemark.server.transport.limits.RequestLimiter;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;

@@ -16,7 +16,6 @@ import io.tidemark.common.flow.FairExecutor;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Limit;
 import io.tidemark.common.flow.Priority;
-import io.tidemark.server.transport.limits.ResponseLimiter;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;

@@ -37,11 +37,14 @@ import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.http.StreamingBody;
 import io.tidemark.server.http.WebSocket;
+import io.tidemark.server.rpc.Budget;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.Responder;
-import io.tidemark.server.transport.limits.Budget;
+import io.tidemark.server.rpc.ResponseLimiter;
+import io.tidemark.server.transport.limits.CallKind;
+import io.tidemark.server.transport.limits.ClientConnection;
 import io.tidemark.server.transport.limits.ConnectionLimiter;
-import io.tidemark.server.transport.limits.ResponseLimiter;
+import io.tidemark.server.transport.limits.TransportLimits;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -78,11 +81,10 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
 
   private final HttpHandler handler;
   private final HttpAccessPolicy accessPolicy;
-
   private final HttpRequestLimiter requestLimiter;
   private final ArrayDeque<PendingRequest> pending = new ArrayDeque<>();
   private final CallScope scope = new CallScope();
-  private final boolean hostRequired;
+  private final boolean http1;
   private boolean busy;
   private boolean upgraded;
 
@@ -119,28 +121,15 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
       boolean rejected,
       @Nullable String origin) {}
 
-  private HttpConnectionHandler(
+  HttpConnectionHandler(
       HttpHandler handler,
       HttpAccessPolicy accessPolicy,
-      boolean hostRequired,
+      boolean http1,
       HttpRequestLimiter requestLimiter) {
     this.handler = handler;
     this.accessPolicy = accessPolicy;
-    this.hostRequired = hostRequired;
-
+    this.http1 = http1;
     this.requestLimiter = requestLimiter;
-  }
-
-  /** Creates the handler for an HTTP/1.1 connection. */
-  static HttpConnectionHandler http1(
-      HttpHandler handler, HttpAccessPolicy accessPolicy, HttpRequestLimiter requestLimiter) {
-    return new HttpConnectionHandler(handler, accessPolicy, true, requestLimiter);
-  }
-
-  /** Creates the handler for one HTTP/2 stream. */
-  static HttpConnectionHandler http2Stream(
-      HttpHandler handler, HttpAccessPolicy accessPolicy, HttpRequestLimiter requestLimiter) {
-    return new HttpConnectionHandler(handler, accessPolicy, false, requestLimiter);
   }
 
   @Override
@@ -157,7 +146,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
 
   private PendingRequest admit(ChannelHandlerContext ctx, FullHttpRequest request) {
     ServerHttpResponse rejection = HttpErrorResponses.checkDecoded(request);
-    if (rejection == null && hostRequired) {
+    if (rejection == null && http1) {
       rejection = HttpErrorResponses.checkHostHeader(request);
     }
     if (rejection != null) {
@@ -168,7 +157,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     Flow flow = requestLimiter.flow();
     CallKind kind = CallKind.of(request.uri());
     // An HTTP/2 stream has been charged for everything but its body.
-    long bytes = request.content().readableBytes() + (hostRequired ? headBytes(request) : 0);
+    long bytes = request.content().readableBytes() + (http1 ? headBytes(request) : 0);
     // Netty decodes at most 1024 query parameters, and distinct ones take a few characters each.
     bytes += ClientConnection.fieldOverheadBytes(Math.min(request.uri().length() / 4, 1024));
     Budget.Permit permit =
@@ -494,7 +483,9 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     Map<String, String> headers = new HashMap<>();
     request
         .headers()
-        .forEach(header -> headers.putIfAbsent(toLowerCase(header.getKey()), header.getValue()));
+        .forEach(
+            header ->
+                headers.putIfAbsent(header.getKey().toLowerCase(Locale.ROOT), header.getValue()));
     return new ServerHttpRequest(
         request.method().name(),
         path,
@@ -502,9 +493,5 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
         headers,
         ByteString.copyFrom(ByteBufUtil.getBytes(request.content())),
         context);
-  }
-
-  private static String toLowerCase(String name) {
-    return name.toLowerCase(Locale.ROOT);
   }
 }

@@ -27,7 +27,9 @@ import io.netty.util.concurrent.Future;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.server.http.WebSocket;
-import io.tidemark.server.transport.limits.Budget;
+import io.tidemark.server.rpc.Budget;
+import io.tidemark.server.transport.limits.ClientConnection;
+import io.tidemark.server.transport.limits.RequestAdmission;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -182,8 +184,8 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
    * within the idle timeout.
    */
   void onResponseSent() {
-    if (!admission
-        .isReceiving()) { // otherwise the memory held is that of the next, pipelined request
+    // While a request is arriving, the memory belongs to that next, pipelined request.
+    if (!admission.isReceiving()) {
       admission.endAdmission();
     }
     scheduleTimer(timeouts.idle().toNanos(), this::closeIdle);

@@ -2,7 +2,6 @@ package io.tidemark.server.transport;
 
 import static io.netty.handler.codec.http2.Http2CodecUtil.FRAME_HEADER_LENGTH;
 
-import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -13,6 +12,7 @@ import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.concurrent.Future;
 import io.tidemark.clusterconfig.tls.HandshakeFailureLogger;
 import io.tidemark.server.rpc.ReadinessGate;
+import io.tidemark.server.transport.http2.GrpcConnection;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -44,15 +44,13 @@ final class ProtocolDetectionHandler extends ByteToMessageDecoder {
   private static final int MAX_BUFFERED_BYTES = 16 * 1024;
 
   private final MultiProtocolNegotiator negotiator;
-  private final GrpcHttp2ConnectionHandler grpc;
+  private final GrpcConnection grpc;
   private final ReadinessGate readiness;
   private @Nullable Runnable readinessWaiter;
   private @Nullable Future<?> timer;
 
   ProtocolDetectionHandler(
-      MultiProtocolNegotiator negotiator,
-      GrpcHttp2ConnectionHandler grpc,
-      ReadinessGate readiness) {
+      MultiProtocolNegotiator negotiator, GrpcConnection grpc, ReadinessGate readiness) {
     this.readiness = readiness;
     this.negotiator = negotiator;
     this.grpc = grpc;
@@ -61,7 +59,7 @@ final class ProtocolDetectionHandler extends ByteToMessageDecoder {
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
     long millis = negotiator.timeouts().handshake().toMillis();
-    timer = ctx.executor().schedule(() -> closeConnection(ctx), millis, TimeUnit.MILLISECONDS);
+    timer = ctx.executor().schedule(() -> ctx.close(), millis, TimeUnit.MILLISECONDS);
   }
 
   @Override
@@ -136,10 +134,6 @@ final class ProtocolDetectionHandler extends ByteToMessageDecoder {
         .addKeyValue("remote-addr", ctx.channel().remoteAddress())
         .addKeyValue("error", cause.getClass().getName())
         .log("closed client connection");
-    closeConnection(ctx);
-  }
-
-  private static void closeConnection(ChannelHandlerContext ctx) {
     var unused = ctx.close();
   }
 }

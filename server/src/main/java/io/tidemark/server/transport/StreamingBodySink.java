@@ -56,11 +56,7 @@ final class StreamingBodySink implements StreamingBody.Sink {
 
   @Override
   public void abort() {
-    if (ctx.channel() instanceof HttpStreamChannel) {
-      var unused = ctx.close();
-    } else {
-      ConnectionLimiter.closeNow(ctx.channel());
-    }
+    ConnectionLimiter.closeNow(ctx.channel()); // over HTTP/2, this is the channel of one stream
   }
 
   @Override

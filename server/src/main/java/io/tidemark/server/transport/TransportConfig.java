@@ -1,6 +1,7 @@
 package io.tidemark.server.transport;
 
 import io.tidemark.clusterconfig.tls.TlsConfig;
+import io.tidemark.server.transport.limits.TransportLimits;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;

@@ -6,7 +6,6 @@ import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
-import io.grpc.netty.InternalNettyServerBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.ServerChannel;
@@ -17,21 +16,32 @@ import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.unix.DomainSocketAddress;
+import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.util.concurrent.GlobalEventExecutor;
+import io.tidemark.clusterconfig.tls.CertificateReloader;
+import io.tidemark.clusterconfig.tls.LoggingReloadListener;
 import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.common.concurrent.ThreadCounts;
 import io.tidemark.common.net.ConnectionQuota;
 import io.tidemark.common.net.EventLoops;
+import io.tidemark.common.net.TlsAcceptor;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RequestParser;
+import io.tidemark.server.transport.http2.GrpcConnection;
+import io.tidemark.server.transport.http2.Http2Backpressure;
+import io.tidemark.server.transport.http2.ListenerMode;
+import io.tidemark.server.transport.limits.ClientConnection;
 import io.tidemark.server.transport.limits.ConnectionLimiter;
+import io.tidemark.server.transport.limits.RequestAdmission;
+import io.tidemark.server.transport.limits.TransportLimiters;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.URI;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -84,7 +94,8 @@ public final class TransportServer implements AutoCloseable {
   private final ConnectionQuota quota;
   private final ConnectionLimiter limiter;
 
-  private @Nullable ServerTlsContext tls;
+  private @Nullable CertificateReloader certificates;
+  private @Nullable TlsAcceptor tls;
   private int grpcListenerCount;
 
   /** Completed by {@link #serve}, before the first connection is accepted. */
@@ -117,8 +128,9 @@ public final class TransportServer implements AutoCloseable {
   public static TransportServer listen(TransportConfig config) throws IOException {
     TransportServer transport = new TransportServer(config);
     try {
-      TlsConfig tlsConfig = config.tls();
-      transport.tls = tlsConfig == null ? null : new ServerTlsContext(config.member(), tlsConfig);
+      if (config.tls() != null) {
+        transport.loadTls(config.tls());
+      }
       ListenerMode mode = config.httpUrls().isEmpty() ? ListenerMode.BOTH : ListenerMode.GRPC;
       for (Listener listener : listeners(config.listenUrls())) {
         transport.bind(listener, mode);
@@ -131,6 +143,29 @@ public final class TransportServer implements AutoCloseable {
     } catch (IOException | RuntimeException e) {
       transport.close();
       throw e;
+    }
+  }
+
+  /** Loads the TLS files, which are reloaded when they change. */
+  private void loadTls(TlsConfig tlsConfig) throws IOException {
+    String threadPrefix = "tidemark-" + config.member();
+    try {
+      certificates =
+          new CertificateReloader(
+              threadPrefix + "-certificates",
+              tlsConfig.files(),
+              new LoggingReloadListener("client port"));
+      tls =
+          TlsAcceptor.create(
+              threadPrefix + "-handshake",
+              certificates.keyManager(),
+              certificates.requiresClientCert() ? certificates.trustManager() : null,
+              new TlsAcceptor.Parameters(
+                  tlsConfig.protocols(),
+                  tlsConfig.enabledCipherSuites(),
+                  List.of(ApplicationProtocolNames.HTTP_2, ApplicationProtocolNames.HTTP_1_1)));
+    } catch (IOException | GeneralSecurityException e) {
+      throw new IOException("TLS files of the client port: " + e.getMessage(), e);
     }
   }
 
@@ -201,8 +236,8 @@ public final class TransportServer implements AutoCloseable {
         .map(group -> group.shutdownGracefully(0, EVENT_LOOP_SHUTDOWN_SECONDS, TimeUnit.SECONDS))
         .toList()
         .forEach(done -> done.awaitUninterruptibly(EVENT_LOOP_SHUTDOWN_SECONDS, TimeUnit.SECONDS));
-    if (tls != null) {
-      tls.close();
+    if (certificates != null) {
+      certificates.close();
     }
     if (interrupted) {
       Thread.currentThread().interrupt();
@@ -211,9 +246,12 @@ public final class TransportServer implements AutoCloseable {
 
   private void bind(Listener listener, ListenerMode mode) throws IOException {
     URI url = listener.url();
+    if (Urls.isTls(url) && tls == null) {
+      throw new IOException(url + " needs a certificate and a key file");
+    }
     MultiProtocolNegotiator negotiator =
         new MultiProtocolNegotiator(
-            tlsFor(url, tls),
+            Urls.isTls(url) ? tls : null,
             listener.tlsOptional(),
             config,
             mode,
@@ -230,7 +268,6 @@ public final class TransportServer implements AutoCloseable {
             .bossEventLoopGroup(bossGroup)
             .workerEventLoopGroup(workerGroup)
             .channelFactory(() -> withConnectionLimiter(newChannel(unix)))
-            .protocolNegotiator(negotiator)
             .permitKeepAliveTime(permittedPingInterval(keepalive).toMillis(), TimeUnit.MILLISECONDS)
             .permitKeepAliveWithoutCalls(true)
             .maxInboundMessageSize(maxInboundMessageSize(config.maxMessageBytes()))
@@ -263,8 +300,7 @@ public final class TransportServer implements AutoCloseable {
           .keepAliveTime(keepalive.serverPingInterval().toMillis(), TimeUnit.MILLISECONDS)
           .keepAliveTimeout(keepalive.serverPingTimeout().toMillis(), TimeUnit.MILLISECONDS);
     }
-    InternalNettyServerBuilder.setStatsEnabled(builder, false);
-    InternalNettyServerBuilder.setTracingEnabled(builder, false);
+    GrpcConnection.intercept(builder, negotiator::newHandler);
     try {
       servers.add(builder.build().start());
     } catch (IOException e) {
@@ -322,17 +358,6 @@ public final class TransportServer implements AutoCloseable {
   /** Returns the size above which gRPC rejects a message without reading it. */
   static int maxInboundMessageSize(int maxMessageBytes) {
     return (int) Math.min(Integer.MAX_VALUE, (long) maxMessageBytes * OVERSIZE_FACTOR);
-  }
-
-  private static @Nullable ServerTlsContext tlsFor(URI url, @Nullable ServerTlsContext tls)
-      throws IOException {
-    if (!Urls.isTls(url)) {
-      return null;
-    }
-    if (tls == null) {
-      throw new IOException(url + " needs a certificate and a key file");
-    }
-    return tls;
   }
 
   private static SocketAddress address(URI url) throws IOException {

@@ -24,7 +24,7 @@ import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import io.tidemark.common.flow.Limit;
 import io.tidemark.server.http.WebSocket;
-import io.tidemark.server.transport.limits.Budget;
+import io.tidemark.server.rpc.Budget;
 import io.tidemark.server.transport.limits.ConnectionLimiter;
 import java.time.Duration;
 import java.util.ArrayDeque;

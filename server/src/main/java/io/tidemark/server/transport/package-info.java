@@ -2,9 +2,8 @@
  * The Netty server behind the client and metrics ports, which serves gRPC, HTTP/1.1 and HTTP/2 on
  * one listener.
  *
- * <p>All code that depends on grpc-netty's internal types is confined to this package. It contains
- * no service logic; {@code Member} supplies the handlers. All handlers run on event loops, and none
- * blocks.
+ * <p>It contains no service logic; {@code Member} supplies the handlers. All handlers run on event
+ * loops, and none blocks.
  */
 @NullMarked
 package io.tidemark.server.transport;

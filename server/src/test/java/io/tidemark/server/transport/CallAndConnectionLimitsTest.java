@@ -15,6 +15,10 @@ import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.server.http.ServerHttpResponse;
+import io.tidemark.server.transport.limits.CallKind;
+import io.tidemark.server.transport.limits.ClientConnection;
+import io.tidemark.server.transport.limits.RequestAdmission;
+import io.tidemark.server.transport.limits.TransportLimits;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -150,7 +154,7 @@ final class CallAndConnectionLimitsTest {
     long retainedBytes =
         CALL_BYTES
             - "Stream".length()
-            + GrpcFlowControl.PREFIX_BYTES
+            + RequestAdmission.PREFIX_BYTES
             + messageBytes
             + RequestAdmission.CHUNK_OVERHEAD_BYTES
             - RequestAdmission.INCLUDED_BYTES;

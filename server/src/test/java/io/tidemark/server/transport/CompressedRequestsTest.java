@@ -10,7 +10,7 @@ import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
-import io.tidemark.server.transport.limits.Budget;
+import io.tidemark.server.rpc.Budget;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -16,6 +16,8 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.ReferenceCountUtil;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.rpc.MethodRegistry;
+import io.tidemark.server.transport.limits.ClientConnection;
+import io.tidemark.server.transport.limits.TransportLimiters;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -50,12 +52,13 @@ final class PipelinedRequestsTest {
                 unread.add(written);
               }
             },
-            HttpConnectionHandler.http1(
+            new HttpConnectionHandler(
                 request -> {
                   handledPaths.add(request.path());
                   return CompletableFuture.completedFuture(ServerHttpResponse.text(200, "hello"));
                 },
                 HttpAccessPolicy.allowAll(),
+                /* http1= */ true,
                 new HttpRequestLimiter(
                     ClientConnection.of(channel), 1 << 20, TransportConfig.Timeouts.defaults())));
   }

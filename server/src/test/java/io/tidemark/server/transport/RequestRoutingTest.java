@@ -27,6 +27,7 @@ import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.ReadinessGate;
 import io.tidemark.server.testing.TestPortAllocator;
 import io.tidemark.server.transport.TestTransportServer.Wire;
+import io.tidemark.server.transport.http2.ListenerMode;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

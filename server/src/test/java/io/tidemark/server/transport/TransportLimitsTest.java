@@ -18,6 +18,8 @@ import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.common.io.FileDescriptorLimits;
 import io.tidemark.common.memory.MemoryBudget;
+import io.tidemark.server.transport.limits.ClientConnection;
+import io.tidemark.server.transport.limits.TransportLimits;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

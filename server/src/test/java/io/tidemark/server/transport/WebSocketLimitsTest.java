@@ -24,7 +24,7 @@ import io.netty.util.ReferenceCountUtil;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
-import io.tidemark.server.transport.limits.Budget;
+import io.tidemark.server.rpc.Budget;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

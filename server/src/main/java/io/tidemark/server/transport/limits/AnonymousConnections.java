@@ -1,10 +1,14 @@
 package io.tidemark.server.transport.limits;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.netty.channel.Channel;
+import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.common.flow.Limit;
 import io.tidemark.common.flow.Priority;
-import java.util.LinkedHashSet;
-import java.util.Set;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
 import java.util.function.IntSupplier;
 
 /**
@@ -13,43 +17,58 @@ import java.util.function.IntSupplier;
  * new one replaces the oldest, so that clients without credentials cannot lock out those that have
  * some. Thread-safe.
  */
-public final class AnonymousConnections {
+final class AnonymousConnections {
   private final IntSupplier freeConnections;
 
   @GuardedBy("this")
-  private final Set<Channel> oldestFirst = new LinkedHashSet<>();
+  private final Map<Channel, ClientAccount> oldestFirst = new LinkedHashMap<>();
 
-  public AnonymousConnections(IntSupplier freeConnections) {
+  AnonymousConnections(IntSupplier freeConnections) {
     this.freeConnections = freeConnections;
   }
 
-  /** Adds a new connection, which must be {@linkplain #remove removed} when it closes. */
-  public synchronized void add(Channel connection) {
-    oldestFirst.add(connection);
+  /**
+   * Adds a new connection, in place of the oldest if the share is used up. It must be {@linkplain
+   * #remove removed} when it closes.
+   */
+  void add(Channel connection, ClientAccount anonymous) {
+    if (!hasRoom()) {
+      evict(1);
+    }
+    synchronized (this) {
+      oldestFirst.put(connection, anonymous);
+    }
   }
 
-  /** Returns whether one more connection would be within the share. */
-  public synchronized boolean hasRoom() {
+  private synchronized boolean hasRoom() {
     return Priority.NORMAL.isWithinShare(oldestFirst.size(), freeConnections.getAsInt());
   }
 
   /** Returns what each may read in one turn, so that together they delay the users only briefly. */
-  public synchronized int maxReadBytes() {
+  synchronized int maxReadBytes() {
     return Math.max(512, (512 << 10) / Math.max(1, oldestFirst.size()));
   }
 
-  /** Closes the oldest connection, and returns whether there was one. */
-  public synchronized boolean evictOldest() {
-    if (oldestFirst.isEmpty()) {
-      return false;
+  /** Closes up to this many of the oldest connections, and returns whether there was one. */
+  @CanIgnoreReturnValue
+  boolean evict(long count) {
+    for (long evicted = 0; evicted < count; evicted++) {
+      Channel oldest;
+      ClientAccount anonymous;
+      synchronized (this) {
+        if (oldestFirst.isEmpty()) {
+          return evicted > 0;
+        }
+        oldest = oldestFirst.keySet().iterator().next();
+        anonymous = Objects.requireNonNull(oldestFirst.remove(oldest));
+      }
+      oldest.eventLoop().execute(() -> ConnectionLimiter.closeNow(oldest));
+      anonymous.recordRejection(Limit.CLIENT_MEMORY);
     }
-    Channel oldest = oldestFirst.iterator().next();
-    oldestFirst.remove(oldest);
-    oldest.eventLoop().execute(() -> ConnectionLimiter.closeNow(oldest));
     return true;
   }
 
-  public synchronized void remove(Channel connection) {
+  synchronized void remove(Channel connection) {
     oldestFirst.remove(connection);
   }
 }

@@ -150,7 +150,9 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
    * wait for open streams to finish.
    */
   public static void closeNow(Channel connection) {
-    connection.unsafe().close(connection.voidPromise());
+    // A context passes the request only to the handlers before its own.
+    ChannelHandlerContext first = connection.pipeline().firstContext();
+    var unused = first == null ? connection.close() : first.close();
   }
 
   private static void closeAfter(Channel connection, long seconds, boolean evenIfServed) {

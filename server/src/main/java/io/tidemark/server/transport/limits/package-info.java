@@ -1,7 +1,4 @@
-/**
- * Limits on the connections, heap and network buffers that clients can hold, and the detection of
- * stalled clients.
- */
+/** Limits on the connections, heap and network buffers that clients can hold, for all protocols. */
 @NullMarked
 package io.tidemark.server.transport.limits;
 

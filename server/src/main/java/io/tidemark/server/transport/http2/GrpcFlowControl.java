@@ -1,4 +1,6 @@
-package io.tidemark.server.transport;
+package io.tidemark.server.transport.http2;
+
+import static io.tidemark.server.transport.limits.RequestAdmission.PREFIX_BYTES;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -10,6 +12,8 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
+import io.tidemark.server.transport.limits.ClientConnection;
+import io.tidemark.server.transport.limits.RequestAdmission;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Future;
@@ -28,10 +32,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to the connection's event loop.
  */
 final class GrpcFlowControl extends Http2FrameListenerDecorator {
-  static final int PREFIX_BYTES = 5;
 
   private final Http2ConnectionHandler http2;
   private final Http2Backpressure backpressure;
+  private final ClientConnection connection;
   private final int maxMessageBytes;
   private final Http2Connection.PropertyKey callKey;
   private final Http2Connection.PropertyKey key;
@@ -39,39 +43,32 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
   /** The initial window of streams that the client has acknowledged. */
   private int window = RequestAdmission.WINDOW_BYTES;
 
-  private GrpcFlowControl(
+  /**
+   * Creates the listener of a connection that has no streams yet.
+   *
+   * @param callKey the key under which {@link Http2StreamLimiter} stores each call
+   * @param maxMessageBytes the size above which the transport rejects a message without reading it
+   */
+  GrpcFlowControl(
       Http2ConnectionHandler http2,
       Http2Backpressure backpressure,
+      ClientConnection connection,
       Http2Connection.PropertyKey callKey,
       int maxMessageBytes) {
     super(http2.decoder().frameListener());
     this.http2 = http2;
     this.backpressure = backpressure;
+    this.connection = connection;
     this.maxMessageBytes = maxMessageBytes;
     this.callKey = callKey;
     this.key = http2.connection().newKey();
-  }
-
-  /**
-   * Installs the listener. Must be called before the connection has any streams.
-   *
-   * @param callKey the key under which {@link Http2StreamLimiter} stores each call
-   * @param maxMessageBytes the size above which the transport rejects a message without reading it
-   */
-  static void install(
-      Http2ConnectionHandler http2,
-      Http2Backpressure backpressure,
-      Http2Connection.PropertyKey callKey,
-      int maxMessageBytes) {
-    GrpcFlowControl control = new GrpcFlowControl(http2, backpressure, callKey, maxMessageBytes);
-    http2.decoder().frameListener(control);
     http2
         .connection()
         .addListener(
             new Http2ConnectionAdapter() {
               @Override
               public void onStreamClosed(Http2Stream stream) {
-                InboundStream inboundStream = stream.removeProperty(control.key);
+                InboundStream inboundStream = stream.removeProperty(key);
                 if (inboundStream != null) {
                   inboundStream.release();
                 }
@@ -124,17 +121,14 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
       admission.onRequestComplete();
     }
     if (!endOfStream) {
-      inboundStream.admit(
-          bytes + padding); // before gRPC consumes the frame and sends a WINDOW_UPDATE
+      // Before gRPC consumes the frame and sends a WINDOW_UPDATE.
+      inboundStream.admit(bytes + padding);
     }
     if (bytes > RequestAdmission.INCLUDED_BYTES) {
       backpressure.update(ctx);
     }
     boolean consumedAtOnce =
-        completed
-            && endOfStream
-            && !inboundStream.clientStreaming
-            && inboundStream.connection.isReady();
+        completed && endOfStream && !inboundStream.clientStreaming && connection.isReady();
     ByteBuf chunk =
         consumedAtOnce || admission.mayRetain(data) ? data : RequestAdmission.copyToHeap(data);
     int consumed = super.onDataRead(ctx, streamId, chunk, padding, endOfStream);
@@ -148,7 +142,6 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
   private final class InboundStream implements RequestAdmission.Reader {
     private final ChannelHandlerContext ctx;
     private final Http2Stream stream;
-    private final ClientConnection connection;
     private final boolean clientStreaming;
     private final RequestAdmission admission;
     private int prefixBytes;
@@ -164,7 +157,6 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
     InboundStream(ChannelHandlerContext ctx, Http2Stream stream, Http2StreamLimiter.Call call) {
       this.ctx = ctx;
       this.stream = stream;
-      this.connection = ClientConnection.of(ctx.channel());
       this.clientStreaming = connection.isClientStreaming(call.path());
       this.admission = new RequestAdmission(connection, call.flow(), call.longLived(), this);
     }
@@ -259,7 +251,6 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
 
     /** Lets the client send nothing, the rest of an admitted message at once, or one window. */
     private void updateWindow() {
-
       if (stream.state().remoteSideOpen()) {
         int admitted = admission.isAdmitted() ? (int) remaining : 0;
         backpressure.setWindow(ctx, stream, admission.isPaused() ? 0 : window + admitted);
@@ -277,7 +268,6 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
 
     @Override
     public void onAdmitted() {
-
       updateWindow();
       backpressure.onRequestAdmitted(ctx, (int) remaining);
       flushLater();

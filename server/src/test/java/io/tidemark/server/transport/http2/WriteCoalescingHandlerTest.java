@@ -1,4 +1,4 @@
-package io.tidemark.server.transport;
+package io.tidemark.server.transport.http2;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

@@ -1,4 +1,4 @@
-package io.tidemark.server.transport;
+package io.tidemark.server.transport.limits;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -8,7 +8,6 @@ import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.util.ReferenceCountUtil;
-import io.tidemark.server.transport.limits.ConnectionLimiter;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Confined to the connection's event loop.
  */
-final class IncompleteFrameBuffer extends ChannelInboundHandlerAdapter {
+public final class IncompleteFrameBuffer extends ChannelInboundHandlerAdapter {
   private static final int TLS_HEADER_BYTES = 5;
   private static final int HTTP2_HEADER_BYTES = 9;
   private static final int HTTP2_PREFACE_BYTES = 24;
@@ -54,11 +53,11 @@ final class IncompleteFrameBuffer extends ChannelInboundHandlerAdapter {
    *
    * @param onResize takes each change of the heap that the buffer holds, in bytes
    */
-  static IncompleteFrameBuffer forTls(LongConsumer onResize) {
+  public static IncompleteFrameBuffer forTls(LongConsumer onResize) {
     return new IncompleteFrameBuffer(true, onResize);
   }
 
-  static IncompleteFrameBuffer forHttp2(LongConsumer onResize) {
+  public static IncompleteFrameBuffer forHttp2(LongConsumer onResize) {
     return new IncompleteFrameBuffer(false, onResize);
   }
 

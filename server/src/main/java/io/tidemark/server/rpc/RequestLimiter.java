@@ -1,8 +1,7 @@
-package io.tidemark.server.transport.limits;
+package io.tidemark.server.rpc;
 
 import io.tidemark.common.flow.Flow;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,7 +37,7 @@ public final class RequestLimiter {
    *
    * @see Budget.Permit#acquire
    */
-  public boolean acquire(Flow flow, long bytes, Runnable onGranted) {
+  boolean acquire(Flow flow, long bytes, Runnable onGranted) {
     releaseAcquired();
     if (bytes <= UNTRACKED_BYTES) {
       return true;
@@ -69,7 +68,7 @@ public final class RequestLimiter {
    *
    * @return false if there is no room
    */
-  public boolean tryHoldExcess(Flow flow) {
+  boolean tryHoldExcess(Flow flow) {
     if (acquired == null || acquired.bytes() <= acquired.budgetCapacity()) {
       return true;
     }
@@ -78,7 +77,7 @@ public final class RequestLimiter {
   }
 
   /** Returns a permit of the pool for the work of a short call. May be called from any thread. */
-  public Budget.Permit newShortLivedPermit(Flow flow) {
+  Budget.Permit newShortLivedPermit(Flow flow) {
     return shortLived.newPermit(flow);
   }
 
@@ -91,11 +90,11 @@ public final class RequestLimiter {
    * Ends the last {@link #acquire} after the event loop has served its connections again. One read
    * can expand to 64 MB, and the budget thereby also bounds the work of one iteration.
    */
-  public void releaseAcquired() {
+  void releaseAcquired() {
     Budget.Permit ended = acquired;
     acquired = null;
-    if (ended != null && !eventLoop.isShutdown()) {
-      var unused = eventLoop.schedule(ended::release, 1, TimeUnit.NANOSECONDS);
+    if (ended != null) {
+      CallAttributes.executeInNextIteration(eventLoop, ended::release);
     }
   }
 

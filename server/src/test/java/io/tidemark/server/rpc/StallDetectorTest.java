@@ -1,4 +1,4 @@
-package io.tidemark.server.transport.limits;
+package io.tidemark.server.rpc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

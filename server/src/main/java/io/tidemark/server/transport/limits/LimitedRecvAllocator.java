@@ -1,4 +1,4 @@
-package io.tidemark.server.transport;
+package io.tidemark.server.transport.limits;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;

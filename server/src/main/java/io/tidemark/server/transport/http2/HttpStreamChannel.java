@@ -1,4 +1,4 @@
-package io.tidemark.server.transport;
+package io.tidemark.server.transport.http2;
 
 import io.netty.channel.AbstractChannel;
 import io.netty.channel.ChannelConfig;

@@ -1,4 +1,4 @@
-package io.tidemark.server.transport;
+package io.tidemark.server.transport.limits;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -6,8 +6,8 @@ import io.netty.buffer.Unpooled;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Limit;
 import io.tidemark.common.flow.Priority;
-import io.tidemark.server.transport.limits.Budget;
-import io.tidemark.server.transport.limits.StallDetector;
+import io.tidemark.server.rpc.Budget;
+import io.tidemark.server.rpc.StallDetector;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -26,15 +26,21 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Confined to the connection's event loop.
  */
-final class RequestAdmission {
+public final class RequestAdmission {
   /** HTTP/2's default flow-control window. */
-  static final int WINDOW_BYTES = 65_535;
+  public static final int WINDOW_BYTES = 65_535;
+
+  /** The window under pressure. About the heap of a call, so a smaller one would save little. */
+  public static final int SMALL_WINDOW_BYTES = 4096;
+
+  /** The compression flag and the length that precede a gRPC message. */
+  public static final int PREFIX_BYTES = 5;
 
   /** Charged per received chunk, so that a message sent in tiny frames does not count as small. */
-  static final int CHUNK_OVERHEAD_BYTES = 192;
+  public static final int CHUNK_OVERHEAD_BYTES = 192;
 
   /** What the fixed charge of a call covers: a keep-alive or a login, in two chunks. */
-  static final int INCLUDED_BYTES = 2 * CHUNK_OVERHEAD_BYTES + 256;
+  public static final int INCLUDED_BYTES = 2 * CHUNK_OVERHEAD_BYTES + 256;
 
   /**
    * Maximum time that a fully received request counts as admitted. Longer than the default write
@@ -43,7 +49,7 @@ final class RequestAdmission {
   private static final long MAX_HOLD_SECONDS = 10;
 
   /** Pauses and resumes reading from the client. */
-  interface Reader {
+  public interface Reader {
     void pause();
 
     void resume();
@@ -75,25 +81,26 @@ final class RequestAdmission {
    *
    * @param longLived see {@link CallKind#longLived}
    */
-  RequestAdmission(ClientConnection connection, Flow flow, boolean longLived, Reader reader) {
+  public RequestAdmission(
+      ClientConnection connection, Flow flow, boolean longLived, Reader reader) {
     this.connection = connection;
     this.flow = flow;
     this.reader = reader;
     this.received = connection.newRequestPermit(flow, longLived);
   }
 
-  Flow flow() {
+  public Flow flow() {
     return flow;
   }
 
   /** Charges the current request, and later ones, to another flow. */
-  void setFlow(Flow other) {
+  public void setFlow(Flow other) {
     flow = other;
     received.setFlow(other);
   }
 
   /** Returns whether a large request is still arriving and already holds or waits for memory. */
-  boolean isReceiving() {
+  public boolean isReceiving() {
     return waiting || transfer != null;
   }
 
@@ -102,7 +109,7 @@ final class RequestAdmission {
    * requests that are not admitted yet get only the share of the lowest priority, so that however
    * many of them wait, they displace neither small requests nor the admitted ones.
    */
-  boolean tryCharge(int chunkBytes, long declaredBytes) {
+  public boolean tryCharge(int chunkBytes, long declaredBytes) {
     Priority priority = flow.priority();
     if (transfer != null) {
       priority = priority == Priority.LOW ? Priority.NORMAL : Priority.HIGH;
@@ -119,30 +126,30 @@ final class RequestAdmission {
    * request do. Any other must be {@linkplain #copyToHeap copied}, because the pool is much larger
    * than the network buffers.
    */
-  boolean mayRetain(ByteBuf chunk) {
+  public boolean mayRetain(ByteBuf chunk) {
     boolean retained =
         transfer != null
             && admissionBytes > 4L * WINDOW_BYTES
-            && chunk.readableBytes() >= Http2Backpressure.SMALL_WINDOW_BYTES;
+            && chunk.readableBytes() >= SMALL_WINDOW_BYTES;
     retainsBuffers |= retained;
     return retained;
   }
 
-  static ByteBuf copyToHeap(ByteBuf chunk) {
+  public static ByteBuf copyToHeap(ByteBuf chunk) {
     return Unpooled.wrappedBuffer(ByteBufUtil.getBytes(chunk));
   }
 
   /** Returns whether the request that is arriving has its memory. */
-  boolean isAdmitted() {
+  public boolean isAdmitted() {
     return transfer != null;
   }
 
-  boolean isPaused() {
+  public boolean isPaused() {
     return paused;
   }
 
   /** Lowers the charge for received bytes to those that are still buffered. */
-  void retainAtMost(long bufferedBytes) {
+  public void retainAtMost(long bufferedBytes) {
     boolean charged = receivedBytes > INCLUDED_BYTES;
     receivedBytes = Math.min(receivedBytes, bufferedBytes);
     if (charged) {
@@ -150,14 +157,14 @@ final class RequestAdmission {
     }
   }
 
-  void countRejection() {
+  public void countRejection() {
     flow.client().recordRejection(Limit.CLIENT_MEMORY);
   }
 
   /** Records how many bytes of the current request have arrived. May pause the reader. */
-  void onBytesReceived(long bytes, long declaredBytes, int window) {
+  public void onBytesReceived(long bytes, long declaredBytes, int window) {
     // At half a window, Netty would send a WINDOW_UPDATE and let the client send more.
-    if (declaredBytes <= window || bytes < window / 2 - GrpcFlowControl.PREFIX_BYTES) {
+    if (declaredBytes <= window || bytes < window / 2 - PREFIX_BYTES) {
       return;
     }
     if (!isReceiving()) {
@@ -204,7 +211,7 @@ final class RequestAdmission {
   }
 
   /** Called when the last byte of a request of any size has arrived. */
-  void onRequestComplete() {
+  public void onRequestComplete() {
     if (declared == null || !isReceiving()) {
       return;
     }
@@ -229,7 +236,7 @@ final class RequestAdmission {
    * Releases the declared size of the request, whose response has been sent or which a stream has
    * consumed.
    */
-  void endAdmission() {
+  public void endAdmission() {
     waiting = false;
     paused = false;
     if (declared != null) {
@@ -244,7 +251,7 @@ final class RequestAdmission {
   }
 
   /** Releases everything, after the stream or connection has ended. */
-  void release() {
+  public void release() {
     endAdmission();
     retainAtMost(0);
   }

@@ -1,4 +1,6 @@
-package io.tidemark.server.transport;
+package io.tidemark.server.transport.http2;
+
+import static io.tidemark.server.transport.limits.RequestAdmission.SMALL_WINDOW_BYTES;
 
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -9,6 +11,10 @@ import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.AsciiString;
+import io.tidemark.server.transport.limits.CallKind;
+import io.tidemark.server.transport.limits.ClientConnection;
+import io.tidemark.server.transport.limits.RequestAdmission;
+import io.tidemark.server.transport.limits.TransportLimiters;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -30,17 +36,14 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Confined to the connection's event loop.
  */
-final class Http2Backpressure {
+public final class Http2Backpressure {
   /** The allowance of a new connection, which is the least that RFC 9113 recommends. */
-  static final int INITIAL_CALLS = 100;
+  public static final int INITIAL_CALLS = 100;
 
   private static final int MIN_CALLS = 4;
 
   /** The allowance that any connection can reach while there is no pressure. */
   private static final int SPARE_CALLS = 16 * INITIAL_CALLS;
-
-  /** About the heap of the call itself, so a smaller window would save little. */
-  static final int SMALL_WINDOW_BYTES = 4096;
 
   /** The largest window that grpc-go, and thus etcd, grants. */
   private static final int MAX_CONNECTION_WINDOW_BYTES = 16 << 20;
@@ -80,14 +83,10 @@ final class Http2Backpressure {
    *
    * @param maxStreams the value of {@code --max-concurrent-streams}, which is enforced
    */
-  Http2Backpressure(
-      Http2ConnectionHandler http2,
-      ClientConnection connection,
-      TransportLimiters limiters,
-      int maxStreams) {
+  Http2Backpressure(Http2ConnectionHandler http2, ClientConnection connection, int maxStreams) {
     this.http2 = http2;
     this.connection = connection;
-    this.limiters = limiters;
+    this.limiters = connection.limiters();
     this.maxStreams = maxStreams;
     this.advertisedStreams = Math.min(maxStreams, INITIAL_CALLS);
     http2.connection().remote().maxActiveStreams(maxStreams);

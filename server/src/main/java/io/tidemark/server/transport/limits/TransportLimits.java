@@ -1,12 +1,11 @@
-package io.tidemark.server.transport;
+package io.tidemark.server.transport.limits;
 
 import io.tidemark.common.io.FileDescriptorLimits;
 import io.tidemark.common.memory.MemoryBudget;
-import io.tidemark.server.transport.limits.Budget;
-import io.tidemark.server.transport.limits.ConnectionLimiter;
+import io.tidemark.server.rpc.Budget;
 
 /**
- * Limits on the resources that clients can hold in one {@link TransportServer}, summed over all
+ * Limits on the resources that clients can hold in one {@code TransportServer}, summed over all
  * connections. Each limit on bytes is the capacity of a {@link Budget}.
  *
  * @param maxPoolBytes heap held by connections, watchers, and open calls with their headers and
@@ -51,7 +50,7 @@ public record TransportLimits(
   }
 
   /** Returns reduced limits for the metrics listeners, which serve only health and metrics. */
-  TransportLimits forMetricsPort() {
+  public TransportLimits forMetricsPort() {
     return new TransportLimits(
         maxPoolBytes / 32,
         maxInboundBytes / 8,

@@ -1,16 +1,15 @@
-package io.tidemark.server.transport;
+package io.tidemark.server.transport.limits;
 
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.memory.MemoryBudget;
-import io.tidemark.server.transport.limits.AnonymousConnections;
-import io.tidemark.server.transport.limits.Budget;
+import io.tidemark.server.rpc.Budget;
 import java.util.function.IntSupplier;
 
 /**
- * The budgets that all connections of one {@link TransportServer} share; see {@link
+ * The budgets that all connections of one {@code TransportServer} share; see {@link
  * TransportLimits}. Thread-safe.
  */
-record TransportLimiters(
+public record TransportLimiters(
     Budget pool,
     Budget inboundBytes,
     Budget requestBytes,
@@ -20,7 +19,7 @@ record TransportLimiters(
     AnonymousConnections anonymousConnections,
     IntSupplier openConnections) {
 
-  static TransportLimiters of(TransportLimits limits, IntSupplier openConnections) {
+  public static TransportLimiters of(TransportLimits limits, IntSupplier openConnections) {
     Budget pool = Budget.pool(limits.maxPoolBytes());
     return new TransportLimiters(
         pool,
@@ -41,19 +40,19 @@ record TransportLimiters(
     return pool.shortLivedCapacity() / 8;
   }
 
-  boolean isUnderPressure() {
+  public boolean isUnderPressure() {
     return pool.shortLivedBytes() > pressureBytes();
   }
 
   /** Returns what the short calls of each connection could hold without causing pressure. */
-  long fairShareBytes() {
+  public long fairShareBytes() {
     return pressureBytes() / Math.max(1, openConnections.getAsInt());
   }
 
   /**
    * Returns whether few requests are admitted, and this many more bytes would cause no pressure.
    */
-  boolean hasSpare(long bytes) {
+  public boolean hasSpare(long bytes) {
     return requestBytes.usedBytes() <= requestBytes.capacity() / 2
         && pool.shortLivedBytes() + bytes <= pressureBytes() / 2;
   }

@@ -1,4 +1,4 @@
-package io.tidemark.server.transport;
+package io.tidemark.server.transport.http2;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -15,7 +15,6 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
-import io.netty.util.AsciiString;
 import io.tidemark.server.transport.limits.ConnectionLimiter;
 import java.util.function.Consumer;
 
@@ -27,56 +26,35 @@ import java.util.function.Consumer;
  * <p>Confined to the connection's event loop.
  */
 final class Http2StreamRouter extends Http2FrameListenerDecorator {
-  private static final AsciiString GRPC_CONTENT_TYPE = AsciiString.cached("application/grpc");
-
   private final Http2ConnectionHandler http2;
   private final ListenerMode mode;
   private final Consumer<Channel> httpInitializer;
   private final Http2Connection.PropertyKey channelKey;
 
-  private Http2StreamRouter(
+  /**
+   * Creates the router of a connection that has no streams yet.
+   *
+   * @param httpInitializer adds the handlers to the channel of an HTTP request
+   */
+  Http2StreamRouter(
       Http2ConnectionHandler http2, ListenerMode mode, Consumer<Channel> httpInitializer) {
     super(http2.decoder().frameListener());
     this.http2 = http2;
     this.mode = mode;
     this.httpInitializer = httpInitializer;
     this.channelKey = http2.connection().newKey();
-  }
-
-  /**
-   * Installs the router. Must be called before the connection has any streams.
-   *
-   * @param httpInitializer adds the handlers to the channel of an HTTP request
-   */
-  static Http2StreamRouter install(
-      Http2ConnectionHandler http2, ListenerMode mode, Consumer<Channel> httpInitializer) {
-    Http2StreamRouter router = new Http2StreamRouter(http2, mode, httpInitializer);
-    http2.decoder().frameListener(router);
     http2
         .connection()
         .addListener(
             new Http2ConnectionAdapter() {
               @Override
               public void onStreamClosed(Http2Stream stream) {
-                HttpStreamChannel channel = stream.removeProperty(router.channelKey);
+                HttpStreamChannel channel = stream.removeProperty(channelKey);
                 if (channel != null) {
                   var unused = channel.close();
                 }
               }
             });
-    return router;
-  }
-
-  /**
-   * Returns whether a request is routed to gRPC. Uses the case-sensitive rule of etcd's TLS
-   * listener; gRPC then rejects content type suffixes that do not start with {@code +} or {@code
-   * ;}.
-   */
-  boolean isGrpc(Http2Headers headers) {
-    CharSequence contentType = headers.get(HttpHeaderNames.CONTENT_TYPE);
-    return mode != ListenerMode.HTTP
-        && contentType != null
-        && AsciiString.contains(contentType, GRPC_CONTENT_TYPE);
   }
 
   /** Only this overload is overridden, because Netty's decoder calls it for every HEADERS frame. */
@@ -98,7 +76,7 @@ final class Http2StreamRouter extends Http2FrameListenerDecorator {
     } else if (headers.method() == null) {
       throw Http2Exception.streamError(
           streamId, Http2Error.PROTOCOL_ERROR, "missing :method, or trailers in a gRPC request");
-    } else if (!isGrpc(headers)) {
+    } else if (!mode.isGrpc(headers)) {
       startHttpRequest(ctx, stream, headers, endOfStream);
     } else if (ConnectionLimiter.isOverflow(ctx.channel())) {
       ConnectionLimiter.closeNow(ctx.channel());
@@ -114,7 +92,7 @@ final class Http2StreamRouter extends Http2FrameListenerDecorator {
       Http2Headers rejection =
           new DefaultHttp2Headers()
               .status("415")
-              .add(HttpHeaderNames.CONTENT_TYPE, GRPC_CONTENT_TYPE)
+              .add(HttpHeaderNames.CONTENT_TYPE, ListenerMode.GRPC_CONTENT_TYPE)
               .add("grpc-status", "3")
               .add("grpc-message", "invalid gRPC request content-type: use application/grpc");
       var unused =

@@ -1,4 +1,4 @@
-package io.tidemark.server.transport.limits;
+package io.tidemark.server.rpc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.common.flow.ClientAccount;

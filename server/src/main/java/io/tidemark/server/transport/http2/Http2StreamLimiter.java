@@ -1,4 +1,4 @@
-package io.tidemark.server.transport;
+package io.tidemark.server.transport.http2;
 
 import io.grpc.Attributes;
 import io.grpc.Status;
@@ -17,12 +17,14 @@ import io.netty.util.AsciiString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Limit;
+import io.tidemark.server.rpc.Budget;
 import io.tidemark.server.rpc.RpcStatus;
-import io.tidemark.server.transport.limits.Budget;
+import io.tidemark.server.transport.limits.CallKind;
+import io.tidemark.server.transport.limits.ClientConnection;
+import io.tidemark.server.transport.limits.TransportLimits;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,30 +47,32 @@ final class Http2StreamLimiter extends Http2FrameListenerDecorator {
   private final Http2Backpressure backpressure;
   private final ClientConnection connection;
   private final Attributes attributes;
-  private final Predicate<Http2Headers> isGrpc;
+  private final ListenerMode mode;
   private final Http2Connection.PropertyKey callKey;
 
   /** An admitted stream. */
   record Call(Flow flow, CharSequence path, boolean longLived, Budget.Permit permit) {}
 
   /**
-   * Installs a limiter. The connection must have no streams yet.
+   * Creates the limiter of a connection that has no streams yet.
    *
    * @param attributes the attributes of the connection's gRPC calls
    * @param callKey the key of the stream property in which this limiter stores the {@link Call}
-   * @param isGrpc decides whether a request is a gRPC call or an HTTP request
    */
-  static void install(
+  Http2StreamLimiter(
       Http2ConnectionHandler http2,
       Http2Backpressure backpressure,
       ClientConnection connection,
       Attributes attributes,
       Http2Connection.PropertyKey callKey,
-      Predicate<Http2Headers> isGrpc) {
-    http2
-        .decoder()
-        .frameListener(
-            new Http2StreamLimiter(http2, backpressure, connection, attributes, callKey, isGrpc));
+      ListenerMode mode) {
+    super(http2.decoder().frameListener());
+    this.http2 = http2;
+    this.backpressure = backpressure;
+    this.connection = connection;
+    this.attributes = attributes;
+    this.callKey = callKey;
+    this.mode = mode;
     http2
         .connection()
         .addListener(
@@ -82,22 +86,6 @@ final class Http2StreamLimiter extends Http2FrameListenerDecorator {
                 }
               }
             });
-  }
-
-  private Http2StreamLimiter(
-      Http2ConnectionHandler http2,
-      Http2Backpressure backpressure,
-      ClientConnection connection,
-      Attributes attributes,
-      Http2Connection.PropertyKey callKey,
-      Predicate<Http2Headers> isGrpc) {
-    super(http2.decoder().frameListener());
-    this.http2 = http2;
-    this.backpressure = backpressure;
-    this.connection = connection;
-    this.attributes = attributes;
-    this.callKey = callKey;
-    this.isGrpc = isGrpc;
   }
 
   /** Only this overload is overridden, because Netty's decoder calls it for every HEADERS frame. */
@@ -147,7 +135,7 @@ final class Http2StreamLimiter extends Http2FrameListenerDecorator {
       }
       return admitted;
     }
-    boolean grpc = isGrpc.test(headers);
+    boolean grpc = mode.isGrpc(headers);
     // Netty's headers for gRPC accept only AsciiString names.
     Function<String, @Nullable CharSequence> header = name -> headers.get(AsciiString.of(name));
     Flow flow = grpc ? connection.classify(header, attributes) : connection.classifyHttp(header);
@@ -166,16 +154,8 @@ final class Http2StreamLimiter extends Http2FrameListenerDecorator {
   }
 
   private void rejectStream(ChannelHandlerContext ctx, int streamId, boolean grpc) {
-    var written =
-        http2
-            .encoder()
-            .writeHeaders(
-                ctx,
-                streamId,
-                grpc ? grpcRejectionHeaders() : httpRejectionHeaders(),
-                0,
-                true,
-                ctx.newPromise());
+    Http2Headers status = grpc ? grpcRejectionHeaders() : new DefaultHttp2Headers().status("429");
+    var written = http2.encoder().writeHeaders(ctx, streamId, status, 0, true, ctx.newPromise());
     reset(ctx, streamId, Http2Error.NO_ERROR);
   }
 
@@ -209,10 +189,6 @@ final class Http2StreamLimiter extends Http2FrameListenerDecorator {
     return new DefaultHttp2Headers()
         .addInt("grpc-status", status.getCode().value())
         .add("grpc-message", status.getDescription());
-  }
-
-  private static Http2Headers httpRejectionHeaders() {
-    return new DefaultHttp2Headers().status("429");
   }
 
   private static long headerBytes(Http2Headers headers) {

@@ -1,4 +1,4 @@
-package io.tidemark.server.transport;
+package io.tidemark.server.transport.limits;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Attributes;
@@ -11,35 +11,32 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.EventLoop;
-import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
+import io.tidemark.common.concurrent.OnDemandTimer;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.ClientOptions;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Limit;
 import io.tidemark.common.flow.Priority;
+import io.tidemark.server.rpc.Budget;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.MethodRegistry;
-import io.tidemark.server.transport.limits.Budget;
-import io.tidemark.server.transport.limits.ConnectionLimiter;
-import io.tidemark.server.transport.limits.HeaderTable;
-import io.tidemark.server.transport.limits.RequestLimiter;
-import io.tidemark.server.transport.limits.ResponseLimiter;
-import io.tidemark.server.transport.limits.SendProgressTracker;
-import io.tidemark.server.transport.limits.StallDetector;
+import io.tidemark.server.rpc.RequestLimiter;
+import io.tidemark.server.rpc.ResponseLimiter;
+import io.tidemark.server.rpc.StallDetector;
 import java.security.cert.Certificate;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The accounts of one connection in the {@linkplain TransportLimiters budgets}. As the first
@@ -48,13 +45,12 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Confined to the connection's event loop.
  */
-final class ClientConnection extends ChannelDuplexHandler {
-  private static final Logger LOG = LoggerFactory.getLogger(ClientConnection.class);
+public final class ClientConnection extends ChannelDuplexHandler {
   private static final AttributeKey<ClientConnection> KEY =
       AttributeKey.valueOf(ClientConnection.class, "KEY");
 
   /** The measured heap of a connection, with the header table of a client that makes few calls. */
-  static final int HEAP_BYTES = 11_776;
+  public static final int HEAP_BYTES = 11_776;
 
   private static final int INCLUDED_TABLE_BYTES = 1536;
 
@@ -87,15 +83,19 @@ final class ClientConnection extends ChannelDuplexHandler {
   private final Budget.Account responses;
   private final Budget.Account watchResponses;
   private final StallDetector stallDetector;
-  private @Nullable SendProgressTracker progressTracker;
-  private @Nullable Http2ConnectionHandler http2;
+  private final OnDemandTimer unwrittenRecheck;
+  private @Nullable Http2 http2;
   private boolean anonymous;
   private int peakStreams;
   private long decoderBytes;
   private long unwrittenBytes;
-  private boolean recheckScheduled;
   private long readBytes;
   private long submittedBytes;
+
+  private record Http2(
+      Http2Connection connection,
+      LongSupplier tableBytes,
+      BiFunction<Channel, Metadata, LongSupplier> sendProgress) {}
 
   private ClientConnection(
       Channel channel, TransportLimiters limiters, MethodRegistry methodRegistry) {
@@ -115,20 +115,20 @@ final class ClientConnection extends ChannelDuplexHandler {
     this.responses = limiters.responseBytes().newAccount(eventLoop);
     this.watchResponses = limiters.watchResponseBytes().newAccount(eventLoop);
     this.stallDetector = new StallDetector(eventLoop, this::closeStalled);
+    this.unwrittenRecheck =
+        new OnDemandTimer(eventLoop, Duration.ofSeconds(1), this::chargeUnwritten);
   }
 
   /** Adds the handler to a new connection. */
-  static void install(Channel channel, TransportLimiters limiters, MethodRegistry methodRegistry) {
+  public static void install(
+      Channel channel, TransportLimiters limiters, MethodRegistry methodRegistry) {
     ClientConnection connection = new ClientConnection(channel, limiters, methodRegistry);
     channel.attr(KEY).set(connection);
     channel.config().setRecvByteBufAllocator(new LimitedRecvAllocator(connection::maxReadBytes));
     channel.pipeline().addFirst(connection);
     connection.charge(HEAP_BYTES);
     if (connection.anonymous) {
-      if (!limiters.anonymousConnections().hasRoom()) {
-        var unused = connection.evictAnonymous();
-      }
-      limiters.anonymousConnections().add(channel);
+      limiters.anonymousConnections().add(channel, methodRegistry.clients().anonymous());
     }
     var unused =
         channel
@@ -141,7 +141,7 @@ final class ClientConnection extends ChannelDuplexHandler {
   }
 
   /** Returns the heap that a number of header fields take, besides their names and values. */
-  static int fieldOverheadBytes(int fields) {
+  public static int fieldOverheadBytes(int fields) {
     return Math.max(0, fields - USUAL_FIELDS) * FIELD_OVERHEAD_BYTES;
   }
 
@@ -157,7 +157,7 @@ final class ClientConnection extends ChannelDuplexHandler {
    * Charges heap that the connection already takes, or releases it if negative. Without room for
    * it, the oldest connections without a user are closed, or else this one if it has grown.
    */
-  void charge(long bytes) {
+  public void charge(long bytes) {
     if (!channel.isOpen() || ownBytes.tryResize(ownBytes.bytes() + bytes)) {
       return;
     }
@@ -165,9 +165,7 @@ final class ClientConnection extends ChannelDuplexHandler {
 
     ownBytes.hold(ownBytes.bytes() + bytes);
     if (anonymous && !anonymousIsWithinShare()) {
-      for (long freed = 0; freed < bytes; freed += HEAP_BYTES) {
-        var unused = evictAnonymous();
-      }
+      limiters.anonymousConnections().evict((bytes + HEAP_BYTES - 1) / HEAP_BYTES);
     } else if (grown && isOverdrawn()) {
       client.recordRejection(Limit.CLIENT_MEMORY);
       channel.eventLoop().execute(() -> ConnectionLimiter.closeNow(channel));
@@ -178,25 +176,13 @@ final class ClientConnection extends ChannelDuplexHandler {
     return limiters.pool().bytesForConnections() < -limiters.pool().capacity() / 32;
   }
 
-  private ClientAccount anonymousClient() {
-    return classifyHttp(name -> null).client();
-  }
-
   private boolean anonymousIsWithinShare() {
-    return Priority.LOW.isWithinShare(
-        anonymousClient().get(Usage.LONG_LIVED_BYTES), limiters.pool().bytesForConnections());
-  }
-
-  private boolean evictAnonymous() {
-    boolean evicted = limiters.anonymousConnections().evictOldest();
-    if (evicted) {
-      anonymousClient().recordRejection(Limit.CLIENT_MEMORY);
-    }
-    return evicted;
+    long held = classifyHttp(name -> null).client().get(Usage.LONG_LIVED_BYTES);
+    return Priority.LOW.isWithinShare(held, limiters.pool().bytesForConnections());
   }
 
   /** Charges the tables and buffers of the connection's decoder, which never shrink. */
-  void onDecoderBytes(long bytes) {
+  public void onDecoderBytes(long bytes) {
     if (bytes > decoderBytes) {
       charge(bytes - decoderBytes);
       decoderBytes = bytes;
@@ -204,7 +190,7 @@ final class ClientConnection extends ChannelDuplexHandler {
   }
 
   /** Charges the TLS session. A parsed certificate takes about four times its encoded size. */
-  void useTls(SslHandler ssl) {
+  public void useTls(SslHandler ssl) {
     charge(2 * TLS_BYTES); // its handshake takes as much again
 
     var unused =
@@ -224,17 +210,22 @@ final class ClientConnection extends ChannelDuplexHandler {
   }
 
   /** Returns the handler of a connection, or of the parent connection of an HTTP/2 stream. */
-  static ClientConnection of(Channel channel) {
-    return (channel instanceof HttpStreamChannel ? channel.parent() : channel).attr(KEY).get();
+  public static ClientConnection of(Channel channel) {
+    return (channel.hasAttr(KEY) ? channel : channel.parent()).attr(KEY).get();
   }
 
   /**
-   * Starts measuring how fast the client reads each stream's responses. Must be called before the
-   * connection has any streams.
+   * Switches to HTTP/2. Must be called before the connection has any streams.
+   *
+   * @param tableBytes the heap of the header table that the client has filled
+   * @param sendProgress returns, for the channel and the metadata of a call, a byte count that
+   *     grows while the client reads its responses
    */
-  void useHttp2(Http2ConnectionHandler http2) {
-    this.http2 = http2;
-    progressTracker = SendProgressTracker.install(http2, this::writtenBytes, this::hasUnwritten);
+  public void useHttp2(
+      Http2Connection connection,
+      LongSupplier tableBytes,
+      BiFunction<Channel, Metadata, LongSupplier> sendProgress) {
+    http2 = new Http2(connection, tableBytes, sendProgress);
   }
 
   /**
@@ -243,7 +234,7 @@ final class ClientConnection extends ChannelDuplexHandler {
    *
    * @param callChannel this connection's channel, or that of one of its HTTP/2 streams
    */
-  Attributes.Builder callAttributes(Channel callChannel) {
+  public Attributes.Builder callAttributes(Channel callChannel) {
     return Attributes.newBuilder()
         .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, callChannel.localAddress())
         .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, callChannel.remoteAddress())
@@ -268,7 +259,7 @@ final class ClientConnection extends ChannelDuplexHandler {
    *
    * @param header returns the value of a header, given its lower-case name, or null
    */
-  Flow classify(Function<String, @Nullable CharSequence> header, Attributes attributes) {
+  public Flow classify(Function<String, @Nullable CharSequence> header, Attributes attributes) {
     Metadata metadata = new Metadata();
     for (Metadata.Key<String> key : CLASSIFYING_HEADERS) {
       CharSequence value = header.apply(key.name());
@@ -291,7 +282,7 @@ final class ClientConnection extends ChannelDuplexHandler {
   }
 
   /** Like {@link #classify}, for an HTTP request, whose metadata has the gateway's prefix. */
-  Flow classifyHttp(Function<String, @Nullable CharSequence> header) {
+  public Flow classifyHttp(Function<String, @Nullable CharSequence> header) {
     return classify(
         name -> header.apply(name.equals("authorization") ? name : "grpc-metadata-" + name),
         Attributes.newBuilder().set(CallAttributes.ACCOUNT, client).build());
@@ -301,19 +292,20 @@ final class ClientConnection extends ChannelDuplexHandler {
    * Returns whether a call has a token that this member does not accept. Such a call is essential
    * too, because its error makes the client log in again.
    */
-  boolean hasInvalidToken(Flow flow, Function<String, @Nullable CharSequence> header) {
+  public boolean hasInvalidToken(Flow flow, Function<String, @Nullable CharSequence> header) {
     return methodRegistry.clients().isAnonymous(flow.client())
         && (header.apply("token") != null || header.apply("authorization") != null);
   }
 
   /** Returns whether the gRPC method at a path takes a stream of requests. */
-  boolean isClientStreaming(CharSequence path) {
+  public boolean isClientStreaming(CharSequence path) {
     var method = methodRegistry.find(path.toString().substring(Math.min(1, path.length())));
     return method != null && !method.getMethodDescriptor().getType().clientSendsOneMessage();
   }
 
   /** Charges a new call to the pool. Returns null, and logs that, if the call must be rejected. */
-  Budget.@Nullable Permit tryOpenCall(Flow flow, boolean longLived, boolean essential, long bytes) {
+  public Budget.@Nullable Permit tryOpenCall(
+      Flow flow, boolean longLived, boolean essential, long bytes) {
     Budget.Account account = longLived ? streams : calls;
     Budget.Permit permit = essential ? account.newEssentialPermit(flow) : account.newPermit(flow);
     if (bytes == 0 || permit.tryAdd(bytes)) {
@@ -323,8 +315,8 @@ final class ClientConnection extends ChannelDuplexHandler {
     if (essential
         && bytes <= Budget.MAX_ESSENTIAL_BYTES
         && account.bytes() == 0
-        && (ConnectionLimiter.isOverflow(channel) || evictAnonymous())) {
-      var unused = evictAnonymous();
+        && (ConnectionLimiter.isOverflow(channel) || limiters.anonymousConnections().evict(1))) {
+      limiters.anonymousConnections().evict(1);
       permit.hold(bytes);
       return permit;
     }
@@ -337,11 +329,11 @@ final class ClientConnection extends ChannelDuplexHandler {
     return (longLived ? streams : calls).newPermit(flow);
   }
 
-  long shortCallBytes() {
+  public long shortCallBytes() {
     return calls.bytes();
   }
 
-  Budget.Permit newInboundPermit(Flow flow) {
+  public Budget.Permit newInboundPermit(Flow flow) {
     return inbound.newPermit(flow);
   }
 
@@ -356,15 +348,14 @@ final class ClientConnection extends ChannelDuplexHandler {
       return 16;
     }
     // HTTP/1.1 has no flow control, so the size of a read takes the place of the window.
-
     int bytes = http2 == null && admitted.bytes() == 0 ? httpWindow() : Integer.MAX_VALUE;
     return anonymous ? Math.min(bytes, limiters.anonymousConnections().maxReadBytes()) : bytes;
   }
 
   /** Returns the size above which the body of a new HTTP request needs admission. */
-  int httpWindow() {
+  public int httpWindow() {
     return limiters.isUnderPressure()
-        ? Http2Backpressure.SMALL_WINDOW_BYTES
+        ? RequestAdmission.SMALL_WINDOW_BYTES
         : RequestAdmission.WINDOW_BYTES;
   }
 
@@ -388,12 +379,16 @@ final class ClientConnection extends ChannelDuplexHandler {
   }
 
   /** Returns whether calls are handled, and not held back until the member has started. */
-  boolean isReady() {
+  public boolean isReady() {
     return methodRegistry.readiness().isOpen();
   }
 
+  public TransportLimiters limiters() {
+    return limiters;
+  }
+
   /** Returns the socket channel. */
-  Channel channel() {
+  public Channel channel() {
     return channel;
   }
 
@@ -406,7 +401,7 @@ final class ClientConnection extends ChannelDuplexHandler {
     if (http2 != null) {
       peakStreams = Math.max(peakStreams, http2.connection().numActiveStreams());
       onDecoderBytes(
-          HeaderTable.heapBytes(http2)
+          http2.tableBytes().getAsLong()
               - INCLUDED_TABLE_BYTES
               + (long) peakStreams * STREAM_SLOT_BYTES);
     }
@@ -434,14 +429,8 @@ final class ClientConnection extends ChannelDuplexHandler {
       charge(bytes - unwrittenBytes);
       unwrittenBytes = bytes;
     }
-    if (bytes > 0 && !recheckScheduled) {
-      recheckScheduled = true;
-      Runnable recheck =
-          () -> {
-            recheckScheduled = false;
-            chargeUnwritten();
-          };
-      var unused = channel.eventLoop().schedule(recheck, 1, TimeUnit.SECONDS);
+    if (bytes > 0) {
+      unwrittenRecheck.arm();
     }
   }
 
@@ -454,35 +443,30 @@ final class ClientConnection extends ChannelDuplexHandler {
   }
 
   private LongSupplier sendProgress(Channel callChannel, Metadata headers) {
-    if (progressTracker == null) {
+    if (http2 == null) {
       return () -> hasUnwritten() ? writtenBytes() : StallDetector.NOTHING_TO_TRANSFER;
     }
-    return callChannel instanceof HttpStreamChannel stream
-        ? progressTracker.forStream(stream.streamId())
-        : progressTracker.forCall(headers);
+    return http2.sendProgress().apply(callChannel, headers);
   }
 
   /**
    * Returns the number of bytes written to the socket. Approximate, because it subtracts Netty's
    * count of queued bytes, which includes a small overhead per buffer.
    */
-  private long writtenBytes() {
+  public long writtenBytes() {
     ChannelOutboundBuffer pending = channel.unsafe().outboundBuffer();
     return pending == null
         ? submittedBytes
         : submittedBytes - pending.totalPendingWriteBytes() + pending.currentProgress();
   }
 
-  private boolean hasUnwritten() {
+  public boolean hasUnwritten() {
     ChannelOutboundBuffer pending = channel.unsafe().outboundBuffer();
     return pending != null && !pending.isEmpty();
   }
 
   private void closeStalled() {
     client.recordRejection(Limit.STALLED_CLIENT);
-    LOG.atWarn()
-        .addKeyValue("remote-addr", channel.remoteAddress())
-        .log("closing the connection of a stalled client");
     ConnectionLimiter.closeNow(channel);
   }
 }

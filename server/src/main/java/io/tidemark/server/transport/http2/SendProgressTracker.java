@@ -1,6 +1,7 @@
-package io.tidemark.server.transport.limits;
+package io.tidemark.server.transport.http2;
 
 import io.grpc.Metadata;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
@@ -9,8 +10,9 @@ import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.AsciiString;
+import io.tidemark.server.rpc.StallDetector;
+import io.tidemark.server.transport.limits.ClientConnection;
 import java.util.Objects;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -21,7 +23,7 @@ import java.util.function.LongSupplier;
  *
  * <p>Confined to the connection's event loop, but progress counters may be created on any thread.
  */
-public final class SendProgressTracker extends Http2FrameListenerDecorator {
+final class SendProgressTracker extends Http2FrameListenerDecorator {
   /**
    * Added to the headers of each gRPC call, because grpc-java does not expose a call's stream ID.
    */
@@ -31,49 +33,33 @@ public final class SendProgressTracker extends Http2FrameListenerDecorator {
       Metadata.Key.of(STREAM_HEADER.toString(), Metadata.ASCII_STRING_MARSHALLER);
 
   private final Http2ConnectionHandler http2;
-  private final LongSupplier writtenBytes;
-  private final BooleanSupplier hasUnwritten;
+  private final ClientConnection connection;
 
   /** Key of the stream property that sums the WINDOW_UPDATE increments received for the stream. */
   private final Http2Connection.PropertyKey creditKey;
 
-  private SendProgressTracker(
-      Http2ConnectionHandler http2, LongSupplier writtenBytes, BooleanSupplier hasUnwritten) {
+  SendProgressTracker(Http2ConnectionHandler http2, ClientConnection connection) {
     super(http2.decoder().frameListener());
     this.http2 = http2;
-    this.writtenBytes = writtenBytes;
-    this.hasUnwritten = hasUnwritten;
+    this.connection = connection;
     this.creditKey = http2.connection().newKey();
   }
 
-  /**
-   * Installs the tracker. Must be called before the connection has any streams.
-   *
-   * @param writtenBytes supplies the bytes written to the connection's socket
-   * @param hasUnwritten whether bytes are waiting for the socket
-   */
-  public static SendProgressTracker install(
-      Http2ConnectionHandler http2, LongSupplier writtenBytes, BooleanSupplier hasUnwritten) {
-    SendProgressTracker progress = new SendProgressTracker(http2, writtenBytes, hasUnwritten);
-    http2.decoder().frameListener(progress);
-    return progress;
-  }
-
-  /** Returns a byte count that grows while the client reads a gRPC call's responses. */
-  public LongSupplier forCall(Metadata headers) {
-    return forStream(streamId(headers));
+  /** Returns a byte count that grows while the client reads the responses of a call. */
+  LongSupplier forCall(Channel callChannel, Metadata headers) {
+    return forStream(
+        callChannel instanceof HttpStreamChannel http ? http.streamId() : streamId(headers));
   }
 
   /**
    * Returns the ID of a gRPC call's HTTP/2 stream, from a header that this tracker appends to each
    * request. The last value wins, so clients cannot forge it.
    */
-  public static int streamId(Metadata headers) {
+  static int streamId(Metadata headers) {
     return Integer.parseInt(Objects.requireNonNull(headers.get(STREAM_ID)));
   }
 
-  /** Returns a byte count that grows while the client reads the stream's responses. */
-  public LongSupplier forStream(int streamId) {
+  private LongSupplier forStream(int streamId) {
     return new LongSupplier() {
       private long advanced;
       private long lastCredit;
@@ -85,12 +71,12 @@ public final class SendProgressTracker extends Http2FrameListenerDecorator {
         boolean blocked =
             stream != null && http2.encoder().flowController().windowSize(stream) <= 0;
         long granted = stream == null ? lastCredit : credit(stream);
-        long written = writtenBytes.getAsLong();
+        long written = connection.writtenBytes();
         advanced += blocked ? granted - lastCredit : written - lastWritten;
         lastCredit = granted;
         lastWritten = written;
         boolean hasUnsent =
-            hasUnwritten.getAsBoolean()
+            connection.hasUnwritten()
                 || (stream != null && http2.encoder().flowController().hasFlowControlled(stream));
         return hasUnsent ? advanced : StallDetector.NOTHING_TO_TRANSFER;
       }

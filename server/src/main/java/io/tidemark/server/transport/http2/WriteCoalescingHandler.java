@@ -1,9 +1,11 @@
-package io.tidemark.server.transport;
+package io.tidemark.server.transport.http2;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
+import io.netty.util.concurrent.PromiseNotifier;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -80,20 +82,10 @@ final class WriteCoalescingHandler extends ChannelOutboundHandlerAdapter {
     if (buffer == null) {
       return;
     }
-    List<ChannelPromise> pending = List.copyOf(promises);
+    var notifier =
+        new PromiseNotifier<Void, ChannelFuture>(false, promises.toArray(ChannelPromise[]::new));
     coalesced = null;
     promises.clear();
-    var unused =
-        ctx.write(buffer)
-            .addListener(
-                written -> {
-                  for (ChannelPromise promise : pending) {
-                    if (written.isSuccess()) {
-                      promise.trySuccess();
-                    } else {
-                      promise.tryFailure(written.cause());
-                    }
-                  }
-                });
+    var unused = ctx.write(buffer).addListener(notifier);
   }
 }

@@ -1,4 +1,4 @@
-package io.tidemark.server.transport.limits;
+package io.tidemark.server.transport.http2;
 
 import io.netty.handler.codec.http2.DefaultHttp2ConnectionDecoder;
 import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * heap as the rest of its connection, and most clients never fill it. Netty has no public accessor,
  * so this class uses reflection, and assumes a full table if that fails.
  */
-public final class HeaderTable {
+final class HeaderTable {
   /** The objects of an entry, beyond the 32 bytes that the table's size includes. */
   private static final int ENTRY_BYTES = 72;
 
@@ -47,7 +47,7 @@ public final class HeaderTable {
   }
 
   /** Returns the heap of a connection's table. Must be called on its event loop. */
-  public static long heapBytes(Http2ConnectionHandler http2) {
+  static long heapBytes(Http2ConnectionHandler http2) {
     if (ACCESSORS == null) {
       return FULL_BYTES;
     }

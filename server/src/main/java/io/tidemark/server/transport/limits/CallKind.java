@@ -1,4 +1,4 @@
-package io.tidemark.server.transport;
+package io.tidemark.server.transport.limits;
 
 import java.util.regex.Pattern;
 
@@ -10,15 +10,15 @@ import java.util.regex.Pattern;
  * @param essential whether it is a health probe, a login or a lease keep-alive. A member that fails
  *     these is restarted, locks its operators out, or lets the leases of live clients expire.
  */
-record CallKind(int heapBytes, boolean longLived, boolean essential) {
+public record CallKind(int heapBytes, boolean longLived, boolean essential) {
   /** The heap of an HTTP request, with the gateway's call. */
-  static final int HTTP_HEAP_BYTES = 8 * 1024;
+  public static final int HTTP_HEAP_BYTES = 8 * 1024;
 
   /** Includes the work that the call queues, and a small request or response. */
-  static final CallKind SHORT = new CallKind(4096, false, false);
+  public static final CallKind SHORT = new CallKind(4096, false, false);
 
   static final CallKind ESSENTIAL = new CallKind(SHORT.heapBytes, false, true);
-  static final CallKind WATCH = new CallKind(2560, true, false);
+  public static final CallKind WATCH = new CallKind(2560, true, false);
   static final CallKind KEEP_ALIVE = new CallKind(2048, true, true);
 
   /** Includes the watch stream on which a lock or an election waits. */
@@ -28,7 +28,7 @@ record CallKind(int heapBytes, boolean longLived, boolean essential) {
   private static final Pattern PROBE = Pattern.compile("/(livez|readyz|health)(/.*)?");
 
   /** Returns the kind for the target of a request, which may have a query. */
-  static CallKind of(String target) {
+  public static CallKind of(String target) {
     if (target.startsWith("/etcdserverpb.KV/")) {
       return target.endsWith("/RangeStream") ? BLOCKING : SHORT;
     }

@@ -1,4 +1,4 @@
-package io.tidemark.server.transport;
+package io.tidemark.server.transport.http2;
 
 import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
@@ -7,6 +7,7 @@ import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MessagePartWriter;
+import io.tidemark.server.transport.limits.RequestAdmission;
 import java.nio.ByteBuffer;
 import java.util.List;
 
@@ -16,7 +17,7 @@ record Http2PartWriter(ChannelHandlerContext ctx, Http2ConnectionHandler http2, 
   @Override
   public ByteString prefix(int size) {
     return ByteString.copyFrom(
-        putPrefix(ByteBuffer.allocate(GrpcFlowControl.PREFIX_BYTES), size).flip());
+        putPrefix(ByteBuffer.allocate(RequestAdmission.PREFIX_BYTES), size).flip());
   }
 
   /** gRPC over HTTP/2, "Length-Prefixed-Message": the compression flag, and the length. */
@@ -26,15 +27,16 @@ record Http2PartWriter(ChannelHandlerContext ctx, Http2ConnectionHandler http2, 
 
   @Override
   public void write(ByteString part, Runnable onWritten) {
-    writeLater(
-        ctx.alloc().ioBuffer(part.size()).writeBytes(StreamingBodySink.wrap(part)), onWritten);
+    ByteBuf data = ctx.alloc().ioBuffer(part.size());
+    part.asReadOnlyByteBufferList().forEach(data::writeBytes);
+    writeLater(data, onWritten);
   }
 
   @Override
   public void writeMessages(List<CompositeMessage> messages, Runnable onWritten) {
     int size = 0;
     for (CompositeMessage message : messages) {
-      size = Math.addExact(size, GrpcFlowControl.PREFIX_BYTES + message.size());
+      size = Math.addExact(size, RequestAdmission.PREFIX_BYTES + message.size());
     }
     ByteBuf data = ctx.alloc().ioBuffer(size).writerIndex(size);
     ByteBuffer target = data.nioBuffer();

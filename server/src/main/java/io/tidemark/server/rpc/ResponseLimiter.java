@@ -1,4 +1,4 @@
-package io.tidemark.server.transport.limits;
+package io.tidemark.server.rpc;
 
 import io.grpc.Metadata;
 import io.tidemark.common.flow.ClientAccount.Usage;
