@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 
@@ -24,19 +25,39 @@ import java.util.OptionalInt;
 record Build(Path root, String version, OptionalInt simulatedLevel) {
   private static final Duration TIMEOUT = Duration.ofMinutes(15);
 
+  /** A line of the file {@code RELEASES}. */
+  record Release(String version, int maxLevel, String commit) {}
+
   /** Returns the build under test. */
   static Build current() {
     return of(Product.repositoryRoot());
   }
 
-  /** Returns the build of release 0.1.0, like {@link #ofRevision}. */
-  static Build firstRelease() throws IOException {
-    String release =
-        Files.readAllLines(Product.repositoryRoot().resolve("RELEASES")).stream()
-            .filter(line -> line.startsWith("0.1.0 "))
+  /** Returns the build of a version in the file {@code RELEASES}, like {@link #ofRevision}. */
+  static Build release(String version) throws IOException {
+    return ofRevision(
+        releases().stream()
+            .filter(release -> release.version().equals(version))
             .findFirst()
-            .orElseThrow();
-    return ofRevision(release.substring(release.lastIndexOf(' ') + 1));
+            .orElseThrow(() -> new AssertionError("RELEASES does not list " + version))
+            .commit());
+  }
+
+  /** Returns the last release that is not the build under test. */
+  static Release previousRelease() throws IOException {
+    String current = current().version();
+    return releases().stream()
+        .filter(release -> !release.version().equals(current))
+        .reduce((earlier, later) -> later)
+        .orElseThrow(() -> new AssertionError("RELEASES lists no earlier release"));
+  }
+
+  private static List<Release> releases() throws IOException {
+    return Files.readAllLines(Product.repositoryRoot().resolve("RELEASES")).stream()
+        .filter(line -> !line.isBlank() && !line.startsWith("#"))
+        .map(line -> line.split(" ", -1))
+        .map(fields -> new Release(fields[0], Integer.parseInt(fields[1]), fields[2]))
+        .toList();
   }
 
   /** Exports a Git revision and builds it, unless an earlier run has done so. Blocks. */

@@ -82,15 +82,23 @@ class RollingUpgradeIT {
   private int leader;
   private long term;
 
-  /** Passes through every level: this build stands for both the first release and the next. */
+  /** This build stands for both release 0.2.0 and the next release. */
   @Tag("operations")
   @Test
   void upgradesToASimulatedRelease() throws Exception {
+    startCluster(Build.current().upTo(FeatureLevel.LEVEL_2));
+    upgrade(1, Duration.ofMillis(80));
+  }
+
+  /** Release 0.2.0 can still be held at level 1. The stores then also change their format. */
+  @Tag("long")
+  @Test
+  void upgradesFromTheFirstLevel() throws Exception {
     startCluster(Build.current().upTo(FeatureLevel.LEVEL_1));
     upgrade(1, Duration.ofMillis(80));
   }
 
-  /** {@code -Dit.previous=REVISION} replaces the last release in the file {@code RELEASES}. */
+  /** {@code -Dit.previous=REVISION} replaces the previous release in the file {@code RELEASES}. */
   @Tag("long")
   @Test
   @Timeout(value = 30, unit = TimeUnit.MINUTES)
@@ -101,14 +109,10 @@ class RollingUpgradeIT {
     if (revision != null) {
       startCluster(Build.ofRevision(revision));
     } else {
-      String release =
-          Files.readAllLines(Product.repositoryRoot().resolve("RELEASES")).stream()
-              .filter(line -> !line.isBlank() && !line.startsWith("#"))
-              .reduce((earlier, later) -> later)
-              .orElseThrow(() -> new AssertionError("RELEASES lists no release"));
-      String commit = release.substring(release.lastIndexOf(' ') + 1);
-      startCluster(Build.ofRevision(commit));
-      assertEquals(release, oldBuild.version() + " " + oldLevel.number() + " " + commit);
+      Build.Release release = Build.previousRelease();
+      startCluster(Build.ofRevision(release.commit()));
+      assertEquals(release.version(), oldBuild.version());
+      assertEquals(release.maxLevel(), oldLevel.number());
     }
     upgrade(seed, Duration.ofMillis(25));
   }
@@ -251,8 +255,7 @@ class RollingUpgradeIT {
     putLargeValue();
     load.awaitWrites();
     cluster.member(member).terminate();
-    int exitCode = builds.get(member).version().equals("0.1.0") ? 128 + 15 : 0;
-    assertEquals(exitCode, cluster.member(member).awaitExit(TimeoutScale.scale(TIMEOUT)));
+    assertEquals(0, cluster.member(member).awaitExit(TimeoutScale.scale(TIMEOUT)));
   }
 
   private void start(int member, Build build) {
@@ -497,7 +500,7 @@ class RollingUpgradeIT {
         });
   }
 
-  /** Uses tidemarkctl on a machine that has only etcdctl 3.4, which has no downgrade command. */
+  /** Uses tidemarkctl on a machine without etcd 3.7. */
   private Result etcdctl(String... arguments) {
     String[] flags = {
       "--endpoints=" + cluster.endpoint(leader), "--dial-timeout=30s", "--command-timeout=30s"

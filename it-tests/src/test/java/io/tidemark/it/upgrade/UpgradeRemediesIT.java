@@ -91,7 +91,7 @@ class UpgradeRemediesIT {
   @Test
   @Timeout(value = 20, unit = TimeUnit.MINUTES)
   void aSnapshotReplacesADowngradeToTheFirstRelease() throws IOException {
-    Build first = Build.firstRelease();
+    Build first = Build.release("0.1.0");
     ProcessCluster cluster = startWithKey(clusters, ClusterSpec.of(1));
     // Release 0.1 has neither policies nor the column family for large values.
     String large = "v".repeat(100_000);

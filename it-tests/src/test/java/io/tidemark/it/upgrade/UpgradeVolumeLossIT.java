@@ -1,9 +1,7 @@
 package io.tidemark.it.upgrade;
 
-import static io.tidemark.it.support.Remedies.TIMEOUT;
 import static io.tidemark.it.support.Remedies.assertHasKey;
 import static io.tidemark.it.support.Remedies.assertSucceeds;
-import static io.tidemark.it.support.Remedies.awaitLog;
 import static io.tidemark.it.support.Remedies.ctl;
 import static io.tidemark.it.support.Remedies.failToStart;
 import static io.tidemark.it.support.Remedies.shell;
@@ -12,8 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
-import io.tidemark.tools.process.Await;
-import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
 import java.io.IOException;
 import java.util.Set;
@@ -24,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Volumes are lost or rolled back during the upgrade from release 0.1.0. */
+/** Volumes are lost or rolled back during the upgrade from the previous release. */
 @SuppressWarnings("NullAway.Init")
 @Tag("long")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
@@ -34,16 +30,16 @@ class UpgradeVolumeLossIT {
   @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
 
   private final Build current = Build.current();
-  private Build first;
+  private Build previous;
   private ProcessCluster cluster;
 
-  /** Leaves three stopped members of release 0.1.0 with a hold and one key. */
+  /** Leaves three stopped members of the previous release with a hold and one key. */
   @BeforeEach
   @Timeout(value = 20, unit = TimeUnit.MINUTES)
   void createCluster() throws IOException {
-    first = Build.firstRelease();
-    cluster = clusters.register(ClusterSpec.of(3).startAfter(first::install));
-    assertSucceeds(ctl(cluster, 0, "downgrade enable 0.1"));
+    previous = Build.ofRevision(Build.previousRelease().commit());
+    cluster = clusters.register(ClusterSpec.of(3).startAfter(previous::install));
+    assertSucceeds(ctl(cluster, 0, "downgrade enable " + previous.version()));
     cluster.client(0).put("key", "value").orThrow();
     // The member has then also fsynced the first put.
     cluster.client(0).put("key", "value").orThrow();
@@ -55,16 +51,7 @@ class UpgradeVolumeLossIT {
     MAJORITY.forEach(cluster::eraseData);
     start(MAJORITY, current);
     putRepeatedly(1, "other");
-    cluster.member(0).start();
-    // The warning repeats after five seconds, in which the leader has sent many heartbeats.
-    MemberProcess leader = cluster.member(cluster.awaitLeader(MAJORITY));
-    Await.until(
-        "two warnings",
-        TIMEOUT,
-        () ->
-            leader.recentOutput().lines().filter(line -> line.contains("timeline mismatch")).count()
-                > 1);
-    assertEquals(0, cluster.metrics(0).get("etcd_server_leader_changes_seen_total"));
+    failToStart(cluster.member(0), "nothing was changed. Attach the right volume");
 
     recover();
     assertEquals(0, cluster.client(0).get("other").orThrow().getCount());
@@ -80,47 +67,12 @@ class UpgradeVolumeLossIT {
     shell(cluster, "rm -r m1 m2 && mv copy1 m1 && mv copy2 m2");
     do {
       MAJORITY.forEach(cluster::kill);
-      start(MAJORITY, first);
+      start(MAJORITY, previous);
     } while (cluster.client(1).status().orThrow().getRaftTerm() <= term);
     failToStart(cluster.member(0), "the history of this member differs from the leader's");
 
     recover();
     assertEquals(20, cluster.client(0).get("acknowledged").orThrow().getKvs(0).getVersion());
-  }
-
-  @Test
-  void oldReleaseRefusesARecoveredDirectory() {
-    recover();
-    Await.until("level 3", TIMEOUT, () -> cluster.metrics(0).get("tidemark_feature_level") == 3);
-    cluster.kill(0);
-    first.install(cluster.member(0));
-    failToStart(cluster.member(0), "start this member with Tidemark 0.3");
-    start(Set.of(0), current);
-    assertHasKey(cluster.client(0));
-  }
-
-  @Test
-  void autopilotReplacesAVolumeOnceAnUpgradedMemberLeads() {
-    for (int member : MAJORITY) {
-      cluster.member(member).setSpec(cluster.member(member).spec().withFlags("--autopilot"));
-      current.install(cluster.member(member));
-    }
-    cluster.restartAll(cluster.all());
-    moveLeader(cluster.awaitLeader(), 0);
-    cluster.kill(2);
-    cluster.eraseData(2);
-    cluster.member(2).start();
-    awaitLog(cluster.member(2), "move the leadership to an upgraded member");
-
-    moveLeader(0, 1);
-    cluster.awaitServing(2);
-    assertHasKey(cluster.client(2));
-    assertEquals(3, cluster.client(0).memberList().orThrow().getMembersCount());
-  }
-
-  private void moveLeader(int leader, int target) {
-    long id = cluster.client(target).status().orThrow().getHeader().getMemberId();
-    assertSucceeds(ctl(cluster, leader, "move-leader " + Long.toHexString(id)));
   }
 
   private void start(Set<Integer> members, Build build) {

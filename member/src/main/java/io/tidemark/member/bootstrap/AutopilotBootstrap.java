@@ -154,11 +154,7 @@ final class AutopilotBootstrap {
         return ClusterBootstrap.joined(configured.withDirectory(directory), cluster, newId);
       }
     }
-    String status =
-        responses.stream().allMatch(DescribeClusterResponse::hasDirectory)
-            ? "the cluster has no leader; a majority of its members must run with their data"
-            : "the cluster has no leader that runs Tidemark 0.2 or later; run a majority of its"
-                + " members with their data, and move the leadership to an upgraded member";
+    String status = "the cluster has no leader; a majority of its members must run with their data";
     List<PeerInfo> targets = members.stream().map(PeerView::peer).toList();
     for (JoinResponse response : client.join(targets, joinRequest(members.get(0).timeline()))) {
       if (!response.getStatus().isEmpty()) {

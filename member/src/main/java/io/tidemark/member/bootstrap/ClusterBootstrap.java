@@ -14,6 +14,7 @@ import io.tidemark.member.timeline.TimelineRules;
 import io.tidemark.raftcore.WrongClusterException;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.ratis.transport.TimelineHeader;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -184,14 +185,13 @@ public final class ClusterBootstrap {
   private RaftMemberConfig bootstrapNewCluster() throws IOException {
     DescribeClusterRequest request =
         DescribeClusterRequest.newBuilder().setMemberId(configured.memberId()).build();
+    List<PeerView> views = PeerView.of(client.describe(client.peers(), request));
+    requireSupportedPeers(views.stream().map(PeerView::response).toList());
     // The running member agrees on the timeline, because its peers cannot see it before.
     TimelineRules.Decision decision =
         new TimelineRules(configured.clusterId(), configured.memberId(), configured.directory())
             .agree(
-                PeerView.of(client.describe(client.peers(), request)),
-                configured.initialMembers().size(),
-                false,
-                DirectoryIdentity::newTimeline);
+                views, configured.initialMembers().size(), false, DirectoryIdentity::newTimeline);
     if (decision.fatal()) {
       throw new WrongClusterException(decision.reason());
     }
@@ -212,9 +212,20 @@ public final class ClusterBootstrap {
     return joined(configured, cluster, self.getID());
   }
 
-  /** Fails if this build does not support the highest feature level that a peer has applied. */
+  private static void requireSupportedPeers(Collection<DescribeClusterResponse> responses)
+      throws IOException {
+    if (!responses.stream().allMatch(DescribeClusterResponse::hasDirectory)) {
+      throw new IOException(TimelineHeader.UNSUPPORTED_PEER);
+    }
+  }
+
+  /**
+   * Fails if this build does not support a peer's release, or the highest feature level that a peer
+   * has applied.
+   */
   static void requireSupportedLevel(Collection<DescribeClusterResponse> responses)
       throws IOException {
+    requireSupportedPeers(responses);
     DescribeClusterResponse newest =
         Collections.max(responses, Comparator.comparing(DescribeClusterResponse::getFeatureLevel));
     if (newest.getFeatureLevel() == 0) {

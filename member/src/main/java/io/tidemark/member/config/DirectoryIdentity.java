@@ -84,7 +84,10 @@ public record DirectoryIdentity(
         Map.of());
   }
 
-  /** Returns the identity of the directory of a responding process. */
+  /**
+   * Returns the identity of the directory of a responding process. One of release 0.1.0 reports
+   * none, but must not be mistaken for an empty directory.
+   */
   public static DirectoryIdentity of(DescribeClusterResponse response) {
     if (!response.hasDirectory()) {
       return ofFirstRelease(response.getClusterId());

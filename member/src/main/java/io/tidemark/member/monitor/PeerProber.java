@@ -260,6 +260,8 @@ public final class PeerProber {
         onFailure(
             "member ID mismatch: the peer URL leads to member "
                 + Long.toHexString(response.getMemberId()));
+      } else if (!response.hasDirectory()) {
+        onFailure(TimelineHeader.UNSUPPORTED_PEER);
       } else if (timeline().isEmpty()
           || !DirectoryIdentity.of(response).timeline().equals(timeline())) {
         onFailure(TimelineHeader.mismatch(DirectoryIdentity.of(response).timeline(), timeline()));

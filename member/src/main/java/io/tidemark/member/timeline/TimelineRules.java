@@ -158,8 +158,10 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
     if (strict || published || admitted.stream().anyMatch(id -> id != 0 && id != directory.id())) {
       return Decision.reject(alreadyBootstrapped(memberId));
     }
-    // Each member admits one directory, so no two get a majority. Release 0.1.0 admits none, so
-    // on its timeline a member counts if it can tell that this one has not been published.
+    // Each member admits one directory, so no two get a majority. The directories that release
+    // 0.1.0
+    // created admit none, so on their timeline a member counts if it can tell that this one has not
+    // been published.
     long admissions =
         cluster.timeline().equals(DirectoryIdentity.ofFirstRelease(clusterId).timeline())
             ? responses.stream()

@@ -6,10 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.api.peerpb.DataDirectory;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.testing.TestCluster;
 import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.ratis.transport.TimelineHeader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,14 +50,30 @@ final class JoinWithStalePeerTest {
     }
   }
 
+  @Test
+  void rejectsAPeerOfRelease01() {
+    DescribeClusterResponse old =
+        DescribeClusterResponse.newBuilder()
+            .setFeatureLevel(1)
+            .setFeatureLevelRelease("0.1")
+            .build();
+    IOException failure =
+        assertThrows(IOException.class, () -> ClusterBootstrap.requireSupportedLevel(List.of(old)));
+    assertEquals(TimelineHeader.UNSUPPORTED_PEER, failure.getMessage());
+  }
+
   /** With autopilot, an initial member announces the timeline before it opens its store. */
   @Test
   void ignoresPeersWithoutFeatureLevel() throws Exception {
     DescribeClusterResponse announcing =
-        DescribeClusterResponse.newBuilder().setBootstrapping(true).build();
+        DescribeClusterResponse.newBuilder()
+            .setDirectory(DataDirectory.getDefaultInstance())
+            .setBootstrapping(true)
+            .build();
     ClusterBootstrap.requireSupportedLevel(List.of(announcing));
     DescribeClusterResponse newer =
         DescribeClusterResponse.newBuilder()
+            .setDirectory(DataDirectory.getDefaultInstance())
             .setFeatureLevel(77)
             .setFeatureLevelRelease("77.0")
             .build();

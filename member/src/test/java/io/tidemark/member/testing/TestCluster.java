@@ -51,6 +51,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A cluster of real members in this JVM, using real sockets and disks. */
 public final class TestCluster extends LocalCluster {
+  public static final MemberEnvironment ENVIRONMENT =
+      new MemberEnvironment(System::nanoTime, PeerAddressMapper.fromSystemProperty());
+
   private static final Duration SLOW_APPLY_THRESHOLD = Duration.ofMillis(100);
 
   public final Queue<Long> removed = new ConcurrentLinkedQueue<>();
@@ -178,10 +181,7 @@ public final class TestCluster extends LocalCluster {
 
     RaftMember member =
         RaftMember.start(
-            config,
-            MemberEnvironment.ofProcess(),
-            new RecordingErrorHandler(config.memberId()),
-            newMetrics(i));
+            config, ENVIRONMENT, new RecordingErrorHandler(config.memberId()), newMetrics(i));
     members.set(i, member);
     return member;
   }

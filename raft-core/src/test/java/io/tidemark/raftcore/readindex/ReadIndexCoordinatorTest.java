@@ -58,7 +58,7 @@ class ReadIndexCoordinatorTest {
     assertFalse(coordinator.readIndex("learner", 3).isDone(), "no quorum");
     assertFalse(coordinator.readIndex("b", 4).isDone(), "the follower may have voted since");
     assertFalse(coordinator.readIndex("b", 2).isDone(), "an earlier term");
-    assertFalse(coordinator.readIndex("", 0).isDone(), "a request of release 0.1.0");
+    assertFalse(coordinator.readIndex("", 0).isDone(), "a request that names no sender");
     leadership.ready = false;
     assertFalse(coordinator.readIndex("b", 3).isDone(), "the commit index may be behind");
   }

@@ -36,7 +36,6 @@ public final class ToyCluster extends LocalCluster {
       new RaftLimits(16 << 10, 4 << 10, 1, 64 << 10, 0, 0, 1 << 20, 8, 8 << 20);
 
   public static final long REQUEST_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
-  private static final String TIMELINE = "toy";
 
   private final Path directory;
   private final RaftLimits limits;
@@ -58,6 +57,11 @@ public final class ToyCluster extends LocalCluster {
     this.directory = directory;
     this.limits = limits;
     this.electionTimeout = electionTimeout;
+  }
+
+  @Override
+  public String timeline() {
+    return "toy";
   }
 
   /** Starts the initial members, and waits until each has applied the first leader's entry. */
@@ -83,8 +87,7 @@ public final class ToyCluster extends LocalCluster {
             electionTimeout,
             limits);
     PeerAddressBook addressBook =
-        new PeerAddressBook(
-            new TimelineHeader(() -> TIMELINE, TIMELINE), address -> route(i, address));
+        new PeerAddressBook(new TimelineHeader(this::timeline), address -> route(i, address));
     peers.forEach(peer -> addressBook.put(RatisNode.peerId(peer.id()), peer.peerUrls()));
     try {
       ToyNode node = new ToyNode(config, addressBook, newMetrics(i), fatalErrors::add);

@@ -71,8 +71,8 @@ public final class DivergenceDetector {
     if (term.isPresent()) {
       return "term " + term.getAsLong() + " had two leaders";
     }
-    // Compare every position: Log Matching does not hold if a term had two leaders, and release
-    // 0.1.0 sends no history that would show this.
+    // Compare every position: Log Matching does not hold if a term had two leaders, and the
+    // history that would show this can have been lost.
     long previous = request.getPreviousLog().getIndex();
     if (request.hasPreviousLog()
         && differs(local, previous, request.getPreviousLog().getTerm(), last)) {

@@ -65,7 +65,7 @@ public final class PeerAddressBook {
     return resolvers;
   }
 
-  /** Returns a member's address in the Raft configuration. Release 0.1.0 dials it. */
+  /** Returns a member's address in the Raft configuration. */
   public static String target(String memberId) {
     return TARGET_SCHEME + ":///" + memberId;
   }

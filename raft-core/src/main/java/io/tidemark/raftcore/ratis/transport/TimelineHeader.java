@@ -13,9 +13,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
-import java.util.Objects;
 import java.util.function.Supplier;
-import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,17 +21,16 @@ import org.jspecify.annotations.Nullable;
  * those of the {@code Discovery} service is rejected unless the recipient is on the same timeline.
  * Thread-safe.
  *
- * <p>Release 0.1.0 neither sends nor checks the header, and would follow a leader of any timeline.
- * A sender on another timeline than that release's therefore adds a suffix to the names of the Raft
- * methods, which that release rejects as unimplemented.
- *
  * @param timeline supplies the member's timeline, or an empty string while it has none
- * @param timelineOfFirstRelease the timeline of a sender that names none
  */
-public record TimelineHeader(Supplier<String> timeline, String timelineOfFirstRelease)
-    implements ServerInterceptor {
+public record TimelineHeader(Supplier<String> timeline) implements ServerInterceptor {
+  /** The error for a peer of release 0.1, which knows no timelines. */
+  public static final String UNSUPPORTED_PEER =
+      "a member runs Tidemark 0.1, which cannot be in one cluster with Tidemark 0.3 or later;"
+          + " upgrade one release at a time: first run Tidemark 0.2 on all members";
+
   /** The header of a process that has no timeline. */
-  static final TimelineHeader NONE = new TimelineHeader(() -> "", "");
+  static final TimelineHeader NONE = new TimelineHeader(() -> "");
 
   private static final String METHOD_SUFFIX = "OnTimeline";
   private static final Metadata.Key<String> KEY =
@@ -41,8 +38,11 @@ public record TimelineHeader(Supplier<String> timeline, String timelineOfFirstRe
 
   /** Returns the reason to reject a call with these headers, or null. */
   public @Nullable String validate(Metadata headers) {
+    String sender = headers.get(KEY);
+    if (sender == null) {
+      return UNSUPPORTED_PEER;
+    }
     String local = timeline.get();
-    String sender = Objects.requireNonNullElse(headers.get(KEY), timelineOfFirstRelease);
     return local.isEmpty() || !local.equals(sender) ? mismatch(local, sender) : null;
   }
 
@@ -65,7 +65,10 @@ public record TimelineHeader(Supplier<String> timeline, String timelineOfFirstRe
             + recipient;
   }
 
-  /** Returns a registry that finds a method by its name with or without the suffix. */
+  /**
+   * Returns a registry that ignores the suffix that release 0.2.0 adds to the names of the Raft
+   * methods. It can go once no supported peer runs that release.
+   */
   public static HandlerRegistry ignoringSuffix(HandlerRegistry registry) {
     return new HandlerRegistry() {
       @Override
@@ -77,24 +80,16 @@ public record TimelineHeader(Supplier<String> timeline, String timelineOfFirstRe
     };
   }
 
-  private <Q, R> MethodDescriptor<Q, R> onTimeline(MethodDescriptor<Q, R> method, String local) {
-    return RaftServerProtocolServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
-            && !local.equals(timelineOfFirstRelease)
-        ? method.toBuilder().setFullMethodName(method.getFullMethodName() + METHOD_SUFFIX).build()
-        : method;
-  }
-
   /** Returns the interceptor that adds the header to a member's calls. */
-  ClientInterceptor sender() {
+  public ClientInterceptor sender() {
     return new ClientInterceptor() {
       @Override
       public <Q, R> ClientCall<Q, R> interceptCall(
           MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-        String local = timeline.get();
-        return new SimpleForwardingClientCall<>(next.newCall(onTimeline(method, local), options)) {
+        return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
           @Override
           public void start(Listener<R> listener, Metadata headers) {
-            headers.put(KEY, local);
+            headers.put(KEY, timeline.get());
             super.start(listener, headers);
           }
         };

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.NettyChannelBuilder;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.testing.ToyCluster;
@@ -57,7 +56,7 @@ class OneWayPartitionElectionTest {
       cluster.abort(oldLeader);
 
       try (ServerSocket silent = listenAt(old.peerUrls().get(0).getPort());
-          Candidate partitioned = new Candidate(cluster.clusterId(), old.id(), term)) {
+          Candidate partitioned = new Candidate(cluster, old.id(), term)) {
         for (PeerInfo other : cluster.initialMembers()) {
           if (other.id() != old.id()) {
             partitioned.keepRequestingPreVotes(other);
@@ -91,24 +90,21 @@ class OneWayPartitionElectionTest {
 
   /** Sends PreVote requests on behalf of a member and never starts an election. */
   private static final class Candidate implements AutoCloseable {
-    private final long clusterId;
+    private final ToyCluster cluster;
     private final long memberId;
     private final long term;
     private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(2);
     private final List<ManagedChannel> channels = new ArrayList<>();
     final AtomicInteger granted = new AtomicInteger();
 
-    Candidate(long clusterId, long memberId, long term) {
-      this.clusterId = clusterId;
+    Candidate(ToyCluster cluster, long memberId, long term) {
+      this.cluster = cluster;
       this.memberId = memberId;
       this.term = term;
     }
 
     void keepRequestingPreVotes(PeerInfo voter) {
-      ManagedChannel channel =
-          NettyChannelBuilder.forAddress("127.0.0.1", voter.peerUrls().get(0).getPort())
-              .usePlaintext()
-              .build();
+      ManagedChannel channel = cluster.openPeerChannel(voter.peerUrls().get(0).getPort());
       channels.add(channel);
       var stub = RaftServerProtocolServiceGrpc.newBlockingStub(channel);
       RequestVoteRequestProto request = request(voter);
@@ -129,7 +125,7 @@ class OneWayPartitionElectionTest {
     }
 
     private RequestVoteRequestProto request(PeerInfo voter) {
-      RaftGroupId group = RaftGroupId.valueOf(RatisNode.group(clusterId));
+      RaftGroupId group = RaftGroupId.valueOf(RatisNode.group(cluster.clusterId()));
       return RequestVoteRequestProto.newBuilder()
           .setServerRequest(
               RaftRpcRequestProto.newBuilder()

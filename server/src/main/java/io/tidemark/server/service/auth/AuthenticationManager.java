@@ -13,8 +13,6 @@ import io.tidemark.statemachine.command.Command;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +28,6 @@ public final class AuthenticationManager implements AutoCloseable {
   private final Authenticator authenticator;
   private final @Nullable JwtTokenProvider jwt;
   private final StatusReporter statusReporter;
-  private final BooleanSupplier isLevel1;
   private final SecureRandom random = new SecureRandom();
 
   /**
@@ -65,15 +62,11 @@ public final class AuthenticationManager implements AutoCloseable {
     this.statusReporter = statusReporter;
     this.jwt =
         JwtTokenProvider.isSelected(config.token()) ? JwtTokenProvider.open(config.token()) : null;
-    this.isLevel1 = () -> store.clusterVersion().level().number() == 1;
     TokenProvider tokenProvider;
     if (jwt == null) {
       SimpleTokenProvider simple =
           new SimpleTokenProvider(
-              config.tokenTtl(),
-              System::nanoTime,
-              () -> statusReporter.status().appliedIndex(),
-              isLevel1);
+              config.tokenTtl(), System::nanoTime, () -> statusReporter.status().appliedIndex());
       store.authStore().setTokenListener(simple);
       tokenProvider = simple;
     } else {
@@ -95,42 +88,23 @@ public final class AuthenticationManager implements AutoCloseable {
     if (jwt != null) {
       return jwt.issuer(() -> context.header(statusReporter.status().appliedRevision()));
     }
-    return (user, authRevision, responder, onStaleRevision) ->
-        responder.after(
-            needsPlaintextTokens(),
-            plaintext -> {
-              String secret = randomTokenPrefix();
-              String logged = plaintext ? secret : SimpleTokenProvider.hash(secret);
-              context
-                  .writeHandler()
-                  .proposeWithoutAuthorization(
-                      new Command.Auth(new AuthChange.IssueToken(user, logged, authRevision)),
-                      responder,
-                      response -> replaceInToken(response, logged, secret),
-                      error -> {
-                        if (error == EtcdError.AUTH_OLD_REVISION) {
-                          onStaleRevision.run();
-                        } else {
-                          responder.fail(error);
-                        }
-                      });
-            });
-  }
-
-  /**
-   * Finds out whether a member runs Tidemark 0.1, which would reject a hashed token. The level does
-   * not tell, because it can be held at 1 for any time after the last such member has stopped.
-   */
-  private CompletableFuture<Boolean> needsPlaintextTokens() {
-    if (!isLevel1.getAsBoolean()) {
-      return CompletableFuture.completedFuture(false);
-    }
-    return statusReporter
-        .clusterStatus()
-        .thenApply(
-            members ->
-                members.stream()
-                    .anyMatch(member -> member.getStatus().getVersion().startsWith("0.1.")));
+    return (user, authRevision, responder, onStaleRevision) -> {
+      String secret = randomTokenPrefix();
+      String logged = SimpleTokenProvider.hash(secret);
+      context
+          .writeHandler()
+          .proposeWithoutAuthorization(
+              new Command.Auth(new AuthChange.IssueToken(user, logged, authRevision)),
+              responder,
+              response -> replaceInToken(response, logged, secret),
+              error -> {
+                if (error == EtcdError.AUTH_OLD_REVISION) {
+                  onStaleRevision.run();
+                } else {
+                  responder.fail(error);
+                }
+              });
+    };
   }
 
   private static ByteString replaceInToken(ByteString response, String logged, String secret) {

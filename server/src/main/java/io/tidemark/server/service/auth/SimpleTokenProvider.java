@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -27,10 +26,9 @@ import java.util.function.LongSupplier;
  * invalidated when it has been unused for its TTL, when its user is deleted or changes password,
  * and when authentication is disabled.
  *
- * <p>The Raft log and this class hold only the {@linkplain #hash hash} of the letters. The
- * exception is a <em>plaintext</em> token, which is the only kind that Tidemark 0.1 issues and
- * accepts. Any reader of the log knows it, so using it does not extend its TTL, and it is invalid
- * once a hashed token or the feature level shows that no member runs that release.
+ * <p>The Raft log and this class hold only the {@linkplain #hash hash} of the letters. A token that
+ * Tidemark 0.1 wrote to the log in plaintext is never valid, because any reader of the log knows
+ * it.
  *
  * <p>When full, it evicts expired tokens, and then the least recently used ones of the users that
  * have the most. Thread-safe.
@@ -40,16 +38,12 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
   static final long MAX_TOKENS = MemoryBudget.Heap.current().tokenBytes() / TOKEN_BYTES;
   private static final int EVICTION_INTERVAL_TOKENS = 256;
 
-  /**
-   * Starts a hash. Tidemark 0.1 takes the hash for a token, but no client can present it, because
-   * headers are decoded as ASCII.
-   */
+  /** Starts a hash, and so distinguishes it from a plaintext token in an old log. */
   private static final String HASH_MARKER = "\u00a7";
 
   private final long ttlNanos;
   private final LongSupplier clockNanos;
   private final LongSupplier appliedIndex;
-  private final BooleanSupplier isLevel1;
   private final ConcurrentHashMap<String, Session> sessions = new ConcurrentHashMap<>();
 
   /** The tokens of a user share its name, which can be as long as a request. */
@@ -60,19 +54,14 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
    */
   private int issuedSinceEviction;
 
-  /** Whether the last issued token was plaintext. Confined to the apply thread. */
-  private boolean hasPlaintext;
-
   private record Candidate(String token, long idleNanos) {}
 
   private static final class Session {
     final String user;
-    final boolean plaintext;
     volatile long lastUsedNanos;
 
-    Session(String user, boolean plaintext, long lastUsedNanos) {
+    Session(String user, long lastUsedNanos) {
       this.user = user;
-      this.plaintext = plaintext;
       this.lastUsedNanos = lastUsedNanos;
     }
   }
@@ -82,14 +71,11 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
    *
    * @param clockNanos a monotonic clock such as {@link System#nanoTime}
    * @param appliedIndex supplies this member's applied index
-   * @param isLevel1 tells whether the cluster is at feature level 1
    */
-  SimpleTokenProvider(
-      Duration ttl, LongSupplier clockNanos, LongSupplier appliedIndex, BooleanSupplier isLevel1) {
+  SimpleTokenProvider(Duration ttl, LongSupplier clockNanos, LongSupplier appliedIndex) {
     this.ttlNanos = ttl.toNanos();
     this.clockNanos = clockNanos;
     this.appliedIndex = appliedIndex;
-    this.isLevel1 = isLevel1;
   }
 
   @Override
@@ -100,14 +86,11 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
       return AuthenticationResult.rejected(EtcdError.INVALID_AUTH_TOKEN);
     }
     long now = clockNanos.getAsLong();
-    if (now - session.lastUsedNanos >= ttlNanos
-        || (session.plaintext && !isLevel1.getAsBoolean())) {
+    if (now - session.lastUsedNanos >= ttlNanos) {
       sessions.remove(tokenHash, session);
       return AuthenticationResult.rejected(EtcdError.INVALID_AUTH_TOKEN);
     }
-    if (!session.plaintext) {
-      session.lastUsedNanos = now;
-    }
+    session.lastUsedNanos = now;
     return AuthenticationResult.of(new AuthInfo(session.user, state.revision()));
   }
 
@@ -131,14 +114,7 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
         || sessions.size() >= MAX_TOKENS) {
       evict();
     }
-    boolean plaintext = !token.startsWith(HASH_MARKER);
-    if (hasPlaintext && !plaintext) {
-      sessions.values().removeIf(session -> session.plaintext);
-    }
-    hasPlaintext = plaintext;
-    sessions.put(
-        plaintext ? hash(token) : token,
-        new Session(userNames.intern(user), plaintext, clockNanos.getAsLong()));
+    sessions.put(token, new Session(userNames.intern(user), clockNanos.getAsLong()));
   }
 
   @Override

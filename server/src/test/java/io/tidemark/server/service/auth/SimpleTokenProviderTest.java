@@ -9,7 +9,6 @@ import io.tidemark.server.request.AuthenticationResult;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthStore;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -20,9 +19,8 @@ final class SimpleTokenProviderTest {
 
   private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 5_000_000_000L);
   private final AtomicLong applied = new AtomicLong(7);
-  private final AtomicBoolean level1 = new AtomicBoolean(true);
   private final SimpleTokenProvider tokens =
-      new SimpleTokenProvider(Duration.ofSeconds(300), nanos::get, applied::get, level1::get);
+      new SimpleTokenProvider(Duration.ofSeconds(300), nanos::get, applied::get);
 
   private void issue(String token, String user) {
     tokens.onTokenIssued(SimpleTokenProvider.hash(token), user);
@@ -53,29 +51,11 @@ final class SimpleTokenProviderTest {
   }
 
   @Test
-  void plaintextTokenIsInvalidAtLevel2() {
+  void plaintextTokenOfAnOldLogIsInvalid() {
     issue("hashed.6", "ann");
     tokens.onTokenIssued("plain.7", "ann");
-    assertEquals(ANN, authenticate("plain.7"));
-    level1.set(false);
     assertEquals(INVALID, authenticate("plain.7"));
     assertEquals(ANN, authenticate("hashed.6"));
-  }
-
-  @Test
-  void plaintextTokenIsInvalidAfterAHashedLogin() {
-    tokens.onTokenIssued("plain.6", "ann");
-    issue("hashed.7", "bob");
-    assertEquals(INVALID, authenticate("plain.6"));
-  }
-
-  @Test
-  void plaintextTokenCannotBeKeptAlive() {
-    tokens.onTokenIssued("plain.7", "ann");
-    advanceSeconds(299);
-    assertEquals(ANN, authenticate("plain.7"));
-    advanceSeconds(1);
-    assertEquals(INVALID, authenticate("plain.7"));
   }
 
   @Test
