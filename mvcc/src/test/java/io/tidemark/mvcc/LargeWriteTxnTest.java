@@ -11,6 +11,7 @@ import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.mvcc.rocksdb.OffHeapWriteBatch;
+import io.tidemark.mvcc.rocksdb.RocksDbProbes;
 import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.KeyCodec;
@@ -113,9 +114,9 @@ class LargeWriteTxnTest {
     List<KeyValue> earlier = kvsAt(last - 1);
     store.checkpoint(other.resolve("copy"));
     try (MvccStore crashed = MvccStore.open(other.resolve("copy"), MvccLimits.defaults())) {
-      long writes = store.backend().writeCount();
+      long writes = RocksDbProbes.writeCount(store.backend());
       overwriteAll(store);
-      assertEquals(KEYS + 1, store.backend().writeCount() - writes);
+      assertEquals(KEYS + 1, RocksDbProbes.writeCount(store.backend()) - writes);
       StoreInspector.forEachRow(
           store,
           ColumnFamily.HISTORY,
@@ -131,9 +132,9 @@ class LargeWriteTxnTest {
         assertEquals(earlier, kvs);
       }
 
-      writes = crashed.backend().writeCount();
+      writes = RocksDbProbes.writeCount(crashed.backend());
       overwriteAll(crashed);
-      assertEquals(1, crashed.backend().writeCount() - writes);
+      assertEquals(1, RocksDbProbes.writeCount(crashed.backend()) - writes);
       assertEquals(hash(store), hash(crashed));
       assertEquals(store.logicalBytes(), crashed.logicalBytes());
     }

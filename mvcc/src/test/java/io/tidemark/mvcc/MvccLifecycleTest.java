@@ -23,6 +23,7 @@ import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.StorageException;
+import io.tidemark.mvcc.rocksdb.RocksDbProbes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -253,10 +254,10 @@ class MvccLifecycleTest {
   @Test
   void anEntryAndItsPositionAreOneWrite() {
     try (MvccStore store = open()) {
-      long before = store.backend().writeCount();
+      long before = RocksDbProbes.writeCount(store.backend());
       for (int i = 1; i <= 3; i++) {
         put(store, i, "k");
-        assertEquals(before + i, store.backend().writeCount());
+        assertEquals(before + i, RocksDbProbes.writeCount(store.backend()));
       }
     }
   }

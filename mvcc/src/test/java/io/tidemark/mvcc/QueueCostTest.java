@@ -3,12 +3,13 @@ package io.tidemark.mvcc;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.RangeRequest.SortOrder;
+import io.tidemark.api.etcdserverpb.RangeRequest.SortTarget;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RevisionBounds;
-import io.tidemark.mvcc.model.SortOrder;
-import io.tidemark.mvcc.model.SortTarget;
+import io.tidemark.mvcc.rocksdb.RocksDbProbes;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import java.lang.management.ManagementFactory;
@@ -166,7 +167,7 @@ class QueueCostTest {
       long tombstones = 0;
       for (int i = 0; i < READS; i++) {
         advance(1, 1);
-        tombstones += store.backend().countSkippedTombstones(this::getFirst);
+        tombstones += RocksDbProbes.countSkippedTombstones(store.backend(), this::getFirst);
       }
       return tombstones / READS;
     }

@@ -70,8 +70,7 @@ final class ChangedRevisionFinder {
   }
 
   private static long unindexedRevision(StoreReader reader) {
-    return UnindexedRevision.decode(
-        reader.backend().get(ColumnFamily.META, UnindexedRevision.key(), reader.options()));
+    return UnindexedRevision.decode(reader.get(ColumnFamily.META, UnindexedRevision.key()));
   }
 
   private boolean addLatest(KeyRange range) {

@@ -45,7 +45,7 @@ public final class KeyVersionScanner {
   }
 
   private void scan() {
-    byte[] row = reader.backend().get(ColumnFamily.LATEST, key.toByteArray(), reader.options());
+    byte[] row = reader.get(ColumnFamily.LATEST, key.toByteArray());
     VersionedValue newest = row == null ? null : VersionedValue.decodeLatestRow(row);
     if (newest != null
         && newest.modRevision() < lastVisitedRevision

@@ -31,13 +31,6 @@ public final class KvHashCursor implements AutoCloseable {
   /** The hash of an empty store, the same as etcd's. Tools treat 0 as a missing hash. */
   private static final int EMPTY_HASH = 1_084_519_789;
 
-  private enum Phase {
-    NEWEST,
-    SUPERSEDED,
-    HISTORY,
-    DONE
-  }
-
   private final SharedSnapshot snapshot;
   private final StoreReader reader;
   private final ValueScanner values;
@@ -45,9 +38,13 @@ public final class KvHashCursor implements AutoCloseable {
   private final boolean withHistory;
   private final CRC32C crc = new CRC32C();
   private final byte[] header = new byte[1 + Long.BYTES * 4 + Integer.BYTES * 2];
-  private Phase phase = Phase.NEWEST;
+
+  /** The column family being hashed: {@code latest}, then {@code history}, then {@code events}. */
+  private ColumnFamily family = ColumnFamily.LATEST;
+
   private RowIterator iterator;
   private long sum;
+  private boolean done;
   private boolean closed;
 
   /** Opens a cursor. The caller must hold a reference to {@code snapshot}. */
@@ -57,7 +54,7 @@ public final class KvHashCursor implements AutoCloseable {
     this.values = new ValueScanner(reader);
     this.revision = revision;
     this.withHistory = withHistory;
-    this.iterator = openIterator(ColumnFamily.LATEST, new byte[0]);
+    this.iterator = reader.newIterator(family, new byte[0], null, false);
   }
 
   /** Hashes at most {@code rows} more rows and returns whether the hash is complete. */
@@ -65,19 +62,19 @@ public final class KvHashCursor implements AutoCloseable {
     if (closed) {
       throw new IllegalStateException("the cursor is closed");
     }
-    for (int remaining = rows; remaining > 0 && phase != Phase.DONE; remaining--) {
+    for (int remaining = rows; remaining > 0 && !done; remaining--) {
       if (iterator.isValid() && hashCurrentRow()) {
         iterator.next();
       } else {
-        nextPhase();
+        nextFamily();
       }
     }
-    return phase == Phase.DONE;
+    return done;
   }
 
   /** Returns the hash. Valid only after {@link #advance} has returned true. */
   public KvHash result() {
-    if (phase != Phase.DONE) {
+    if (!done) {
       throw new IllegalStateException("the hash is not complete");
     }
     long folded = mix(sum);
@@ -90,31 +87,22 @@ public final class KvHashCursor implements AutoCloseable {
    * family are above the revision being hashed.
    */
   private boolean hashCurrentRow() {
-    return switch (phase) {
-      case NEWEST -> addNewest();
-      case SUPERSEDED -> addSuperseded();
-      case HISTORY -> addHistory();
-      case DONE -> false;
+    return switch (family) {
+      case LATEST -> addNewest();
+      case HISTORY -> addSuperseded();
+      default -> addEvent();
     };
   }
 
-  private void nextPhase() {
+  private void nextFamily() {
     iterator.close();
     values.close();
-    switch (phase) {
-      case NEWEST -> {
-        phase = Phase.SUPERSEDED;
-        iterator = openIterator(ColumnFamily.HISTORY, new byte[0]);
-      }
-      case SUPERSEDED -> {
-        phase = withHistory ? Phase.HISTORY : Phase.DONE;
-        if (withHistory) {
-          iterator =
-              openIterator(
-                  ColumnFamily.EVENTS, KeyCodec.eventKey(Math.max(oldestRevision(), 0), 0));
-        }
-      }
-      case HISTORY, DONE -> phase = Phase.DONE;
+    if (family == ColumnFamily.LATEST) {
+      open(ColumnFamily.HISTORY, new byte[0]);
+    } else if (family == ColumnFamily.HISTORY && withHistory) {
+      open(ColumnFamily.EVENTS, KeyCodec.eventKey(Math.max(oldestRevision(), 0), 0));
+    } else {
+      done = true;
     }
   }
 
@@ -140,7 +128,7 @@ public final class KvHashCursor implements AutoCloseable {
     return true;
   }
 
-  private boolean addHistory() {
+  private boolean addEvent() {
     byte[] key = iterator.key();
     if (KeyCodec.mainRevision(key) > revision) {
       return false;
@@ -154,14 +142,15 @@ public final class KvHashCursor implements AutoCloseable {
     return withHistory ? reader.state().compactRevision() : revision;
   }
 
-  private RowIterator openIterator(ColumnFamily family, byte[] from) {
-    return reader.newIterator(family, from, null, false);
+  private void open(ColumnFamily next, byte[] from) {
+    family = next;
+    iterator = reader.newIterator(next, from, null, false);
   }
 
   @Override
   public void close() {
-    if (phase != Phase.DONE) {
-      phase = Phase.DONE;
+    if (!done) {
+      done = true;
       iterator.close();
       values.close();
     }

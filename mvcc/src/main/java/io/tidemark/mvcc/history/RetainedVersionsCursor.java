@@ -64,8 +64,7 @@ final class RetainedVersionsCursor {
   private long fetches;
 
   RetainedVersionsCursor(StoreReader reader, ValueScanner values, Runnable throttle) {
-    byte[] compaction =
-        reader.backend().get(ColumnFamily.META, CompactionState.key(), reader.options());
+    byte[] compaction = reader.get(ColumnFamily.META, CompactionState.key());
     long compactionPosition = CompactionState.decode(compaction).nextMain();
     this.reader = reader;
     this.values = values;
@@ -148,14 +147,11 @@ final class RetainedVersionsCursor {
 
   /** Returns the version with that mod revision, or null if the compact revision hides it. */
   private @Nullable VersionedValue findVisible(ByteString key, long main) {
-    byte[] row = reader.backend().get(ColumnFamily.LATEST, key.toByteArray(), reader.options());
+    byte[] row = reader.get(ColumnFamily.LATEST, key.toByteArray());
     if (row != null && BigEndian.getLong(row, 0) == main) {
       return VersionedValue.decodeLatestRow(row);
     }
-    row =
-        reader
-            .backend()
-            .get(ColumnFamily.HISTORY, KeyCodec.historyKey(key, main), reader.options());
+    row = reader.get(ColumnFamily.HISTORY, KeyCodec.historyKey(key, main));
     return row != null && VersionedValue.supersededAt(row) > end
         ? VersionedValue.decodeHistoryRow(main, row)
         : null;

@@ -13,39 +13,21 @@ import org.jspecify.annotations.Nullable;
  * covers fully, and scans keys only in the partial bucket at each end.
  */
 final class CurrentKeyCounter {
-  private enum Level {
-    GROUPS,
-    BUCKETS,
-    KEYS
-  }
-
-  private final StoreReader reader;
-
-  private CurrentKeyCounter(StoreReader reader) {
-    this.reader = reader;
-  }
+  private CurrentKeyCounter() {}
 
   /** Returns the number of keys in {@code [from, end)}; a null {@code end} means unbounded. */
   static long count(StoreReader reader, byte[] from, byte @Nullable [] end) {
-    return new CurrentKeyCounter(reader).count(Level.GROUPS, from, end, end == null);
+    return countSpans(reader, CountKeyCodec.GROUP, from, end, end == null);
   }
 
   /**
-   * Counts a range by summing group counts, summing bucket counts or scanning keys, as {@code
-   * level} selects. Partly covered ends are counted at the next finer level.
+   * Sums the counts of the groups or the buckets, as {@code code} selects. Partly covered ends are
+   * counted at the next finer level.
    *
    * @param aligned whether {@code end} is known to be the end of a group or bucket at this level
    */
-  private long count(Level level, byte[] from, byte @Nullable [] end, boolean aligned) {
-    return switch (level) {
-      case GROUPS -> countSpans(CountKeyCodec.GROUP, Level.BUCKETS, from, end, aligned);
-      case BUCKETS -> countSpans(CountKeyCodec.BUCKET, Level.KEYS, from, end, aligned);
-      case KEYS -> countKeys(from, end);
-    };
-  }
-
-  private long countSpans(
-      byte code, Level nextLevel, byte[] from, byte @Nullable [] end, boolean aligned) {
+  private static long countSpans(
+      StoreReader reader, byte code, byte[] from, byte @Nullable [] end, boolean aligned) {
     byte[] first = null;
     byte[] last = null;
     long keys = 0;
@@ -62,18 +44,23 @@ final class CurrentKeyCounter {
       }
     }
     if (first == null || last == null) {
-      return count(nextLevel, from, end, aligned);
+      return countFiner(reader, code, from, end, aligned);
     }
     byte[] firstStart = CountKeyCodec.spanStart(first);
     if (!Arrays.equals(from, firstStart)) {
-      keys += count(nextLevel, from, firstStart, true);
+      keys += countFiner(reader, code, from, firstStart, true);
     }
     return aligned
         ? keys + lastKeys
-        : keys + count(nextLevel, CountKeyCodec.spanStart(last), end, false);
+        : keys + countFiner(reader, code, CountKeyCodec.spanStart(last), end, false);
   }
 
-  private long countKeys(byte[] from, byte @Nullable [] end) {
+  /** Counts a part of a group by its buckets, or a part of a bucket by its keys. */
+  private static long countFiner(
+      StoreReader reader, byte code, byte[] from, byte @Nullable [] end, boolean aligned) {
+    if (code == CountKeyCodec.GROUP) {
+      return countSpans(reader, CountKeyCodec.BUCKET, from, end, aligned);
+    }
     long keys = 0;
     try (RowIterator keyRows = reader.newIterator(ColumnFamily.KEYS, from, end, true)) {
       for (; keyRows.isValid(); keyRows.next()) {

@@ -3,7 +3,6 @@ package io.tidemark.mvcc.read;
 import io.tidemark.mvcc.count.CountKeyCodec;
 import io.tidemark.mvcc.count.CountRollupProgress;
 import io.tidemark.mvcc.count.CountRollupRowReader;
-import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CountIndexConfig;
@@ -41,17 +40,16 @@ final class HistoricalKeyCounter {
    * @param revision at least the compact revision
    */
   static long deltaSince(StoreReader reader, byte[] from, byte @Nullable [] end, long revision) {
-    RocksDbBackend backend = reader.backend();
+    CountIndexConfig indexConfig = reader.backend().countIndexConfig();
     // Read which rollups are built before opening the iterator, so that the iterator sees the rows
     // of all of them.
     CountRollupProgress progress =
         CountRollupProgress.decode(
-            backend.countIndexConfig(),
-            backend.get(ColumnFamily.META, CountRollupProgress.key(), reader.options()));
+            indexConfig, reader.get(ColumnFamily.META, CountRollupProgress.key()));
     byte[] first = CountKeyCodec.rollupKey(0, revision + 1);
     try (RowIterator iterator = reader.newIterator(ColumnFamily.COUNT, first, null, true)) {
       HistoricalKeyCounter counter =
-          new HistoricalKeyCounter(backend.countIndexConfig(), progress, iterator, from, end);
+          new HistoricalKeyCounter(indexConfig, progress, iterator, from, end);
       return counter.sum(revision + 1, reader.state().revision() + 1);
     }
   }

@@ -1,12 +1,9 @@
 package io.tidemark.mvcc.read;
 
-import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RevisionException;
-import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /** Reads keys at a revision, from either a view of the store or an open write transaction. */
 public interface RevisionReader {
@@ -17,12 +14,6 @@ public interface RevisionReader {
    * @throws RevisionException if the revision is compacted or in the future
    */
   long resolve(long requested);
-
-  /**
-   * Returns the version of {@code key} at a revision from {@link #resolve}, or null if the key did
-   * not exist.
-   */
-  @Nullable VersionedValue find(ByteString key, long resolved);
 
   /**
    * Opens a cursor over {@code range}, which must not be empty, at a revision from {@link

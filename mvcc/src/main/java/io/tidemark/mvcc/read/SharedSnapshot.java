@@ -4,7 +4,6 @@ import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.StoreState;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.UnaryOperator;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.Snapshot;
 
@@ -29,34 +28,32 @@ public final class SharedSnapshot {
 
   /** Takes a snapshot with one reference, which the caller owns. The backend must be open. */
   public static SharedSnapshot create(RocksDbBackend backend) {
-    return create(backend, UnaryOperator.identity());
+    return create(backend, Long.MAX_VALUE);
   }
 
   /**
-   * Takes a snapshot that reads with an earlier compact revision than the stored one. Physical
-   * compaction must not have passed that revision.
+   * Takes a snapshot that reads with {@code maxCompactRevision} if the stored compact revision is
+   * later. Physical compaction must not have passed that revision.
    */
-  public static SharedSnapshot create(RocksDbBackend backend, long compactRevision) {
-    return create(
-        backend,
-        stored ->
-            new StoreState(
-                stored.term(),
-                stored.index(),
-                stored.revision(),
-                compactRevision,
-                stored.writtenBytes()));
-  }
-
-  private static SharedSnapshot create(RocksDbBackend backend, UnaryOperator<StoreState> adjust) {
+  public static SharedSnapshot create(RocksDbBackend backend, long maxCompactRevision) {
     if (!backend.retain()) {
       throw new IllegalStateException("the store is closed");
     }
     Snapshot snapshot = backend.takeSnapshot();
     ReadOptions options = new ReadOptions().setSnapshot(snapshot);
     try {
-      byte[] row = backend.get(ColumnFamily.META, StoreState.key(), options);
-      return new SharedSnapshot(backend, snapshot, options, adjust.apply(StoreState.decode(row)));
+      StoreState state =
+          StoreState.decode(backend.get(ColumnFamily.META, StoreState.key(), options));
+      if (state.compactRevision() > maxCompactRevision) {
+        state =
+            new StoreState(
+                state.term(),
+                state.index(),
+                state.revision(),
+                maxCompactRevision,
+                state.writtenBytes());
+      }
+      return new SharedSnapshot(backend, snapshot, options, state);
     } catch (RuntimeException e) {
       free(backend, snapshot, options);
       throw e;

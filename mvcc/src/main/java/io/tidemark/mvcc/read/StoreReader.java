@@ -48,7 +48,15 @@ public record StoreReader(
         : RevisionException.check(requested, state.compactRevision(), state.revision());
   }
 
-  @Override
+  /** Reads one row, or returns null if it is absent. */
+  public byte @Nullable [] get(ColumnFamily family, byte[] key) {
+    return backend.get(family, key, options);
+  }
+
+  /**
+   * Returns the version of {@code key} at a revision from {@link #resolve}, or null if the key did
+   * not exist.
+   */
   public @Nullable VersionedValue find(ByteString key, long resolved) {
     VersionedValue found = findRow(key, resolved);
     return found == null ? null : withValue(found);
@@ -58,12 +66,12 @@ public record StoreReader(
   public VersionedValue withValue(VersionedValue stored) {
     return stored.isValueLoaded()
         ? stored
-        : stored.withValueRow(backend.get(ColumnFamily.VALUES, stored.revisionKey(), options));
+        : stored.withValueRow(get(ColumnFamily.VALUES, stored.revisionKey()));
   }
 
   /** Like {@link #find}, but does not load a separated value. */
   public @Nullable VersionedValue findRow(ByteString key, long resolved) {
-    byte[] row = backend.get(ColumnFamily.LATEST, key.toByteArray(), options);
+    byte[] row = get(ColumnFamily.LATEST, key.toByteArray());
     if (row != null) {
       VersionedValue newest = VersionedValue.decodeLatestRow(row);
       if (newest.modRevision() <= resolved) {
@@ -96,8 +104,8 @@ public record StoreReader(
     meter.add(resolved >= state.revision() ? WorkUnits.ITERATOR : 2 * WorkUnits.ITERATOR, 0);
     RowIterator current = newIterator(ColumnFamily.LATEST, range.key().toByteArray(), end, true);
     return resolved >= state.revision()
-        ? new LatestCursor(this, current)
-        : new HistoricalCursor(this, current, supersededVersions(range, resolved), resolved);
+        ? new LatestCursor(current)
+        : new HistoricalCursor(this, current, historyRows(range), resolved);
   }
 
   @Override
@@ -157,15 +165,13 @@ public record StoreReader(
         : backend.newIterator(family, snapshot, from, end, fillCache);
   }
 
-  private SupersededVersionIterator supersededVersions(KeyRange range, long resolved) {
+  private RowIterator historyRows(KeyRange range) {
     byte[] end = range.isUnbounded() ? null : KeyCodec.historyPrefix(range.rangeEnd());
-    byte[] from = KeyCodec.historyPrefix(range.key());
-    return new SupersededVersionIterator(
-        this, newIterator(ColumnFamily.HISTORY, from, end, true), resolved);
+    return newIterator(ColumnFamily.HISTORY, KeyCodec.historyPrefix(range.key()), end, true);
   }
 
   public @Nullable ByteString tableGet(SystemTable table, ByteString key) {
-    byte[] value = backend.get(ColumnFamily.SYSTEM, KeyCodec.tableKey(table, key), options);
+    byte[] value = get(ColumnFamily.SYSTEM, KeyCodec.tableKey(table, key));
     return value == null ? null : UnsafeByteOperations.unsafeWrap(value);
   }
 
@@ -199,6 +205,35 @@ public record StoreReader(
         }
       }
       return true;
+    }
+  }
+
+  /** Iterates over the latest version of each key by scanning {@code latest}. */
+  private final class LatestCursor extends KeyValueCursor {
+    private final RowIterator iterator;
+    private boolean started;
+
+    LatestCursor(RowIterator iterator) {
+      this.iterator = iterator;
+    }
+
+    @Override
+    public boolean next() {
+      if (started) {
+        iterator.next();
+      }
+      started = true;
+      if (!iterator.isValid()) {
+        return false;
+      }
+      set(iterator.key(), VersionedValue.decodeLatestRow(iterator.value()), StoreReader.this);
+      meter.add(1, (long) key.length + version.valueBytes());
+      return true;
+    }
+
+    @Override
+    public void close() {
+      iterator.close();
     }
   }
 }

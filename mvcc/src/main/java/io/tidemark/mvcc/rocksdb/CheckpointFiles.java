@@ -1,13 +1,11 @@
 package io.tidemark.mvcc.rocksdb;
 
-import static java.nio.file.StandardOpenOption.READ;
-
 import com.google.common.io.ByteStreams;
+import io.tidemark.common.io.DurableFiles;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,8 +49,8 @@ final class CheckpointFiles {
     } finally {
       db.enableFileDeletions();
     }
-    fsync(target.resolve(CURRENT));
-    fsync(target);
+    DurableFiles.fsyncFile(target.resolve(CURRENT));
+    DurableFiles.fsyncDirectory(target);
   }
 
   private static void linkOrCopy(Path sstFile, Path copy) throws IOException {
@@ -70,12 +68,6 @@ final class CheckpointFiles {
         throw new EOFException(file + " is shorter than " + bytes + " bytes");
       }
     }
-    fsync(copy);
-  }
-
-  static void fsync(Path path) throws IOException {
-    try (FileChannel channel = FileChannel.open(path, READ)) {
-      channel.force(true);
-    }
+    DurableFiles.fsyncFile(copy);
   }
 }

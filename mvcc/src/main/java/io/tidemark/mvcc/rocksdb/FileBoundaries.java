@@ -3,13 +3,9 @@ package io.tidemark.mvcc.rocksdb;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.mvcc.model.MvccLimits;
-import io.tidemark.mvcc.model.StorageException;
 import java.time.Duration;
-import java.util.List;
-import java.util.function.Supplier;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.LevelMetaData;
-import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileMetaData;
 
@@ -24,8 +20,7 @@ public final class FileBoundaries {
 
   private static final int ORDINARY_INDEX_ENTRY_BYTES = 256;
 
-  private final RocksDB db;
-  private final Supplier<List<ColumnFamilyHandle>> families;
+  private final RocksDbBackend backend;
   private volatile long longKeyBytes;
   private volatile long level0Bytes;
   private volatile boolean sawLongKey;
@@ -33,9 +28,8 @@ public final class FileBoundaries {
   @GuardedBy("this")
   private long measuredVersion = -1;
 
-  FileBoundaries(RocksDB db, Supplier<List<ColumnFamilyHandle>> families) {
-    this.db = db;
-    this.families = families;
+  FileBoundaries(RocksDbBackend backend) {
+    this.backend = backend;
   }
 
   /** Records that a key of this length is being written. */
@@ -58,8 +52,8 @@ public final class FileBoundaries {
     }
     long bytes = 0;
     long level0 = 0;
-    for (ColumnFamilyHandle family : families.get()) {
-      for (LevelMetaData level : db.getColumnFamilyMetaData(family).levels()) {
+    for (ColumnFamilyHandle family : backend.handleList()) {
+      for (LevelMetaData level : backend.db.getColumnFamilyMetaData(family).levels()) {
         for (SstFileMetaData file : level.files()) {
           long lengths = lengthIfLong(file.smallestKey()) + lengthIfLong(file.largestKey());
           bytes += lengths;
@@ -69,7 +63,7 @@ public final class FileBoundaries {
     }
     if (bytes > 0 || sawLongKey) {
       // Only a part of the indexes is in use at a time.
-      bytes += families.get().stream().mapToLong(this::excessIndexBytes).sum() / 2;
+      bytes += backend.handleList().stream().mapToLong(this::excessIndexBytes).sum() / 2;
     }
     measuredVersion = version;
     level0Bytes = level0;
@@ -93,24 +87,18 @@ public final class FileBoundaries {
 
   private long excessIndexBytes(ColumnFamilyHandle family) {
     try {
-      return db.getPropertiesOfAllTables(family).values().stream()
+      return backend.db.getPropertiesOfAllTables(family).values().stream()
           .mapToLong(
               file -> file.getIndexSize() - ORDINARY_INDEX_ENTRY_BYTES * file.getNumDataBlocks())
           .filter(excess -> excess > 4 * MvccLimits.MAX_SHORT_KEY_BYTES)
           .sum();
     } catch (RocksDBException e) {
-      throw new StorageException(
-          "storage engine: reading table properties failed: " + e.getMessage(), e);
+      throw RocksDbBackend.storageException("reading table properties", e);
     }
   }
 
   private long sumProperty(String name) {
-    try {
-      return db.getAggregatedLongProperty(name);
-    } catch (RocksDBException e) {
-      throw new StorageException(
-          "storage engine: reading " + name + " failed: " + e.getMessage(), e);
-    }
+    return backend.sumProperty(name, "reading " + name);
   }
 
   private static long lengthIfLong(byte[] rowKey) {

@@ -1,5 +1,6 @@
 package io.tidemark.mvcc.rocksdb;
 
+import io.tidemark.common.io.DurableFiles;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.model.StorageStats;
@@ -29,7 +30,6 @@ import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.MutableDBOptions;
-import org.rocksdb.PerfLevel;
 import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
@@ -63,7 +63,7 @@ public final class RocksDbBackend {
 
   private final RocksDbOptions options;
   private final CountIndexConfig indexConfig;
-  private final RocksDB db;
+  final RocksDB db;
   private final FileBoundaries fileBoundaries;
   private final LongKeyCounter longKeys;
 
@@ -112,7 +112,7 @@ public final class RocksDbBackend {
     this.db = db;
     this.handles = handles;
     handles.forEach(this::registerId);
-    this.fileBoundaries = new FileBoundaries(db, this::handleList);
+    this.fileBoundaries = new FileBoundaries(this);
     this.longKeys = new LongKeyCounter(this, limits);
     this.writeOptions = new WriteOptions().setDisableWAL(true);
     this.readOptions = new ReadOptions();
@@ -134,7 +134,7 @@ public final class RocksDbBackend {
     try {
       if (Files.notExists(directory)) {
         // RocksDB fsyncs its directory, but not the entry for it.
-        CheckpointFiles.fsync(Files.createDirectories(directory).resolve(".."));
+        DurableFiles.fsyncDirectory(Files.createDirectories(directory).resolve(".."));
       }
       isNew = !StoreMetadata.checkFormat(directory);
       List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
@@ -220,7 +220,7 @@ public final class RocksDbBackend {
     return handles.containsKey(family);
   }
 
-  private List<ColumnFamilyHandle> handleList() {
+  List<ColumnFamilyHandle> handleList() {
     return List.copyOf(handles.values());
   }
 
@@ -278,7 +278,7 @@ public final class RocksDbBackend {
         "rocksdb.estimate-pending-compaction-bytes", "reading pending compaction bytes");
   }
 
-  private long sumProperty(String name, String operation) {
+  long sumProperty(String name, String operation) {
     try {
       return db.getAggregatedLongProperty(name);
     } catch (RocksDBException e) {
@@ -305,31 +305,6 @@ public final class RocksDbBackend {
       return max;
     } catch (RocksDBException e) {
       throw storageException("reading the L0 file count", e);
-    }
-  }
-
-  /**
-   * Returns the number of write batches since the database was opened, according to RocksDB's
-   * statistics.
-   */
-  public long writeCount() {
-    try {
-      return Long.parseLong(
-          db.getMapProperty("rocksdb.dbstats").getOrDefault("db.user_writes_by_self", "0"));
-    } catch (RocksDBException e) {
-      throw storageException("reading the write count", e);
-    }
-  }
-
-  /** Visible for testing: returns how many tombstones {@code reads} steps over on this thread. */
-  public long countSkippedTombstones(Runnable reads) {
-    db.setPerfLevel(PerfLevel.ENABLE_COUNT);
-    try {
-      db.getPerfContext().reset();
-      reads.run();
-      return db.getPerfContext().getInternalDeleteSkippedCount();
-    } finally {
-      db.setPerfLevel(PerfLevel.DISABLE);
     }
   }
 
@@ -452,9 +427,7 @@ public final class RocksDbBackend {
    * Opens an iterator over the latest data, positioned on the last row at or before {@code key}.
    */
   public RowIterator newIteratorForPrev(ColumnFamily family, byte[] key) {
-    ReadOptions readOpts = new ReadOptions();
-    RowIterator iterator =
-        new RowIterator(db.newIterator(handle(family), readOpts), readOpts, null);
+    RowIterator iterator = newUnpositionedIterator(family, null, null, true);
     iterator.seekForPrev(key);
     return iterator;
   }

@@ -70,7 +70,7 @@ public final class RowIterator implements AutoCloseable {
     try {
       iterator.status();
     } catch (RocksDBException e) {
-      throw new StorageException("storage engine: scan failed: " + e.getMessage(), e);
+      throw RocksDbBackend.storageException("scan", e);
     }
     return false;
   }

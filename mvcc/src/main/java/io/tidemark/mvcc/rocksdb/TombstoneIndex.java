@@ -1,7 +1,6 @@
 package io.tidemark.mvcc.rocksdb;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -129,7 +128,7 @@ public final class TombstoneIndex {
         prune();
       }
     } catch (RocksDBException e) {
-      throw new StorageException("storage engine: scan failed: " + e.getMessage(), e);
+      throw RocksDbBackend.storageException("scan", e);
     }
     deletedKeys.clear();
     split = false;

@@ -51,17 +51,6 @@ public record VersionedValue(
 
   static final int HISTORY_SUPERSEDED_OFFSET = 28;
 
-  public VersionedValue(
-      long modRevision,
-      int sub,
-      long createRevision,
-      long version,
-      long lease,
-      ByteString value,
-      boolean tombstone) {
-    this(modRevision, sub, createRevision, version, lease, value, value.size(), false, tombstone);
-  }
-
   /** Returns a copy without the value, which must then be read from the store when needed. */
   public VersionedValue withoutValue() {
     return withValue(ByteString.EMPTY);
@@ -105,7 +94,7 @@ public record VersionedValue(
   }
 
   public static VersionedValue newTombstone(long modRevision, int sub) {
-    return new VersionedValue(modRevision, sub, 0, 0, 0, ByteString.EMPTY, true);
+    return new VersionedValue(modRevision, sub, 0, 0, 0, ByteString.EMPTY, 0, false, true);
   }
 
   /** Decodes a {@code latest} row. A separated value may not be loaded. */

@@ -15,7 +15,9 @@ import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.VersionChain;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -236,7 +238,10 @@ public final class KeyOverlay implements RevisionReader {
     return requested <= 0 ? LATEST : RevisionException.check(requested, compactRevision, revision);
   }
 
-  @Override
+  /**
+   * Returns the version of {@code key} at a revision from {@link #resolve}, or null if the key did
+   * not exist.
+   */
   public @Nullable VersionedValue find(ByteString key, long resolved) {
     // A cached key costs the same, because the caches differ between members.
     base.meter()
@@ -269,9 +274,9 @@ public final class KeyOverlay implements RevisionReader {
     KeyValueCursor stored =
         deferredRanges == null || resolved != LATEST
             ? base.cursor(range, base.state().revision())
-            : new ConcatenatedCursor(base, deferredRanges.complementIn(range));
+            : new ConcatenatedCursor(deferredRanges.complementIn(range));
     NavigableMap<ByteString, VersionChain> writes = writesInRange(range, resolved);
-    return writes.isEmpty() ? stored : new OverlayCursor(stored, writes, resolved, base.meter());
+    return writes.isEmpty() ? stored : new OverlayCursor(stored, writes, resolved);
   }
 
   @Override
@@ -317,5 +322,114 @@ public final class KeyOverlay implements RevisionReader {
       effective.values().removeIf(VersionChain::isAbsentBeforeAndAfter);
     }
     return effective;
+  }
+
+  /** Iterates over the latest committed versions in several disjoint, ascending ranges. */
+  private final class ConcatenatedCursor extends KeyValueCursor {
+    private final Iterator<KeyRange> ranges;
+    private @Nullable KeyValueCursor current;
+
+    ConcatenatedCursor(List<KeyRange> ranges) {
+      this.ranges = ranges.iterator();
+    }
+
+    @Override
+    public boolean next() {
+      KeyValueCursor cursor = current;
+      while (cursor == null || !cursor.next()) {
+        close();
+        if (!ranges.hasNext()) {
+          return false;
+        }
+        cursor = base.cursor(ranges.next(), base.state().revision());
+        current = cursor;
+      }
+      copyFrom(cursor);
+      return true;
+    }
+
+    @Override
+    public void close() {
+      if (current != null) {
+        current.close();
+        current = null;
+      }
+    }
+  }
+
+  /**
+   * Merges a transaction's uncommitted versions with the latest committed ones; the uncommitted
+   * versions take precedence.
+   */
+  private final class OverlayCursor extends KeyValueCursor {
+    private final KeyValueCursor stored;
+    private final NavigableMap<ByteString, VersionChain> writes;
+    private final long resolved;
+    private Map.@Nullable Entry<ByteString, VersionChain> writeEntry;
+    private byte[] writeKey = {};
+    private boolean hasStored;
+    private boolean started;
+
+    /** Creates a cursor. The caller may write the current key while iterating. */
+    OverlayCursor(
+        KeyValueCursor stored, NavigableMap<ByteString, VersionChain> writes, long resolved) {
+      this.stored = stored;
+      this.writes = writes;
+      this.resolved = resolved;
+    }
+
+    @Override
+    public boolean next() {
+      if (!started) {
+        started = true;
+        hasStored = stored.next();
+        nextWrite();
+      }
+      while (true) {
+        Map.Entry<ByteString, VersionChain> write = writeEntry;
+        if (write == null || (hasStored && Arrays.compareUnsigned(stored.key, writeKey) < 0)) {
+          return emitStored();
+        }
+        boolean isStored = hasStored && Arrays.equals(stored.key, writeKey);
+        VersionedValue visible = write.getValue().visibleAt(resolved);
+        long valueBytes = visible == null ? 0 : visible.valueBytes();
+        base.meter().add(WorkUnits.UNCOMMITTED_KEY, writeKey.length + valueBytes);
+        nextWrite();
+        if (isStored && visible == write.getValue().base()) {
+          // Return the stored row, because the transaction's copy of this version may lack the
+          // value.
+          return emitStored();
+        }
+        if (isStored) {
+          hasStored = stored.next();
+        }
+        if (visible != null) {
+          set(write.getKey().toByteArray(), visible, null);
+          return true;
+        }
+      }
+    }
+
+    private boolean emitStored() {
+      if (!hasStored) {
+        return false;
+      }
+      copyFrom(stored);
+      hasStored = stored.next();
+      return true;
+    }
+
+    private void nextWrite() {
+      writeEntry =
+          writeEntry == null ? writes.firstEntry() : writes.higherEntry(writeEntry.getKey());
+      if (writeEntry != null) {
+        writeKey = writeEntry.getKey().toByteArray();
+      }
+    }
+
+    @Override
+    public void close() {
+      stored.close();
+    }
   }
 }

@@ -202,7 +202,8 @@ public final class TxnBatchWriter {
       if (newest != null) {
         addedBytes += latestVersionBytes(key, newest);
         addedKeyWeight += LongKeyCounter.weight(key);
-        putLatestRow(key, newest);
+        batch.beginPut(latestId, key, newest.latestRowBytes());
+        batch.appendLatestRow(newest);
         backend.fileBoundaries().onWrite(key.size());
         if (base == null) {
           batch.beginPut(keysId, key, 0);
@@ -305,11 +306,6 @@ public final class TxnBatchWriter {
       batch.beginPut(valuesId, key, version.valueBytes());
       batch.append(version.value());
     }
-  }
-
-  private void putLatestRow(ByteString key, VersionedValue newest) {
-    batch.beginPut(latestId, key, newest.latestRowBytes());
-    batch.appendLatestRow(newest);
   }
 
   private void putHistoryRow(ByteString key, VersionedValue previous, long supersededAt) {
