@@ -54,7 +54,7 @@ public class WatchBench {
 
   private final MvccStore store;
   private final WatchableStore watch;
-  private final WatchShard shard;
+  private final WatchDispatcher shard;
   private final List<WatchStream> streams;
   private final ScheduledExecutorService unusedLoop = Executors.newScheduledThreadPool(0);
   private long index;
@@ -72,7 +72,7 @@ public class WatchBench {
             1,
             System::nanoTime,
             error -> {});
-    shard = watch.shard(unusedLoop);
+    shard = watch.dispatcher(unusedLoop);
     for (int i = 0; i < HISTORY_REVISIONS / MATCH_INTERVAL; i++) {
       write(UNWATCHED_KEY, MATCH_INTERVAL - 1);
       write(REPLAYED_KEY, 1);
@@ -137,7 +137,7 @@ public class WatchBench {
   private int deliver(List<WatchStream> readers) {
     int events = 0;
     for (boolean more = true; more; ) {
-      more = shard.stepDispatcher() + shard.stepCatchUpWorker() > 0;
+      more = shard.doWork() + shard.stepCatchUpWorker() > 0;
       for (WatchStream stream : readers) {
         for (WatchMessage message = stream.poll(); message != null; message = stream.poll()) {
           events += message instanceof WatchMessage.Events list ? list.events().size() : 0;

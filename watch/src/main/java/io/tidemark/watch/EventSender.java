@@ -1,7 +1,8 @@
 package io.tidemark.watch;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import io.tidemark.watch.model.EncodedEvent;
-import io.tidemark.watch.model.WatchInvariants;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchMessage;
 import java.util.ArrayList;
@@ -33,11 +34,18 @@ final class EventSender {
    */
   boolean trySend(
       Watcher watcher, List<EncodedEvent> events, long headerRevision, long publishedNanos) {
-    EncodedEvent last = events.get(events.size() - 1);
-    WatchInvariants.checkAtLeast(
-        events.get(0).revision(), watcher.minRev(), "event revision is below the watcher's minRev");
-    WatchInvariants.checkAtLeast(
-        headerRevision, last.revision(), "header revision is below the last event's revision");
+    long first = events.get(0).revision();
+    long last = events.get(events.size() - 1).revision();
+    checkState(
+        first >= watcher.minRev(),
+        "event revision is below the watcher's minRev: %s < %s",
+        first,
+        watcher.minRev());
+    checkState(
+        headerRevision >= last,
+        "header revision is below the last event's revision: %s < %s",
+        headerRevision,
+        last);
     // Coalesced events do not form whole revisions.
     boolean perRevision =
         watcher.state == WatcherState.SYNCED

@@ -11,9 +11,9 @@ import java.util.concurrent.atomic.LongAdder;
  * state, so that the gauges cannot drift. Thread-safe.
  */
 final class WatchCounters {
-  private final AtomicInteger synced = new AtomicInteger();
-  private final AtomicInteger unsynced = new AtomicInteger();
-  private final AtomicInteger victims = new AtomicInteger();
+  final AtomicInteger synced = new AtomicInteger();
+  final AtomicInteger unsynced = new AtomicInteger();
+  final AtomicInteger victims = new AtomicInteger();
 
   final AtomicInteger streams = new AtomicInteger();
 
@@ -47,17 +47,5 @@ final class WatchCounters {
       }
       case ENDED -> {}
     }
-  }
-
-  int synced() {
-    return synced.get();
-  }
-
-  int unsynced() {
-    return unsynced.get();
-  }
-
-  int victims() {
-    return victims.get();
   }
 }

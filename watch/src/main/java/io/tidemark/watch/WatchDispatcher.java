@@ -4,50 +4,98 @@ import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.history.RetainedHistory;
 import io.tidemark.watch.history.RevisionRing;
 import io.tidemark.watch.history.WatchHistory;
+import io.tidemark.watch.model.WatchMessage;
+import io.tidemark.watch.model.WatchSpec;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Owns the watchers of one shard. Each iteration moves victims, collects completed catch-up tasks,
- * notifies synced watchers, calls {@code syncWatchers} and sends due progress notifications. Each
- * step is bounded, so that none starves the others or the other calls of the event loop.
+ * Owns the watchers of one shard: the streams of one event loop's connections, so that their
+ * requests and responses never change threads.
+ *
+ * <p>Requests are handled as they arrive. Each iteration moves victims, collects completed catch-up
+ * tasks, notifies synced watchers, calls {@code syncWatchers} and sends due progress notifications.
+ * Each step is bounded, so that none starves the others or the other calls of the event loop.
  *
  * <p>Confined to the shard's event loop, which this package calls the dispatcher thread, except
  * where a method says otherwise.
  */
 final class WatchDispatcher {
+  private static final String EMPTY_RANGE = "mvcc: watcher range is empty";
+  private static final String DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
+  private static final String COMPACTED = "etcdserver: mvcc: required revision has been compacted";
 
+  private final ScheduledExecutorService eventLoop;
   private final RevisionRing ring;
   private final WatchHistory watchHistory;
   private final WatcherRegistry registry;
   private final WatchPermissionChecker permissionChecker;
   private final SyncedWatcherNotifier notifier;
   private final UnsyncedWatcherSyncer syncer;
-
   private final ProgressNotifier progressNotifier;
+  private final CatchUpWorker catchUpWorker;
+  private final long resumeIntervalNanos;
   private final LongSupplier nanoClock;
+  private final BooleanSupplier isRunning;
+  private final Consumer<Throwable> onFatalError;
+  private final Runnable iteration = this::runIteration;
+
+  /** The signals that no idle iteration has followed. An iteration is scheduled unless it is 0. */
+  private final AtomicLong signals = new AtomicLong();
 
   /** The streams whose victims may resume. Each is added once for each time that it was full. */
   private final Queue<WatchStream> drainedStreams = new ConcurrentLinkedQueue<>();
-
-  final WatchRequestHandler requestHandler;
 
   final WatcherLister lister = new WatcherLister();
 
   private final AtomicInteger streams = new AtomicInteger();
   private volatile long restoresRequested;
   private volatile long restoresHandled;
+  private long nextSequence;
+  private @Nullable ScheduledFuture<?> timer;
 
+  /**
+   * Creates a dispatcher at the ring's newest revision.
+   *
+   * @param catchUpThreads runs what may block on disk I/O
+   * @param isRunning whether to schedule work; tests step the dispatcher instead
+   */
   WatchDispatcher(
+      ScheduledExecutorService eventLoop,
+      Executor catchUpThreads,
       UnsyncedWatcherSyncer.Dependencies dependencies,
       LongSupplier nanoClock,
-      CatchUpWorker catchUpWorker,
-      RetainedHistory retained) {
+      BooleanSupplier isRunning,
+      Consumer<Throwable> onFatalError) {
+    this.eventLoop = eventLoop;
+    this.isRunning = isRunning;
+    this.onFatalError = onFatalError;
+    this.resumeIntervalNanos = dependencies.limits().resumeInterval().toNanos();
     this.ring = dependencies.ring();
     this.watchHistory = dependencies.watchHistory();
     this.nanoClock = nanoClock;
+    this.catchUpWorker =
+        new CatchUpWorker(
+            () -> {
+              if (isRunning.getAsBoolean()) {
+                catchUpThreads.execute(this::stepCatchUpWorker);
+              }
+            },
+            this::signal);
+    RetainedHistory retained = new RetainedHistory(watchHistory.compactRevision(), catchUpThreads);
     this.registry = new WatcherRegistry(dependencies, retained, nanoClock.getAsLong());
     EventSender sender = new EventSender(dependencies.limits(), dependencies.counters());
     this.permissionChecker = new WatchPermissionChecker(registry);
@@ -61,9 +109,6 @@ final class WatchDispatcher {
             dependencies.counters(),
             dependencies.limits().progressInterval().toNanos(),
             seed);
-    this.requestHandler =
-        new WatchRequestHandler(
-            registry, dependencies, progressNotifier, permissionChecker, nanoClock);
   }
 
   void onStreamOpened() {
@@ -73,8 +118,108 @@ final class WatchDispatcher {
     }
   }
 
-  void onStreamClosed() {
-    streams.decrementAndGet();
+  /** Has the next iterations cancel the watchers of a closed stream. */
+  void onStreamClosed(WatchStream stream) {
+    progressNotifier.remove(stream);
+    permissionChecker.remove(stream);
+    List<Watcher> watchers = new ArrayList<>();
+    stream.watchers.forEach(watchers::add);
+    registry.transitions.add(
+        watchers,
+        registry::cancel,
+        () -> {
+          stream.memory.tryResize(0);
+          streams.decrementAndGet();
+        });
+    signal();
+  }
+
+  /** Creates or rejects a watcher. */
+  void create(WatchStream stream, WatchSpec spec) {
+    String rejectionReason = rejectionReason(stream, spec);
+    if (rejectionReason != null) {
+      reject(stream, rejectionReason);
+      return;
+    }
+    long nowNanos = nanoClock.getAsLong();
+    registry.compact(nowNanos);
+    // Read the revision once for both the header and minRev, so that the watcher receives exactly
+    // the events after the header's revision.
+    long revision = watchHistory.revision();
+    long start = spec.startRevision();
+    long id = spec.watchId() == 0 ? stream.watchers.allocateId() : spec.watchId();
+    long minRev = start == 0 ? revision + 1 : start;
+    Watcher watcher = new Watcher(stream, id, spec, nextSequence++, minRev);
+    watcher.raiseMinProgressRevision(Math.max(start, revision));
+    int overtaken = stream.sendQueue().dropProgressAll();
+    if (overtaken > 0) {
+      progressNotifier.defer(stream, overtaken);
+    }
+    stream.sendQueue().enqueueControl(new WatchMessage.Created(id, revision));
+    stream.watchers.add(watcher, revision);
+    permissionChecker.add(stream);
+    if (start > 0 && start < watchHistory.compactRevision()) {
+      registry.cancelCompacted(watcher);
+      signal();
+      return;
+    }
+    registry.placeWatcher(watcher, minRev);
+    boolean unsynced = watcher.state == WatcherState.UNSYNCED;
+    // etcd's Go client resumes the watchers of a stream one after the other. Together, they share
+    // a scan of the history, and their events share a write to the socket.
+    if (unsynced && stream.watchers.recordResume(nowNanos, resumeIntervalNanos)) {
+      registry.unsynced().defer(watcher, nowNanos + resumeIntervalNanos);
+    }
+    if (spec.progressNotify()) {
+      progressNotifier.add(stream, nowNanos);
+    }
+    if (unsynced || overtaken > 0 || spec.progressNotify()) {
+      signal();
+    }
+  }
+
+  private static @Nullable String rejectionReason(WatchStream stream, WatchSpec spec) {
+    KeyRange range = spec.range();
+    if (spec.startRevision() < 0) {
+      return COMPACTED;
+    }
+    if (range.isEmpty()) {
+      return EMPTY_RANGE;
+    }
+    if (spec.watchId() != 0 && stream.watchers.isIdInUse(spec.watchId())) {
+      return DUPLICATE_ID;
+    }
+    String denial = stream.authorizer.denialReason(range);
+    if (denial == null
+        && !stream.memory.tryResize(stream.watchers.bytes() + Watcher.bytes(range))) {
+      return WatcherMemory.EXHAUSTED;
+    }
+    return denial;
+  }
+
+  void reject(WatchStream stream, String reason) {
+    stream.sendQueue().enqueueControl(new WatchMessage.Rejected(reason, watchHistory.revision()));
+  }
+
+  void cancel(WatchStream stream, long watchId) {
+    Watcher watcher = stream.watchers.remove(watchId);
+    if (watcher == null) {
+      return;
+    }
+    boolean heldBackProgress = !watcher.canReportProgress(registry.notifiedRevision());
+    stream.memory.tryResize(stream.watchers.bytes());
+    registry.cancel(watcher);
+    stream
+        .sendQueue()
+        .enqueueCanceled(
+            new WatchMessage.Canceled(watchId, watchHistory.revision()), watcher.queueIfPresent());
+    if (heldBackProgress) {
+      signal();
+    }
+  }
+
+  void progressAll(WatchStream stream) {
+    progressNotifier.request(stream, watchHistory.revision(), nanoClock.getAsLong());
   }
 
   /** Thread-safe. */
@@ -82,9 +227,13 @@ final class WatchDispatcher {
     return streams.get() > 0;
   }
 
-  /** Has the next iteration move the victims of a stream. Thread-safe. */
+  /**
+   * Has the next iteration move the victims of a stream. Also called by other event loops, when
+   * they free the memory that all streams share.
+   */
   void onDrained(WatchStream stream) {
     drainedStreams.add(stream);
+    signal();
   }
 
   /** Thread-safe. */
@@ -120,8 +269,47 @@ final class WatchDispatcher {
     return registry.notifiedRevision();
   }
 
+  /** Schedules an iteration. May be called from any thread; does not block. */
+  void signal() {
+    if (isRunning.getAsBoolean() && signals.getAndIncrement() == 0) {
+      try {
+        eventLoop.execute(iteration);
+      } catch (RejectedExecutionException stopped) {
+        // The event loop has closed its connections.
+      }
+    }
+  }
+
+  private void runIteration() {
+    if (!isRunning.getAsBoolean()) {
+      return;
+    }
+    try {
+      long handled = signals.get();
+      if (doWork() > 0 || !signals.compareAndSet(handled, 0)) {
+        // Unlike a task, a timer lets the event loop serve its connections first.
+        var unused = eventLoop.schedule(iteration, 0, TimeUnit.NANOSECONDS);
+      } else {
+        signalAfter(idleNanos());
+      }
+    } catch (RejectedExecutionException stopped) {
+      // The event loop has closed its connections.
+    } catch (RuntimeException | Error failure) {
+      onFatalError.accept(failure);
+    }
+  }
+
+  private void signalAfter(long nanos) {
+    if (timer != null && timer.getDelay(TimeUnit.NANOSECONDS) > nanos) {
+      timer.cancel(false);
+    }
+    if (nanos != Long.MAX_VALUE && (timer == null || timer.isDone())) {
+      timer = eventLoop.schedule(this::signal, nanos, TimeUnit.NANOSECONDS);
+    }
+  }
+
   /** Returns the time until the next timed work, or the maximum if there is none. */
-  long idleNanos() {
+  private long idleNanos() {
     long now = nanoClock.getAsLong();
     return Math.min(
         progressNotifier.idleNanos(now),
@@ -157,5 +345,10 @@ final class WatchDispatcher {
     registry.markUnsynced(ring.newestRevision(), KeyRange.ALL);
     restoresHandled = count;
     return 1;
+  }
+
+  /** Runs at most one catch-up task, and returns their number. Thread-safe. */
+  int stepCatchUpWorker() {
+    return catchUpWorker.doWork();
   }
 }

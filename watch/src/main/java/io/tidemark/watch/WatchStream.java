@@ -24,15 +24,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to the event loop for which it was opened.
  */
 public final class WatchStream implements AutoCloseable {
-
   /** The heap of the response to a request. */
   private static final int REQUEST_BYTES = 256;
 
   private final String owner;
   private final WatchSendQueue sendQueue;
   private final WatchCounters counters;
-  private final WatchShard shard;
-  private final WatchRequestHandler handler;
+  private final WatchDispatcher dispatcher;
 
   final StreamWatchers watchers;
 
@@ -63,17 +61,15 @@ public final class WatchStream implements AutoCloseable {
       WatchCounters counters,
       long hashSeed,
       Runnable onOutbound,
-      WatchShard shard) {
+      WatchDispatcher dispatcher) {
     this.owner = owner;
     this.authorizer = authorizer;
     this.watchers = new StreamWatchers(hashSeed);
     this.counters = counters;
-
     this.flow = new Flow(limits.defaultClient(), Priority.NORMAL);
-    this.shard = shard;
-    this.handler = shard.dispatcher().requestHandler;
-    this.sendQueue = new WatchSendQueue(limits, onOutbound, this::onDrained);
-    shard.dispatcher().onStreamOpened();
+    this.dispatcher = dispatcher;
+    this.sendQueue = new WatchSendQueue(limits, onOutbound, () -> dispatcher.onDrained(this));
+    dispatcher.onStreamOpened();
     counters.streams.incrementAndGet();
     flow.client().add(Usage.WATCH_STREAMS, 1);
   }
@@ -121,8 +117,8 @@ public final class WatchStream implements AutoCloseable {
       flow = new Flow(current.client(), priority);
     }
     hasWatchers = true;
-    if (!closed && handler.create(this, spec)) {
-      shard.signal();
+    if (!closed) {
+      dispatcher.create(this, spec);
     }
   }
 
@@ -131,13 +127,13 @@ public final class WatchStream implements AutoCloseable {
    * rejected, for example for lack of permission.
    */
   public void reject(String cancelReason) {
-    handler.reject(this, cancelReason);
+    dispatcher.reject(this, cancelReason);
   }
 
   /** Cancels a watcher. An unknown ID gets no response. */
   public void cancel(long watchId) {
-    if (!closed && handler.cancel(this, watchId)) {
-      shard.signal();
+    if (!closed) {
+      dispatcher.cancel(this, watchId);
     }
   }
 
@@ -149,7 +145,7 @@ public final class WatchStream implements AutoCloseable {
    */
   public void requestProgressAll() {
     if (!closed) {
-      handler.progressAll(this);
+      dispatcher.progressAll(this);
     }
   }
 
@@ -255,14 +251,7 @@ public final class WatchStream implements AutoCloseable {
     sendQueue.close();
     counters.streams.decrementAndGet();
     client().add(Usage.WATCH_STREAMS, -1);
-    handler.closeStream(this, shard.dispatcher()::onStreamClosed);
-    shard.signal();
-  }
-
-  /** Also called by other event loops, when they free the memory that all streams share. */
-  private void onDrained() {
-    shard.dispatcher().onDrained(this);
-    shard.signal();
+    dispatcher.onStreamClosed(this);
   }
 
   ClientAccount client() {

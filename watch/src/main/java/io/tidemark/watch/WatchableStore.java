@@ -61,14 +61,15 @@ public final class WatchableStore implements AutoCloseable {
   private final SendQueueBudget queueBudget;
   private final WatchCounters counters = new WatchCounters();
   private final ClientAccount defaultClient = new ClientAccount("internal");
-  private final Function<ScheduledExecutorService, WatchShard> shardFactory;
+  private final Function<ScheduledExecutorService, WatchDispatcher> dispatcherFactory;
   private final ThreadPoolExecutor catchUpThreads;
   private final LongSupplier nanoClock;
 
-  /** The shards, each of which is created with its first stream. */
-  private final List<WatchShard> shards = new CopyOnWriteArrayList<>();
+  /** The dispatcher of each shard, which is created with its first stream. */
+  private final List<WatchDispatcher> dispatchers = new CopyOnWriteArrayList<>();
 
-  private final Map<ScheduledExecutorService, WatchShard> shardsByLoop = new ConcurrentHashMap<>();
+  private final Map<ScheduledExecutorService, WatchDispatcher> dispatchersByLoop =
+      new ConcurrentHashMap<>();
 
   private volatile boolean running;
 
@@ -109,7 +110,6 @@ public final class WatchableStore implements AutoCloseable {
       Consumer<Throwable> onFatalError) {
     this.watchHistory = watchHistory;
     this.limits = limits;
-
     this.nanoClock = nanoClock;
     this.hashSeed = nanoClock.getAsLong();
     this.ring =
@@ -130,15 +130,15 @@ public final class WatchableStore implements AutoCloseable {
         };
     this.catchUpThreads = newCatchUpThreads(memberName);
     Executor blocking = task -> runBlocking(task, loggingHandler);
-    this.shardFactory =
+    this.dispatcherFactory =
         eventLoop -> {
-          WatchShard shard =
-              new WatchShard(
+          WatchDispatcher dispatcher =
+              new WatchDispatcher(
                   eventLoop, blocking, dependencies, nanoClock, () -> running, loggingHandler);
           // The shard may miss a concurrent signal from the apply thread, which is harmless: it has
           // no watchers yet.
-          shards.add(shard);
-          return shard;
+          dispatchers.add(dispatcher);
+          return dispatcher;
         };
   }
 
@@ -176,7 +176,7 @@ public final class WatchableStore implements AutoCloseable {
   /** Starts delivering events. Must be called only once. */
   public void start() {
     running = true;
-    shards.forEach(WatchShard::signal);
+    dispatchers.forEach(WatchDispatcher::signal);
   }
 
   /**
@@ -192,9 +192,9 @@ public final class WatchableStore implements AutoCloseable {
     for (RevisionBatch batch : batches) {
       ring.append(batch, nowNanos);
     }
-    for (WatchShard shard : shards) {
-      if (shard.dispatcher().hasStreams()) {
-        shard.signal();
+    for (WatchDispatcher dispatcher : dispatchers) {
+      if (dispatcher.hasStreams()) {
+        dispatcher.signal();
       }
     }
   }
@@ -268,7 +268,7 @@ public final class WatchableStore implements AutoCloseable {
         counters,
         hashSeed,
         onOutbound,
-        shard(eventLoop));
+        dispatcher(eventLoop));
   }
 
   /**
@@ -276,9 +276,9 @@ public final class WatchableStore implements AutoCloseable {
    */
   public long notifiedRevision() {
     long lowest = ring.newestRevision();
-    for (WatchShard shard : shards) {
-      if (shard.dispatcher().hasStreams()) {
-        lowest = Math.min(lowest, shard.dispatcher().notifiedRevision());
+    for (WatchDispatcher dispatcher : dispatchers) {
+      if (dispatcher.hasStreams()) {
+        lowest = Math.min(lowest, dispatcher.notifiedRevision());
       }
     }
     return lowest;
@@ -291,11 +291,11 @@ public final class WatchableStore implements AutoCloseable {
    */
   public CompletableFuture<WatcherListing> listWatchers(KeyRange range) {
     CompletableFuture<WatcherListing> result =
-        shards.stream()
-            .map(shard -> shard.dispatcher().lister.request(range))
+        dispatchers.stream()
+            .map(dispatcher -> dispatcher.lister.request(range))
             .reduce((first, second) -> first.thenCombine(second, WatcherListing::merge))
             .orElse(CompletableFuture.completedFuture(new WatcherListing(0, List.of())));
-    shards.forEach(WatchShard::signal);
+    dispatchers.forEach(WatchDispatcher::signal);
     return result;
   }
 
@@ -309,11 +309,10 @@ public final class WatchableStore implements AutoCloseable {
 
   /** Returns the current statistics. Thread-safe. */
   public WatchStats stats() {
-    int synced = counters.synced();
-    int unsynced = counters.unsynced();
-    int victims = counters.victims();
-    boolean restorePending =
-        shards.stream().anyMatch(shard -> shard.dispatcher().isRestorePending());
+    int synced = counters.synced.get();
+    int unsynced = counters.unsynced.get();
+    int victims = counters.victims.get();
+    boolean restorePending = dispatchers.stream().anyMatch(WatchDispatcher::isRestorePending);
     int pendingUnsynced = restorePending ? synced : 0;
     return new WatchStats(
         counters.streams.get(),
@@ -340,7 +339,7 @@ public final class WatchableStore implements AutoCloseable {
   @Override
   public void close() {
     running = false;
-    shards.forEach(shard -> shard.dispatcher().retained().reset(watchHistory.compactRevision()));
+    dispatchers.forEach(dispatcher -> dispatcher.retained().reset(watchHistory.compactRevision()));
     catchUpThreads.shutdown();
     try {
       catchUpThreads.awaitTermination(5, TimeUnit.SECONDS);
@@ -349,19 +348,19 @@ public final class WatchableStore implements AutoCloseable {
     }
   }
 
-  /** Visible for tests that step the shards instead of starting the threads. */
-  List<WatchShard> shards() {
-    return List.copyOf(shards);
+  /** Visible for tests that step the dispatchers instead of starting the threads. */
+  List<WatchDispatcher> dispatchers() {
+    return List.copyOf(dispatchers);
   }
 
-  WatchShard shard(ScheduledExecutorService eventLoop) {
-    return shardsByLoop.computeIfAbsent(eventLoop, shardFactory);
+  WatchDispatcher dispatcher(ScheduledExecutorService eventLoop) {
+    return dispatchersByLoop.computeIfAbsent(eventLoop, dispatcherFactory);
   }
 
   private void signalDispatchers(Consumer<WatchDispatcher> request) {
-    for (WatchShard shard : shards) {
-      request.accept(shard.dispatcher());
-      shard.signal();
+    for (WatchDispatcher dispatcher : dispatchers) {
+      request.accept(dispatcher);
+      dispatcher.signal();
     }
   }
 }

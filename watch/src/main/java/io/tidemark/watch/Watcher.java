@@ -1,10 +1,11 @@
 package io.tidemark.watch;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.index.WatcherSet;
-import io.tidemark.watch.model.WatchInvariants;
 import io.tidemark.watch.model.WatchSpec;
 import io.tidemark.watch.queue.WatcherQueue;
 import org.jspecify.annotations.Nullable;
@@ -134,7 +135,7 @@ final class Watcher {
 
   /** Advances {@code minRev}, which must never decrease. */
   void advanceMinRev(long revision) {
-    WatchInvariants.checkAtLeast(revision, minRev, "minRev decreased");
+    checkState(revision >= minRev, "minRev decreased: %s < %s", revision, minRev);
     minRev = revision;
   }
 
@@ -144,7 +145,7 @@ final class Watcher {
 
   /** Sets the state. Except as the initial state, {@link WatcherState#ENDED} can never be left. */
   void setState(WatcherState to) {
-    WatchInvariants.check(
+    checkState(
         state != WatcherState.ENDED || !registered, "watcher %s changed state after it ended", id);
     registered = true;
     state = to;

@@ -1,6 +1,7 @@
 package io.tidemark.watch;
 
-import io.tidemark.watch.model.WatchInvariants;
+import static com.google.common.base.Preconditions.checkState;
+
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +45,7 @@ final class WatcherIdMap {
       grow();
     }
     int slot = slotOf(watcher.id);
-    WatchInvariants.check(slots[slot] == null, "watch ID %s is already in use", watcher.id);
+    checkState(slots[slot] == null, "watch ID %s is already in use", watcher.id);
     slots[slot] = watcher;
     size++;
   }

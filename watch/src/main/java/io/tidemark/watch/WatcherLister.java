@@ -45,7 +45,6 @@ final class WatcherLister {
 
     /** The last element of each array receives the watcher that drops out. */
     private final Watcher[] watchers = new Watcher[MAX_ENTRIES + 1];
-
     private final long[] nextRevisions = new long[MAX_ENTRIES + 1];
     private int count;
 
@@ -68,10 +67,7 @@ final class WatcherLister {
     private void add(Watcher watcher, long nextToQueue) {
       // A watcher whose client has stopped reading stays synced until its send queue is full.
       WatcherQueue queue = watcher.queueIfPresent();
-      long next =
-          queue == null
-              ? nextToQueue
-              : Math.min(nextToQueue, watcher.stream.sendQueue().firstEventRevision(queue));
+      long next = queue == null ? nextToQueue : Math.min(nextToQueue, queue.firstEventRevision());
       int slot = Math.min(count++, MAX_ENTRIES);
       for (; slot > 0 && nextRevisions[slot - 1] > next; slot--) {
         watchers[slot] = watchers[slot - 1];
@@ -92,7 +88,7 @@ final class WatcherLister {
           watcher.spec.range(),
           watcher.state,
           nextRevisions[slot],
-          queue == null ? 0 : stream.sendQueue().events(queue));
+          queue == null ? 0 : queue.events());
     }
   }
 }

@@ -1,12 +1,13 @@
 package io.tidemark.watch;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.history.RetainedHistory;
 import io.tidemark.watch.history.RevisionRing;
 import io.tidemark.watch.history.WatchHistory;
 import io.tidemark.watch.index.WatcherGroup;
 import io.tidemark.watch.index.WatcherSet;
-import io.tidemark.watch.model.WatchInvariants;
 import io.tidemark.watch.model.WatchMessage;
 import java.util.concurrent.TimeUnit;
 
@@ -72,7 +73,11 @@ final class WatcherRegistry {
   }
 
   void advanceNotifiedRevision(long revision) {
-    WatchInvariants.checkAtLeast(revision, notifiedRevision, "notified revision decreased");
+    checkState(
+        revision >= notifiedRevision,
+        "notified revision decreased: %s < %s",
+        revision,
+        notifiedRevision);
     notifiedRevision = revision;
   }
 
@@ -183,7 +188,7 @@ final class WatcherRegistry {
    * Cancels a watcher that needs a compacted revision, and queues exactly one compacted response.
    */
   void cancelCompacted(Watcher watcher) {
-    WatchInvariants.check(
+    checkState(
         watcher.state != WatcherState.ENDED || watcher.isNew(), "watcher was canceled twice");
     transition(watcher, WatcherState.ENDED, watcher.minRev());
     counters.compactCancels.increment();

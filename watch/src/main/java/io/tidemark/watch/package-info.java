@@ -25,8 +25,8 @@
  *   <li>The <b>apply thread</b> calls {@code notify(batches)}, {@code onCompaction}, {@code
  *       permissionsChanged} and {@code restore}. These calls do not block and touch no watcher, so
  *       their cost does not depend on the number of watchers.
- *   <li>The streams of each <b>event loop</b> form a shard ({@code WatchShard}). Shards share the
- *       ring, the encoded events, the memory limits and the counters.
+ *   <li>The streams of each <b>event loop</b> form a shard. Shards share the ring, the encoded
+ *       events, the memory limits and the counters.
  *   <li>That loop is the shard's <b>dispatcher thread</b>, and owns its streams, send queues and
  *       watchers. It handles requests as it reads them. Each iteration of {@code WatchDispatcher}
  *       does a bounded amount of the other work. It never reads from disk.

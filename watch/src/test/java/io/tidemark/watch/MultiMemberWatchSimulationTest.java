@@ -145,7 +145,7 @@ final class MultiMemberWatchSimulationTest {
       } else if (roll < 400) {
         apply();
       } else if (roll < 550) {
-        workload.shardOf(randomMember().watch()).stepDispatcher();
+        workload.shardOf(randomMember().watch()).doWork();
       } else if (roll < 620) {
         workload.shardOf(randomMember().watch()).stepCatchUpWorker();
       } else if (roll < 820) {

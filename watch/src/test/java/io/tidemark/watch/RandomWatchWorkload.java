@@ -40,8 +40,8 @@ final class RandomWatchWorkload {
   }
 
   /** Returns one of the store's shards, so that they run at different speeds. */
-  WatchShard shardOf(WatchableStore store) {
-    List<WatchShard> shards = store.shards();
+  WatchDispatcher shardOf(WatchableStore store) {
+    List<WatchDispatcher> shards = store.dispatchers();
     return shards.get(random.nextInt(shards.size()));
   }
 

@@ -64,7 +64,7 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
             error -> {
               throw new AssertionError(error);
             });
-    created.shard(loops.first());
+    created.dispatcher(loops.first());
     return created;
   }
 
@@ -201,13 +201,13 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
     watch = newWatch();
   }
 
-  private static int step(WatchShard shard) {
-    return shard.stepDispatcher() + shard.stepCatchUpWorker();
+  private static int step(WatchDispatcher shard) {
+    return shard.doWork() + shard.stepCatchUpWorker();
   }
 
   /** Runs all shards until idle, without reading from any stream. */
   void runUntilIdle() {
-    while (watch.shards().stream().mapToInt(SimulatedWatchMember::step).sum() > 0) {}
+    while (watch.dispatchers().stream().mapToInt(SimulatedWatchMember::step).sum() > 0) {}
   }
 
   /** Applies the whole log, then runs and reads all streams until idle. */

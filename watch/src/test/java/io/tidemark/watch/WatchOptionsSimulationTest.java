@@ -220,7 +220,7 @@ final class WatchOptionsSimulationTest {
       if (roll < 25) {
         harness.write(workload.ops().toArray(InMemoryWatchHistory.Op[]::new));
       } else if (roll < 55) {
-        workload.shardOf(harness.store).stepDispatcher();
+        workload.shardOf(harness.store).doWork();
       } else if (roll < 75) {
         workload.shardOf(harness.store).stepCatchUpWorker();
       } else if (roll < 93) {

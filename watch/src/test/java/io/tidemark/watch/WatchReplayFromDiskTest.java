@@ -47,7 +47,7 @@ final class WatchReplayFromDiskTest {
   @TempDir Path directory;
   private MvccStore store;
   private WatchableStore watch;
-  private WatchShard shard;
+  private WatchDispatcher shard;
   private final ScheduledExecutorService unusedLoop = Executors.newScheduledThreadPool(0);
   private long index;
 
@@ -81,7 +81,7 @@ final class WatchReplayFromDiskTest {
             error -> {
               throw new AssertionError(error);
             });
-    shard = watch.shard(unusedLoop);
+    shard = watch.dispatcher(unusedLoop);
     store.setCompactionHandler(watch::onCompaction);
     store.setPrevKvWatched(watch::isPrevKvWatched);
   }
@@ -140,7 +140,7 @@ final class WatchReplayFromDiskTest {
     List<Event> events = new ArrayList<>();
     boolean more = true;
     while (more) {
-      while (shard.stepDispatcher() + shard.stepCatchUpWorker() > 0) {}
+      while (shard.doWork() + shard.stepCatchUpWorker() > 0) {}
       more = false;
       for (WatchMessage message = stream.poll(); message != null; message = stream.poll()) {
         more = true;
@@ -225,11 +225,11 @@ final class WatchReplayFromDiskTest {
     List<Event> expected = replay(spec(ALL, 5, true));
     WatchStream stream = watch.newWatchStream(unusedLoop, "", WatchAuthorizer.ALLOW_ALL, () -> {});
     stream.create(spec(ALL, 5, true));
-    shard.stepDispatcher(); // This submits a catch-up task.
+    shard.doWork(); // This submits a catch-up task.
     store.setCompactionHandler(
         (view, revision) -> {
           shard.stepCatchUpWorker();
-          shard.stepDispatcher();
+          shard.doWork();
           watch.onCompaction(view, revision);
         });
     compact(10);
@@ -260,7 +260,7 @@ final class WatchReplayFromDiskTest {
     Consumer<WriteTxn> arrive =
         entry -> {
           stream.create(spec(ALL, start, true));
-          shard.stepDispatcher();
+          shard.doWork();
         };
     assertTrue(apply(put.andThen(arrive)).get(0).lacksPrevKv());
     assertFalse(apply(put).get(0).lacksPrevKv());
@@ -274,7 +274,7 @@ final class WatchReplayFromDiskTest {
         readAll(stream).stream().map(event -> event.getPrevKv().getValue()).toList());
 
     stream.close();
-    while (shard.stepDispatcher() > 0) {}
+    while (shard.doWork() > 0) {}
     assertTrue(apply(put).get(0).lacksPrevKv());
   }
 

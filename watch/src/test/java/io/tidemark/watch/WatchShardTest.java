@@ -19,11 +19,11 @@ final class WatchShardTest {
   void ringAndNotifiedRevisionFollowTheSlowestShard() {
     WatchTestHarness harness = twoShards(WatchLimits.defaults());
     harness.newClient();
-    assertEquals(1, harness.store.shards().size());
+    assertEquals(1, harness.store.dispatchers().size());
     harness.newClient();
     for (int i = 0; i < 10; i++) {
       harness.put("a", "x".repeat(200_000));
-      harness.store.shards().get(0).stepDispatcher();
+      harness.store.dispatchers().get(0).doWork();
     }
     assertEquals(1, harness.store.notifiedRevision());
     assertEquals(10, harness.store.stats().ringRevisions());

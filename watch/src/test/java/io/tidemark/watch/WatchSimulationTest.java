@@ -108,7 +108,7 @@ final class WatchSimulationTest {
       if (roll < 30) {
         write();
       } else if (roll < 50) {
-        workload.shardOf(harness.store).stepDispatcher();
+        workload.shardOf(harness.store).doWork();
       } else if (roll < 58) {
         workload.shardOf(harness.store).stepCatchUpWorker();
       } else if (roll < 80) {

@@ -52,7 +52,7 @@ final class WatchTestHarness {
               throw new AssertionError(error);
             });
     this.loops = new UnusedEventLoops(shards);
-    store.shard(loops.first());
+    store.dispatcher(loops.first());
   }
 
   WatchStream newStream(String owner, WatchAuthorizer authorizer, Runnable onOutbound) {
@@ -130,12 +130,12 @@ final class WatchTestHarness {
 
   /** Runs one iteration of each dispatcher. */
   int stepDispatcher() {
-    return store.shards().stream().mapToInt(WatchShard::stepDispatcher).sum();
+    return store.dispatchers().stream().mapToInt(WatchDispatcher::doWork).sum();
   }
 
   /** Runs one iteration of each shard's catch-up worker. */
   int stepCatchUpWorker() {
-    return store.shards().stream().mapToInt(WatchShard::stepCatchUpWorker).sum();
+    return store.dispatchers().stream().mapToInt(WatchDispatcher::stepCatchUpWorker).sum();
   }
 
   /** Runs the dispatcher and the catch-up worker until idle, without reading from any stream. */

@@ -1,8 +1,9 @@
 package io.tidemark.watch.history;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RevisionBatch;
-import io.tidemark.watch.model.WatchInvariants;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
@@ -64,7 +65,7 @@ public final class RevisionRing {
   public void append(RevisionBatch appended, long nowNanos) {
     RevisionBatch batch = appended.bytes() > maxBytes ? appended.withoutChanges() : appended;
     long revision = batch.revision();
-    WatchInvariants.check(
+    checkState(
         revision == newestRevision + 1,
         "revision %s appended to the ring out of order, after %s",
         revision,

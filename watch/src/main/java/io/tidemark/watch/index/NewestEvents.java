@@ -59,9 +59,4 @@ public final class NewestEvents {
   public List<EncodedEvent> events() {
     return List.copyOf(events);
   }
-
-  /** Returns the bytes that the events take in a response. */
-  public long bytes() {
-    return bytes;
-  }
 }

@@ -120,7 +120,10 @@ public final class WatcherGroup<M> implements EventFilter {
   /** Returns the distinct ranges that are watched, in linear time. */
   @Override
   public List<KeyRange> ranges() {
-    return chains().stream().map(chain -> chain.range).toList();
+    List<KeyRange> watched = new ArrayList<>();
+    keyWatchers.values().forEach(chain -> watched.add(chain.range));
+    ranges.forEach(KeyRange.ALL, node -> watched.add(node.range));
+    return watched;
   }
 
   @Override
@@ -175,13 +178,6 @@ public final class WatcherGroup<M> implements EventFilter {
             : keyWatchers.subMap(range.key(), range.exclusiveEnd());
     keys.values().forEach(chain -> visitChain(chain, visitor));
     ranges.forEach(range, node -> visitChain(Objects.requireNonNull(node.sets), visitor));
-  }
-
-  /** Returns, for each watched key and range, the head of its linked list of watcher sets. */
-  private List<WatcherSet<M>> chains() {
-    List<WatcherSet<M>> chains = new ArrayList<>(keyWatchers.values());
-    ranges.forEach(KeyRange.ALL, node -> chains.add(Objects.requireNonNull(node.sets)));
-    return chains;
   }
 
   private static <M> void visitChain(WatcherSet<M> chain, Consumer<M> visitor) {

@@ -1,7 +1,6 @@
 /**
  * The types that the watch module exchanges with its callers: requests, responses, encoded events,
- * limits, statistics and the authorization callback. All values are immutable. The invariant
- * checks, which all packages of the module use, are here too.
+ * limits, statistics and the authorization callback. All values are immutable.
  */
 @NullMarked
 package io.tidemark.watch.model;

@@ -4,8 +4,11 @@ import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchMessage;
+import io.tidemark.watch.queue.WatcherQueue.Item;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The <b>control lane</b> (created, rejected and canceled responses) has priority over events.
  * The <b>event lane</b> (events, server-side cancellations and progress notifications) is FIFO per
  * watcher. Watchers are served round-robin in quanta of {@link LaneSegment#QUANTUM_BYTES}, and a
- * stream-wide progress notification is a barrier that no message overtakes.
+ * stream-wide progress notification is a barrier that no message overtakes. Only the bytes of the
+ * event lane count toward the stream's limit and the shared {@link SendQueueBudget}.
  *
  * <p>When the queue is full, it applies backpressure: {@link #offer} returns false, the watcher
  * becomes a victim, and {@code onDrained} is called when there is capacity again. Control messages
@@ -30,6 +34,19 @@ public final class WatchSendQueue {
 
   /** The most requests of a stream whose responses may be outstanding. */
   public static final int MAX_UNSENT_REPLIES = 1024;
+
+  /** The batches of a slow client are merged up to this size. */
+  private static final long MAX_COALESCED_BYTES = 32 << 10;
+
+  /** etcd's {@code chanBufLen}: with more waiting responses, etcd treats a client as slow. */
+  private static final int BACKLOG_RESPONSES = 128;
+
+  /** How long such a backlog must last before a client counts as slow here. */
+  private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  // How long a client must read nothing to count as stalled, with and without such a backlog.
+  private static final long BACKLOG_STALL_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /**
    * The limits and shared state of a send queue.
@@ -49,14 +66,57 @@ public final class WatchSendQueue {
       LongSupplier nanoClock) {}
 
   private final long maxBytes;
+  private final long maxCoalescedBytes;
+  private final LongSupplier nanoClock;
   private final SendQueueBudget budget;
   private final LongSupplier compactRevision;
   private final Runnable onOutbound;
   private final Runnable onDrained;
 
   private final ArrayDeque<WatchMessage> control = new ArrayDeque<>(4);
+  private final ProgressBarriers progressBarriers = new ProgressBarriers();
 
-  private final EventLane lane;
+  /** The account that is charged for the queued bytes. Changes only while nothing is queued. */
+  private ClientAccount owner;
+
+  /** The account whose share applies: the owner, or that of all slow readers. */
+  private ClientAccount client;
+
+  private long bytes;
+  private int events;
+  private int responses;
+
+  /** When the queued responses last exceeded {@link #BACKLOG_RESPONSES}. */
+  private long backlogSinceNanos;
+
+  /** When the event lane was last empty or polled. */
+  private long waitingSinceNanos;
+
+  /**
+   * The number of watchers with queued messages, among which the last quarter of the stream's byte
+   * limit is divided.
+   */
+  private int nonEmptyQueues;
+
+  /**
+   * The watcher whose last sent message was a fragment. Clients require its remaining fragments to
+   * follow directly.
+   */
+  private @Nullable WatcherQueue sendingFragments;
+
+  /**
+   * The watcher whose last queued message is a fragment. No other events are queued meanwhile: they
+   * could not be sent, and would hold the memory that the next fragment needs.
+   */
+  private @Nullable WatcherQueue queuingFragments;
+
+  /**
+   * The watcher whose large batch did not fit, or null. Other watchers' batches are rejected until
+   * it is queued, so that they cannot starve it.
+   */
+  private @Nullable WatcherQueue reservedFor;
+
+  private long reservedBytes;
 
   /**
    * Whether the last poll returned null, so that the transport is waiting for {@code onOutbound}.
@@ -74,24 +134,29 @@ public final class WatchSendQueue {
   public WatchSendQueue(Limits limits, Runnable onOutbound, Runnable onDrained) {
     this.maxBytes = limits.maxBytes();
     this.budget = limits.budget();
-    this.lane = new EventLane(limits, onDrained);
+    this.maxCoalescedBytes = Math.min(MAX_COALESCED_BYTES, limits.maxBatchBytes());
+    this.nanoClock = limits.nanoClock();
+    this.owner = limits.defaultClient();
+    this.client = owner;
     this.compactRevision = limits.compactRevision();
     this.onOutbound = onOutbound;
     this.onDrained = onDrained;
   }
 
   /** Sets the client that is charged for this queue. Must be called before anything is queued. */
-  public void setClient(ClientAccount client) {
-    lane.owner = client;
-    lane.client = client;
+  public void setClient(ClientAccount account) {
+    owner = account;
+    client = account;
   }
 
   /** Moves this queue into or out of the share of the slow readers. */
   public void setSlowReader(boolean slow) {
-    ClientAccount client = slow ? budget.slowReaders : lane.owner;
-    if (client != lane.client && !closed) {
-      budget.removeWaiter(lane.client, onDrained);
-      lane.moveTo(client);
+    ClientAccount account = slow ? budget.slowReaders : owner;
+    if (account != client && !closed) {
+      budget.removeWaiter(client, onDrained);
+      charge(-bytes, -events);
+      client = account;
+      charge(bytes, events);
       budget.notifyWaiters();
       onDrained.run();
     }
@@ -99,7 +164,7 @@ public final class WatchSendQueue {
 
   /** Returns the account whose share of the budget this queue uses. */
   public ClientAccount sharingClient() {
-    return lane.client;
+    return client;
   }
 
   /** Records that the transport will not take the next message at once. */
@@ -118,10 +183,34 @@ public final class WatchSendQueue {
   /** Discards the watcher's queued messages and queues its canceled response. */
   public void enqueueCanceled(WatchMessage message, @Nullable WatcherQueue queue) {
     if (queue != null && !closed) {
-      lane.purge(queue);
+      purge(queue);
     }
     enqueueControl(message);
     budget.notifyWaiters();
+  }
+
+  /** Discards the queued messages of one watcher. */
+  private void purge(WatcherQueue queue) {
+    if (reservedFor == queue) {
+      reservedFor = null;
+    }
+    if (sendingFragments == queue) {
+      sendingFragments = null;
+    }
+    if (queuingFragments == queue) {
+      queuingFragments = null;
+    }
+    if (queue.head == null) {
+      return;
+    }
+    nonEmptyQueues--;
+    for (Item item = queue.head; item != null; item = item.next) {
+      release(item);
+    }
+    queue.head = null;
+    queue.tail = null;
+    queue.bytes = 0;
+    queue.events = 0;
   }
 
   /**
@@ -143,15 +232,96 @@ public final class WatchSendQueue {
       return true;
     }
     boolean incomplete = fragments.get(fragments.size() - 1).fragment();
-    if (!lane.admits(queue, batchBytes, batchEvents, incomplete, consumerWaiting)) {
+    if (!admits(queue, batchBytes, batchEvents, incomplete)) {
       victimWaiting = true;
       return false;
     }
     for (WatchMessage.Events fragment : fragments) {
-      lane.append(queue, fragment);
+      append(queue, fragment);
     }
     wakeConsumer();
     return true;
+  }
+
+  /**
+   * Returns whether a batch may be queued now. After rejecting a large or incomplete batch, rejects
+   * those of other watchers until this watcher's is queued.
+   *
+   * @param incomplete whether the batch ends with a fragment whose continuation is offered later
+   */
+  private boolean admits(
+      WatcherQueue queue, long batchBytes, int additionalEvents, boolean incomplete) {
+    if (isHeldByOther(queue) || (reservedFor != null && reservedFor != queue)) {
+      return false;
+    }
+    if (incomplete && queuingFragments == null && responses > 0) {
+      // Wait until all queued messages are sent, because nothing else can be sent between this
+      // fragment and the last one.
+      reservedFor = queue;
+      reservedBytes = maxBytes;
+      return false;
+    }
+    if (fits(queue, batchBytes, additionalEvents)) {
+      return true;
+    }
+    // A small batch fits once the queue has drained. For a large one, block the other watchers, or
+    // they would keep refilling the queue and starve it.
+    reservedFor = batchBytes > maxBytes / 4 ? queue : null;
+    reservedBytes = batchBytes;
+    return false;
+  }
+
+  private boolean fits(WatcherQueue queue, long batchBytes, int additionalEvents) {
+    if (hasNoMessages()) {
+      // With nothing queued, even a batch above every limit must be accepted eventually, so it may
+      // exceed the memory limit for all streams while the transport is waiting. A small batch is
+      // sent at once; a larger one may stay queued, so it needs the budget's approval.
+      return budget.fits(client, batchBytes, additionalEvents)
+          || (consumerWaiting
+              && (batchBytes <= WatchLimits.SMALL_BATCH_BYTES
+                  || budget.fitsReserve(client, batchBytes, additionalEvents)
+                  || budget.tryOvercommit(client, onDrained)));
+    }
+    if (bytes + batchBytes > maxBytes || !budget.fits(client, batchBytes, additionalEvents)) {
+      return false;
+    }
+    // The last quarter of the byte limit is divided equally among the watchers with queued
+    // messages, so that a busy watcher cannot starve the others.
+    long fairShare = maxBytes / 4 / Math.max(1, nonEmptyQueues);
+    return bytes + batchBytes <= maxBytes / 4 * 3 || queue.bytes + batchBytes <= fairShare;
+  }
+
+  private void append(WatcherQueue queue, WatchMessage message) {
+    if (hasNoMessages()) {
+      waitingSinceNanos = nanoClock.getAsLong();
+    }
+    if (reservedFor == queue) {
+      // Unblock the other watchers: the awaited batch has arrived, or its watcher has ended.
+      reservedFor = null;
+    }
+    LaneSegment open = progressBarriers.openSegment();
+    if (queue.head == null) {
+      nonEmptyQueues++;
+    }
+    Item item = new Item(message, open);
+    if (item.isFragment()) {
+      queuingFragments = queue;
+    } else if (queuingFragments == queue) {
+      queuingFragments = null;
+    }
+    if (queue.add(item)) {
+      if (queue == sendingFragments) {
+        open.roundRobin.addFirst(queue);
+      } else {
+        open.roundRobin.addLast(queue);
+      }
+    }
+    open.items++;
+    if (responses <= BACKLOG_RESPONSES && responses + item.responses > BACKLOG_RESPONSES) {
+      backlogSinceNanos = nanoClock.getAsLong();
+    }
+    responses += item.responses;
+    addQueued(item.bytes, item.events);
   }
 
   /** Queues a watcher's final message after its events, even if the queue is full. */
@@ -159,7 +329,7 @@ public final class WatchSendQueue {
     if (closed) {
       return;
     }
-    lane.append(queue, message);
+    append(queue, message);
     wakeConsumer();
   }
 
@@ -169,25 +339,39 @@ public final class WatchSendQueue {
    */
   public void enqueueProgress(WatcherQueue queue, long revision) {
     WatchMessage.Progress message = new WatchMessage.Progress(queue.watchId, revision);
-    if (closed) {
+    if (closed || replaceProgress(queue, message)) {
       return;
     }
-    if (lane.replaceProgress(queue, message)) {
+    if (!hasNoMessages() && bytes + MESSAGE_OVERHEAD_BYTES > maxBytes) {
       return;
     }
-    if (!lane.hasNoMessages() && lane.bytes() + MESSAGE_OVERHEAD_BYTES > maxBytes) {
-      return;
-    }
-    lane.append(queue, message);
+    append(queue, message);
     wakeConsumer();
+  }
+
+  /**
+   * Replaces the watcher's last queued message if that is also a progress notification, and returns
+   * whether it did.
+   */
+  private boolean replaceProgress(WatcherQueue queue, WatchMessage.Progress message) {
+    Item last = queue.tail;
+    // Do not replace a notification that precedes a stream-wide one: the client would see the
+    // higher revision first, and progress would appear to go backwards.
+    if (last == null
+        || last.laneSegment != progressBarriers.openSegment()
+        || !(last.message instanceof WatchMessage.Progress)) {
+      return false;
+    }
+    last.message = message;
+    return true;
   }
 
   /** Queues {@code count} stream-wide progress notifications after all queued messages. */
   public void enqueueProgressAll(long revision, int count) {
-    if (count == 1 && lane.isEmpty()) {
+    if (count == 1 && responses == 0 && progressBarriers.isEmpty()) {
       enqueueControl(new WatchMessage.Progress(WatchMessage.ALL_WATCHERS_ID, revision));
     } else if (!closed) {
-      lane.addBarrier(revision, count);
+      progressBarriers.add(revision, count);
       wakeConsumer();
     }
   }
@@ -197,24 +381,31 @@ public final class WatchSendQueue {
    * returns their number. The client would apply them to the new watcher too.
    */
   public int dropProgressAll() {
-    return lane.dropBarriers();
+    return progressBarriers.drop();
   }
 
   /** Returns whether the client has stopped reading. */
   public boolean isStalled(long nowNanos) {
-    return lane.isStalled(nowNanos);
+    return !hasNoMessages()
+        && nowNanos - waitingSinceNanos
+            >= (responses > BACKLOG_RESPONSES ? BACKLOG_STALL_NANOS : STALL_NANOS);
+  }
+
+  /** Returns whether the client does not keep up. Its revisions are then merged, as in etcd. */
+  private boolean isSlow(long nowNanos) {
+    return responses > BACKLOG_RESPONSES && nowNanos - backlogSinceNanos >= SLOW_NANOS;
   }
 
   /** Dequeues the next message to send, or returns null if none is available. */
   public @Nullable WatchMessage poll(LongPredicate hasCapacity) {
     WatchMessage message = null;
-    if (lane.isSendingFragments() || control.isEmpty()) {
-      message = lane.next(hasCapacity);
+    if (sendingFragments != null || control.isEmpty()) {
+      message = pollEventLane(hasCapacity);
     } else if (hasCapacity.test(MESSAGE_OVERHEAD_BYTES)) {
       message = control.poll();
     }
     consumerWaiting = message == null;
-    if (victimWaiting && lane.hasDrained()) {
+    if (victimWaiting && hasDrained()) {
       victimWaiting = false;
       onDrained.run();
     }
@@ -222,6 +413,92 @@ public final class WatchSendQueue {
     return message instanceof WatchMessage.Compacted compacted
         ? withCurrentCompactRevision(compacted)
         : message;
+  }
+
+  /**
+   * Dequeues the next message of the event lane, or returns null if there is none or {@code
+   * hasCapacity} rejects its size.
+   */
+  private @Nullable WatchMessage pollEventLane(LongPredicate hasCapacity) {
+    if (sendingFragments != null && sendingFragments.head == null) {
+      return null; // The next fragment is still being read.
+    }
+    while (true) {
+      LaneSegment first = progressBarriers.firstSegment();
+      WatcherQueue queue = first.roundRobin.peekFirst();
+      if (queue == null) {
+        if (!first.closed) {
+          return null;
+        }
+        if (first.progressCount == 0) {
+          progressBarriers.removeFirst();
+          continue;
+        }
+        if (!hasCapacity.test(MESSAGE_OVERHEAD_BYTES)) {
+          return null;
+        }
+        first.progressCount--;
+        return new WatchMessage.Progress(WatchMessage.ALL_WATCHERS_ID, first.progressRevision);
+      }
+      Item item = queue.headIn(first);
+      if (item == null) {
+        // The watcher was canceled and its messages were discarded.
+        first.roundRobin.removeFirst();
+        continue;
+      }
+      waitingSinceNanos = nanoClock.getAsLong();
+      boolean coalesce =
+          isSlow(waitingSinceNanos)
+              && sendingFragments == null
+              && item.message instanceof WatchMessage.Events batch
+              && !batch.fragment();
+      if (coalesce
+          && hasCapacity.test(Math.max(item.bytes, Math.min(queue.bytes, maxCoalescedBytes)))) {
+        return take(first, queue, item, true);
+      }
+      return hasCapacity.test(item.responseBytes()) ? take(first, queue, item, false) : null;
+    }
+  }
+
+  private WatchMessage take(
+      LaneSegment laneSegment, WatcherQueue queue, Item item, boolean coalesce) {
+    remove(queue, item);
+    sendingFragments = item.isFragment() ? queue : null;
+    long takenBytes = item.bytes;
+    WatchMessage message = item.message;
+    Item next = queue.headIn(laneSegment);
+    if (coalesce) {
+      List<WatchMessage.Events> batches = new ArrayList<>();
+      batches.add((WatchMessage.Events) message);
+      while (next != null && canCoalesce(next, takenBytes)) {
+        remove(queue, next);
+        takenBytes += next.bytes;
+        batches.add((WatchMessage.Events) next.message);
+        next = queue.headIn(laneSegment);
+      }
+      message = WatchMessage.Events.coalesce(batches);
+    }
+    laneSegment.onMessageSent(queue, takenBytes, sendingFragments == null);
+    return message;
+  }
+
+  /**
+   * Returns whether an item is an unfragmented batch that is small enough to coalesce with the
+   * bytes already taken.
+   */
+  private boolean canCoalesce(@Nullable Item item, long takenBytes) {
+    return item != null
+        && takenBytes + item.bytes <= maxCoalescedBytes
+        && item.message instanceof WatchMessage.Events batch
+        && !batch.fragment();
+  }
+
+  /** Returns whether enough queued bytes have been sent for blocked watchers (victims) to retry. */
+  private boolean hasDrained() {
+    return hasNoMessages()
+        || (reservedFor == null
+            ? bytes <= maxBytes / 2
+            : bytes + reservedBytes <= maxBytes / 4 * 3);
   }
 
   /**
@@ -238,9 +515,8 @@ public final class WatchSendQueue {
    * stopped only by the memory limit for all streams.
    */
   public boolean applyBackpressure(WatcherQueue queue) {
-    boolean hasOwnBacklog = queue.head != null && lane.bytes() > maxBytes / 2;
-    boolean full =
-        !closed && !lane.hasNoMessages() && (hasOwnBacklog || !budget.fits(lane.client, 0, 0));
+    boolean hasOwnBacklog = queue.head != null && bytes > maxBytes / 2;
+    boolean full = !closed && !hasNoMessages() && (hasOwnBacklog || !budget.fits(client, 0, 0));
     victimWaiting |= full;
     return full;
   }
@@ -250,7 +526,7 @@ public final class WatchSendQueue {
    * events would be rejected; if so, {@code onDrained} is called later.
    */
   public boolean awaitsOtherWatcher(WatcherQueue queue) {
-    boolean held = lane.isHeldByOther(queue);
+    boolean held = isHeldByOther(queue);
     victimWaiting |= held;
     return held;
   }
@@ -263,28 +539,17 @@ public final class WatchSendQueue {
     if (closed || !queue.needsCoalescing(limits)) {
       return;
     }
-    lane.coalesceBacklog(queue, Math.min(limits.maxBatchBytes(), limits.fragmentBytes()));
+    long maxResponseBytes = Math.min(limits.maxBatchBytes(), limits.fragmentBytes());
+    long bytesBefore = queue.bytes;
+    int eventsBefore = queue.events;
+    responses -= queue.coalesce(maxResponseBytes, sendingFragments == queue);
+    addQueued(queue.bytes - bytesBefore, queue.events - eventsBefore);
     budget.notifyWaiters();
   }
 
   /** Returns whether this queue holds memory for which another stream is waiting. */
   public boolean delaysWaiter() {
-    return lane.bytes() > 0 && budget.delaysWaiter(lane.client);
-  }
-
-  /** Returns the revision of a watcher's first queued event, or the maximum if it has none. */
-  public long firstEventRevision(WatcherQueue queue) {
-    for (WatcherQueue.Item item = queue.head; item != null; item = item.next) {
-      if (item.events > 0 && item.message instanceof WatchMessage.Events batch) {
-        return batch.events().get(0).revision();
-      }
-    }
-    return Long.MAX_VALUE;
-  }
-
-  /** Returns the number of a watcher's queued events. */
-  public int events(WatcherQueue queue) {
-    return queue.events;
+    return bytes > 0 && budget.delaysWaiter(client);
   }
 
   public int controlMessageCount() {
@@ -293,7 +558,7 @@ public final class WatchSendQueue {
 
   /** Returns the bytes queued, excluding the responses to create and cancel requests. */
   public long bytes() {
-    return lane.bytes();
+    return bytes;
   }
 
   /** Discards all queued messages. Messages queued afterwards are ignored. */
@@ -303,8 +568,12 @@ public final class WatchSendQueue {
     }
     closed = true;
     control.clear();
-    lane.clear();
-    budget.removeWaiter(lane.client, onDrained);
+    addQueued(-bytes, -events);
+    responses = 0;
+    sendingFragments = null;
+    queuingFragments = null;
+    progressBarriers.clear();
+    budget.removeWaiter(client, onDrained);
     budget.notifyWaiters();
   }
 
@@ -322,5 +591,44 @@ public final class WatchSendQueue {
       sum += event.size();
     }
     return sum;
+  }
+
+  /**
+   * Returns whether no message of the event lane can be sent now. Stream-wide progress
+   * notifications may still be queued.
+   */
+  private boolean hasNoMessages() {
+    return responses == 0 || (sendingFragments != null && sendingFragments.head == null);
+  }
+
+  private boolean isHeldByOther(WatcherQueue queue) {
+    return queuingFragments != null && queuingFragments != queue;
+  }
+
+  private void remove(WatcherQueue queue, Item item) {
+    queue.removeHead();
+    if (queue.head == null) {
+      nonEmptyQueues--;
+    }
+    release(item);
+  }
+
+  private void release(Item item) {
+    item.laneSegment.items--;
+    responses -= item.responses;
+    addQueued(-item.bytes, -item.events);
+  }
+
+  private void addQueued(long additionalBytes, int additionalEvents) {
+    bytes += additionalBytes;
+    events += additionalEvents;
+    charge(additionalBytes, additionalEvents);
+  }
+
+  private void charge(long additionalBytes, long additionalEvents) {
+    budget.add(client, additionalBytes, additionalEvents);
+    if (client != owner) {
+      SendQueueBudget.count(owner, additionalBytes, additionalEvents);
+    }
   }
 }

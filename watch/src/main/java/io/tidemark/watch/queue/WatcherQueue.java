@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The FIFO queue of one watcher's outbound messages.
  *
- * <p>Only the stream's {@link WatchSendQueue} accesses its contents.
+ * <p>Only the stream's {@link WatchSendQueue} modifies it.
  */
 public final class WatcherQueue {
   /** One queued message, which may be a fragment. */
@@ -49,6 +49,10 @@ public final class WatcherQueue {
     long responseBytes() {
       return bytes + (responses - 1) * WatchSendQueue.MESSAGE_OVERHEAD_BYTES;
     }
+
+    boolean isFragment() {
+      return message instanceof WatchMessage.Events batch && batch.fragment();
+    }
   }
 
   final long watchId;
@@ -65,6 +69,20 @@ public final class WatcherQueue {
 
   public WatcherQueue(long watchId) {
     this.watchId = watchId;
+  }
+
+  /** Returns the revision of the first queued event, or the maximum if there is none. */
+  public long firstEventRevision() {
+    for (Item item = head; item != null; item = item.next) {
+      if (item.events > 0 && item.message instanceof WatchMessage.Events batch) {
+        return batch.events().get(0).revision();
+      }
+    }
+    return Long.MAX_VALUE;
+  }
+
+  public int events() {
+    return events;
   }
 
   /**
@@ -143,7 +161,7 @@ public final class WatcherQueue {
           && items.get(start - 1).laneSegment == segment
           && items.get(start - 1).message instanceof WatchMessage.Events batch
           && !batch.fragment()
-          && !(start > 1 ? EventLane.isFragment(items.get(start - 2).message) : headFollowsFragment)
+          && !(start > 1 ? items.get(start - 2).isFragment() : headFollowsFragment)
           && newest.tryPrepend(batch.events(), maxBytes)) {
         start--;
       }
