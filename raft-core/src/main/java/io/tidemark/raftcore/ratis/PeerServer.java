@@ -5,7 +5,6 @@ import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.util.MutableHandlerRegistry;
 import io.netty.channel.ChannelOption;
@@ -18,12 +17,13 @@ import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.net.ConnectionQuota;
 import io.tidemark.common.net.EventLoops;
+import io.tidemark.common.net.TlsAcceptor;
 import io.tidemark.raftcore.config.RaftNodeConfig;
 import io.tidemark.raftcore.ratis.handler.RaftService;
 import io.tidemark.raftcore.ratis.rpc.PeerCompression;
-import io.tidemark.raftcore.ratis.transport.PeerConnectionLimiter;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import io.tidemark.raftcore.ratis.transport.TimelineHeader;
+import io.tidemark.raftcore.ratis.workaround.PeerConnectionLimiter;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.URI;
@@ -33,6 +33,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -69,7 +70,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     this.urls = config.listenPeerUrls();
     this.unix = Urls.isUnix(urls.get(0));
     UUID group = RatisNode.group(config.clusterId());
-    this.connectionLimiter = new PeerConnectionLimiter(negotiators(transport), quota, group);
+    this.connectionLimiter = new PeerConnectionLimiter(tlsByListener(transport), quota, group);
     this.compression = new PeerCompression(group);
     this.eventLoop = EventLoops.create("tidemark-" + id + "-peer-io", 1);
     this.blockingExecutor = DaemonThreads.cachedPool("tidemark-" + id + "-peer");
@@ -128,8 +129,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     if (unix) {
       builder.withChildOption(ChannelOption.SO_KEEPALIVE, null); // avoids a Netty warning
     }
-    return withEventLoop(builder)
-        .protocolNegotiator(connectionLimiter)
+    return withEventLoop(connectionLimiter.install(builder))
         .permitKeepAliveTime(5, TimeUnit.SECONDS) // etcd's --grpc-keepalive-min-time
         .permitKeepAliveWithoutCalls(true)
         .maxInboundMessageSize(PeerTransport.MAX_MESSAGE_BYTES)
@@ -160,11 +160,11 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
    * uses TLS, a listener accepts plaintext only if its address is that of a plaintext URL and of no
    * TLS URL.
    */
-  private Function<SocketAddress, ProtocolNegotiator> negotiators(PeerTransport transport) {
-    Map<SocketAddress, ProtocolNegotiator> byAddress = new HashMap<>();
+  private Function<SocketAddress, Optional<TlsAcceptor>> tlsByListener(PeerTransport transport) {
+    Map<SocketAddress, Optional<TlsAcceptor>> byAddress = new HashMap<>();
     List<URI> tlsLast = urls.stream().sorted(Comparator.comparing(Urls::isTls)).toList();
-    tlsLast.forEach(url -> byAddress.put(normalize(address(url)), transport.serverNegotiator(url)));
-    ProtocolNegotiator strictest = transport.serverNegotiator(tlsLast.get(urls.size() - 1));
+    tlsLast.forEach(url -> byAddress.put(normalize(address(url)), transport.serverTls(url)));
+    Optional<TlsAcceptor> strictest = transport.serverTls(tlsLast.get(urls.size() - 1));
     return listener -> byAddress.getOrDefault(normalize(listener), strictest);
   }
 

@@ -4,8 +4,6 @@ import io.grpc.DecompressorRegistry;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.netty.GrpcSslContexts;
-import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
-import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.EventLoopGroup;
 import io.netty.handler.ssl.ApplicationProtocolNames;
@@ -26,12 +24,14 @@ import io.tidemark.common.net.TlsAcceptor;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.peer.PeerRpcMethods;
+import io.tidemark.raftcore.ratis.workaround.PeerConnectionLimiter;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -133,11 +133,11 @@ public final class PeerTransport implements AutoCloseable {
     channels.remove(channel);
   }
 
-  /** Returns the negotiator for incoming connections to a listen URL. */
-  public ProtocolNegotiator serverNegotiator(URI listenUrl) {
+  /** Returns the TLS acceptor for incoming connections to a listen URL, or none for plaintext. */
+  public Optional<TlsAcceptor> serverTls(URI listenUrl) {
     return Urls.isTls(listenUrl)
-        ? new PeerTlsNegotiator(Objects.requireNonNull(acceptor, "peer certificate"))
-        : InternalProtocolNegotiators.serverPlaintext();
+        ? Optional.of(Objects.requireNonNull(acceptor, "peer certificate"))
+        : Optional.empty();
   }
 
   /**
@@ -147,14 +147,14 @@ public final class PeerTransport implements AutoCloseable {
   public NettyServerBuilder newBootstrapServer(
       URI listenUrl, InetSocketAddress address, UUID group) {
     EventLoopGroup eventLoop = eventLoops.next();
-    ProtocolNegotiator negotiator = serverNegotiator(listenUrl);
+    Optional<TlsAcceptor> tls = serverTls(listenUrl);
     ConnectionQuota quota =
         new ConnectionQuota("peer", FileDescriptorLimits.ofProcess().peerConnections());
-    return NettyServerBuilder.forAddress(address)
+    return new PeerConnectionLimiter(listener -> tls, quota, group)
+        .install(NettyServerBuilder.forAddress(address))
         .channelFactory(EventLoops::newTcpListener)
         .bossEventLoopGroup(eventLoop)
         .workerEventLoopGroup(eventLoop)
-        .protocolNegotiator(new PeerConnectionLimiter(listener -> negotiator, quota, group))
         .decompressorRegistry(DecompressorRegistry.emptyInstance())
         .directExecutor();
   }

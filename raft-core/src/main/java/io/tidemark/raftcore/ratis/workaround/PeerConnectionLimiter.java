@@ -1,7 +1,9 @@
-package io.tidemark.raftcore.ratis.transport;
+package io.tidemark.raftcore.ratis.workaround;
 
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
+import io.grpc.netty.InternalProtocolNegotiators;
+import io.grpc.netty.NettyServerBuilder;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -14,7 +16,7 @@ import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.AsciiString;
 import io.tidemark.common.net.ConnectionQuota;
-import io.tidemark.raftcore.ratis.rpc.PeerCompression;
+import io.tidemark.common.net.TlsAcceptor;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.Collections;
@@ -24,6 +26,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Executor;
@@ -50,7 +53,7 @@ import org.slf4j.LoggerFactory;
  * <p>Confined to the peer port's event loop. That loop must also accept the connections, so that an
  * evicted connection releases its file descriptor before the next one is accepted.
  */
-public final class PeerConnectionLimiter implements ProtocolNegotiator {
+public final class PeerConnectionLimiter {
   private static final Logger LOG = LoggerFactory.getLogger(PeerConnectionLimiter.class);
 
   /**
@@ -74,7 +77,7 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
   private static final int MAX_UNIDENTIFIED_STREAMS = 32;
   private static final int MAX_STREAMS = 4096;
 
-  /** Names the Raft group in a compressed call; see {@link PeerCompression}. */
+  /** Names the Raft group in a compressed call; see {@code PeerCompression}. */
   private static final AsciiString ENCODING_HEADER = AsciiString.of("grpc-encoding");
 
   /**
@@ -83,7 +86,7 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
    */
   private static final long STALE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  private final Function<SocketAddress, ProtocolNegotiator> negotiators;
+  private final Function<SocketAddress, Optional<TlsAcceptor>> tls;
   private final ConnectionQuota quota;
   private final String groupName;
   private final ByteBuf groupBytes;
@@ -100,39 +103,51 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
   /**
    * Creates the limiter of one member.
    *
-   * @param negotiators returns the TLS or plaintext negotiator for the address of a listener; the
-   *     negotiators must not need closing
+   * @param tls returns the TLS acceptor for the address of a listener, or none for plaintext
    */
   public PeerConnectionLimiter(
-      Function<SocketAddress, ProtocolNegotiator> negotiators, ConnectionQuota quota, UUID group) {
-    this.negotiators = negotiators;
+      Function<SocketAddress, Optional<TlsAcceptor>> tls, ConnectionQuota quota, UUID group) {
+    this.tls = tls;
     this.quota = quota;
     this.groupName = group.toString();
     this.groupBytes =
         Unpooled.wrappedBuffer(RaftGroupId.valueOf(group).toByteString().toByteArray());
   }
 
-  @Override
-  public AsciiString scheme() {
-    return AsciiString.of("http"); // gRPC reads it only on the client side
+  /** Makes a server pass each new connection through this limiter, and returns its builder. */
+  public NettyServerBuilder install(NettyServerBuilder builder) {
+    return builder.protocolNegotiator(
+        new ProtocolNegotiator() {
+          @Override
+          public AsciiString scheme() {
+            return AsciiString.of("http"); // gRPC reads it only on the client side
+          }
+
+          @Override
+          public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
+            return newFirstHandler(grpc);
+          }
+
+          @Override
+          public void close() {}
+        });
   }
 
-  @Override
-  public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
+  private ChannelHandler newFirstHandler(GrpcHttp2ConnectionHandler grpc) {
     return new ChannelInboundHandlerAdapter() {
       @Override
       public void handlerAdded(ChannelHandlerContext ctx) {
         Connection connection = new Connection(ctx.channel());
         grpc.decoder().frameListener(new FrameInspector(grpc, connection));
-        ProtocolNegotiator delegate = negotiators.apply(ctx.channel().parent().localAddress());
-        ctx.pipeline().addFirst(connection).replace(this, null, delegate.newHandler(grpc));
+        ChannelHandler plaintext = InternalProtocolNegotiators.serverPlaintext().newHandler(grpc);
+        Optional<TlsAcceptor> acceptor = tls.apply(ctx.channel().parent().localAddress());
+        ChannelHandler next =
+            acceptor.isPresent() ? new PeerTlsHandler(acceptor.get(), plaintext) : plaintext;
+        ctx.pipeline().addFirst(connection).replace(this, null, next);
         admit(connection);
       }
     };
   }
-
-  @Override
-  public void close() {}
 
   /**
    * Limits the threads of the call whose headers the event loop is reading. While unidentified
@@ -251,7 +266,7 @@ public final class PeerConnectionLimiter implements ProtocolNegotiator {
      * client.
      */
     void close() {
-      channel.unsafe().close(channel.voidPromise());
+      var unused = channel.pipeline().firstContext().close();
       release();
     }
 
