@@ -5,14 +5,12 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.PutResponse;
 import io.tidemark.tools.client.CallResult;
 import io.tidemark.tools.client.MemberClient;
+import io.tidemark.tools.client.Workload;
 import io.tidemark.tools.process.Await;
-import io.tidemark.tools.process.TimeoutScale;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -22,18 +20,14 @@ import java.util.concurrent.locks.LockSupport;
  *
  * <p>Each client has its own thread. After a failure it backs off and moves on to the next key.
  */
-final class UniqueKeyWriters implements AutoCloseable {
+final class UniqueKeyWriters extends Workload<UniqueKeyWriters.AcknowledgedPut> {
   record AcknowledgedPut(String key, long revision) {}
 
-  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
   private static final long RETRY_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  private final ConcurrentLinkedQueue<AcknowledgedPut> acknowledged = new ConcurrentLinkedQueue<>();
   private final AtomicInteger count = new AtomicInteger();
-  private final List<Thread> clients = new ArrayList<>();
   private final int valueBytes;
   private volatile long thinkNanos;
-  private volatile boolean stopped;
 
   private UniqueKeyWriters(int valueBytes) {
     this.valueBytes = valueBytes;
@@ -47,14 +41,11 @@ final class UniqueKeyWriters implements AutoCloseable {
   static UniqueKeyWriters start(
       String name, List<MemberClient> members, int clients, int valueBytes) {
     UniqueKeyWriters keys = new UniqueKeyWriters(valueBytes);
-    for (int i = 0; i < clients; i++) {
-      MemberClient member = members.get(i % members.size());
-      String prefix = name + i + "-";
-      Thread thread = new Thread(() -> keys.run(member, prefix), "it-writer-" + prefix);
-      thread.setDaemon(true);
-      thread.start();
-      keys.clients.add(thread);
-    }
+    keys.start(
+        "it-writer-" + name,
+        clients,
+        0,
+        (client, random) -> keys.run(members.get(client % members.size()), name + client + "-"));
     return keys;
   }
 
@@ -77,7 +68,7 @@ final class UniqueKeyWriters implements AutoCloseable {
   }
 
   private void run(MemberClient member, String prefix) {
-    for (int n = 0; !stopped; n++) {
+    for (int n = 0; !isStopped(); n++) {
       String key = prefix + n;
       CallResult<PutResponse> callResult =
           member.put(
@@ -86,10 +77,10 @@ final class UniqueKeyWriters implements AutoCloseable {
                   .setValue(value(key, valueBytes))
                   .build());
       if (callResult.isSuccess()) {
-        acknowledged.add(new AcknowledgedPut(key, callResult.orThrow().getHeader().getRevision()));
+        records.add(new AcknowledgedPut(key, callResult.orThrow().getHeader().getRevision()));
         count.incrementAndGet();
         LockSupport.parkNanos(thinkNanos);
-      } else if (!stopped) {
+      } else if (!isStopped()) {
         LockSupport.parkNanos(RETRY_BACKOFF_NANOS);
         member.resetConnectBackoff();
       }
@@ -105,27 +96,5 @@ final class UniqueKeyWriters implements AutoCloseable {
   /** Returns the number of puts acknowledged so far. */
   int acknowledgedCount() {
     return count.get();
-  }
-
-  /** Stops the clients, waits for their in-flight requests, and returns the acknowledged puts. */
-  List<AcknowledgedPut> stop() {
-    stopped = true;
-    for (Thread client : clients) {
-      try {
-        client.join(TimeoutScale.scale(STOP_TIMEOUT).toMillis());
-      } catch (InterruptedException interrupted) {
-        Thread.currentThread().interrupt();
-        throw new AssertionError("interrupted while stopping clients", interrupted);
-      }
-      if (client.isAlive()) {
-        throw new AssertionError(client.getName() + " did not terminate");
-      }
-    }
-    return List.copyOf(acknowledged);
-  }
-
-  @Override
-  public void close() {
-    stopped = true;
   }
 }

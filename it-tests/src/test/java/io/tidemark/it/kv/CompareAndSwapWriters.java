@@ -9,36 +9,29 @@ import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.tools.client.MemberClient;
-import io.tidemark.tools.process.TimeoutScale;
-import java.time.Duration;
-import java.util.ArrayList;
+import io.tidemark.tools.client.Workload;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Clients that create, update and delete objects with optimistic concurrency control. Each
  * transaction compares the mod revision, and reads the object on a mismatch. Each client has its
- * own thread.
+ * own thread. Every request must succeed.
  */
-final class CompareAndSwapWriters implements AutoCloseable {
+final class CompareAndSwapWriters extends Workload<CompareAndSwapWriters.Change> {
   /**
    * An acknowledged change: the revision that it created, and the mod revision that it compared
    * against.
    */
   record Change(long revision, ByteString key, long expectedModRevision) {}
 
-  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
   private static final int OBJECT_BYTES = 200;
 
-  private final List<CompletableFuture<List<Change>>> clients = new ArrayList<>();
   private final String prefix;
   private final int objects;
-  private volatile boolean stopped;
 
   private CompareAndSwapWriters(String prefix, int objects) {
     this.prefix = prefix;
@@ -48,19 +41,11 @@ final class CompareAndSwapWriters implements AutoCloseable {
   /** Starts a client on each member. */
   static CompareAndSwapWriters start(String prefix, int objects, List<MemberClient> members) {
     CompareAndSwapWriters writers = new CompareAndSwapWriters(prefix, objects);
-    for (int i = 0; i < members.size(); i++) {
-      int client = i;
-      CompletableFuture<List<Change>> changes = new CompletableFuture<>();
-      Thread thread =
-          new Thread(
-              () ->
-                  changes.completeAsync(
-                      () -> writers.run(client, members.get(client)), Runnable::run),
-              "it-guarded-" + i);
-      thread.setDaemon(true);
-      thread.start();
-      writers.clients.add(changes);
-    }
+    writers.start(
+        "it-guarded-",
+        members.size(),
+        0,
+        (client, random) -> writers.run(members.get(client), random));
     return writers;
   }
 
@@ -98,29 +83,22 @@ final class CompareAndSwapWriters implements AutoCloseable {
         .build();
   }
 
-  private List<Change> run(int client, MemberClient member) {
-    Random random = new Random(client);
+  private void run(MemberClient member, Random random) {
     Map<ByteString, Long> knownModRevisions = new HashMap<>();
-    List<Change> changes = new ArrayList<>();
-    while (!stopped) {
+    while (!isStopped()) {
       ByteString key = key(prefix, random.nextInt(objects));
-      if (!tryChange(member, key, random, knownModRevisions, changes)) {
-        tryChange(member, key, random, knownModRevisions, changes);
+      if (!tryChange(member, key, random, knownModRevisions)) {
+        tryChange(member, key, random, knownModRevisions);
       }
     }
-    return changes;
   }
 
   /**
    * Attempts one compare-and-swap and returns whether it succeeded. Updates {@code
    * knownModRevisions} in either case.
    */
-  private static boolean tryChange(
-      MemberClient member,
-      ByteString key,
-      Random random,
-      Map<ByteString, Long> knownModRevisions,
-      List<Change> changes) {
+  private boolean tryChange(
+      MemberClient member, ByteString key, Random random, Map<ByteString, Long> knownModRevisions) {
     long expected = knownModRevisions.getOrDefault(key, 0L);
     boolean deletes = expected > 0 && random.nextInt(10) == 0;
     RequestOp change = deletes ? delete(key) : put(key, (byte) random.nextInt());
@@ -131,24 +109,8 @@ final class CompareAndSwapWriters implements AutoCloseable {
       return false;
     }
     long revision = response.getHeader().getRevision();
-    changes.add(new Change(revision, key, expected));
+    records.add(new Change(revision, key, expected));
     knownModRevisions.put(key, deletes ? 0 : revision);
     return true;
-  }
-
-  /** Stops the clients and returns all acknowledged changes. Throws if any request failed. */
-  List<Change> stop() {
-    stopped = true;
-    List<Change> all = new ArrayList<>();
-    for (CompletableFuture<List<Change>> client : clients) {
-      client.orTimeout(TimeoutScale.scale(STOP_TIMEOUT).toMillis(), TimeUnit.MILLISECONDS);
-      all.addAll(client.join());
-    }
-    return all;
-  }
-
-  @Override
-  public void close() {
-    stopped = true;
   }
 }

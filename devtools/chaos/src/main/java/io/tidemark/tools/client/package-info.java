@@ -1,6 +1,6 @@
 /**
  * Minimal test clients for a single member. They never retry, and return responses unmodified and
- * unchecked.
+ * unchecked. {@code Workload} runs such clients on threads of their own.
  *
  * <p>Used by {@code harness}, {@code history} and tests. Callbacks run on gRPC's threads; recorded
  * responses may be read from any thread.

@@ -1,14 +1,12 @@
 package io.tidemark.tools.chaos.history;
 
 import io.tidemark.tools.client.MemberClient;
+import io.tidemark.tools.client.Workload;
 import io.tidemark.tools.process.Await;
-import io.tidemark.tools.process.TimeoutScale;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -21,7 +19,7 @@ import java.util.concurrent.locks.LockSupport;
  * <p>Each client has its own thread. A client backs off after a failure, so that an unavailable
  * member does not flood the history.
  */
-public final class KvWorkload implements AutoCloseable {
+public final class KvWorkload extends Workload<KvOperation> {
   /** The mix of operations that the clients perform. */
   public enum Mix {
     /** Puts, deletes, transactions, and reads of keys and ranges, also at past revisions. */
@@ -32,26 +30,20 @@ public final class KvWorkload implements AutoCloseable {
     PUTS
   }
 
-  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
   private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  private final ConcurrentLinkedQueue<KvOperation> history = new ConcurrentLinkedQueue<>();
   private final AtomicLong acknowledged = new AtomicLong();
   private final AtomicInteger attempts = new AtomicInteger();
-  private final List<Thread> clients = new ArrayList<>();
   private final CompareRevisionChooser compareRevisionChooser = new CompareRevisionChooser();
   private final String name;
   private final Mix mix;
   private final int keys;
-  private final long seed;
   private volatile long thinkNanos;
-  private volatile boolean stopped;
 
-  private KvWorkload(String name, Mix mix, int keys, long seed) {
+  private KvWorkload(String name, Mix mix, int keys) {
     this.name = name;
     this.mix = mix;
     this.keys = keys;
-    this.seed = seed;
   }
 
   /**
@@ -68,19 +60,13 @@ public final class KvWorkload implements AutoCloseable {
   /** Starts clients with the given operation mix. */
   public static KvWorkload start(
       String name, Mix mix, List<MemberClient> members, int clients, int keys, long seed) {
-    KvWorkload kvWorkload = new KvWorkload(name, mix, keys, seed);
-    for (int i = 0; i < clients; i++) {
-      int client = i;
-      MemberClient member = members.get(i % members.size());
-      RecordingClient recordingClient =
-          new RecordingClient(name + client, member, kvWorkload::record);
-      Thread thread =
-          new Thread(
-              () -> kvWorkload.run(client, member, recordingClient), "it-client-" + name + client);
-      thread.setDaemon(true);
-      thread.start();
-      kvWorkload.clients.add(thread);
-    }
+    KvWorkload kvWorkload = new KvWorkload(name, mix, keys);
+    kvWorkload.start(
+        "it-client-" + name,
+        clients,
+        seed,
+        (client, random) ->
+            kvWorkload.run(name + client, members.get(client % members.size()), random));
     return kvWorkload;
   }
 
@@ -94,7 +80,7 @@ public final class KvWorkload implements AutoCloseable {
   }
 
   private void record(KvOperation kvOperation) {
-    history.add(kvOperation);
+    records.add(kvOperation);
     attempts.incrementAndGet();
     Optional<KvResult.Success> success = kvOperation.result().success();
     if (success.isPresent()) {
@@ -105,13 +91,13 @@ public final class KvWorkload implements AutoCloseable {
     }
   }
 
-  private void run(int client, MemberClient member, RecordingClient recordingClient) {
-    Random random = new Random(seed * 31 + client);
+  private void run(String client, MemberClient member, Random random) {
+    RecordingClient recordingClient = new RecordingClient(client, member, this::record);
     KvRequestGenerator generator =
-        new KvRequestGenerator(keys, name + client, random, compareRevisionChooser);
+        new KvRequestGenerator(keys, client, random, compareRevisionChooser);
     long revision = 0;
     boolean failed = false;
-    while (!stopped) {
+    while (!isStopped()) {
       KvRequest kvRequest =
           switch (mix) {
             case READS -> generator.get(false);
@@ -123,7 +109,7 @@ public final class KvWorkload implements AutoCloseable {
       Optional<KvResult.Success> success = recordingClient.execute(kvRequest).success();
       revision = success.map(KvResult.Success::revision).orElse(revision);
       failed = success.isEmpty();
-      if (failed && !stopped) {
+      if (failed && !isStopped()) {
         LockSupport.parkNanos(Math.max(RETRY_DELAY_NANOS, thinkNanos));
         member.resetConnectBackoff();
       } else if (thinkNanos > 0) {
@@ -155,28 +141,5 @@ public final class KvWorkload implements AutoCloseable {
   /** Returns the number of writes acknowledged so far. */
   public long acknowledged() {
     return acknowledged.get();
-  }
-
-  /** Stops the clients, waits for their in-flight operations, and returns the history. */
-  public List<KvOperation> stop() {
-    stopped = true;
-    clients.forEach(LockSupport::unpark);
-    for (Thread client : clients) {
-      try {
-        client.join(TimeoutScale.scale(STOP_TIMEOUT).toMillis());
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new AssertionError("interrupted while stopping clients", e);
-      }
-      if (client.isAlive()) {
-        throw new AssertionError(client.getName() + " did not terminate");
-      }
-    }
-    return List.copyOf(history);
-  }
-
-  @Override
-  public void close() {
-    stopped = true;
   }
 }

@@ -7,6 +7,7 @@ import io.tidemark.api.etcdserverpb.SnapshotResponse;
 import io.tidemark.backup.SnapshotFileReader;
 import io.tidemark.backup.bbolt.CorruptFileException;
 import io.tidemark.tools.client.MemberClient;
+import io.tidemark.tools.client.Workload;
 import io.tidemark.tools.harness.ReplicaStates;
 import java.io.IOException;
 import java.io.OutputStream;

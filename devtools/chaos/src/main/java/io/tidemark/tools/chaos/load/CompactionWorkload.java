@@ -2,6 +2,7 @@ package io.tidemark.tools.chaos.load;
 
 import io.tidemark.tools.chaos.history.CompactionRecord;
 import io.tidemark.tools.client.MemberClient;
+import io.tidemark.tools.client.Workload;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;

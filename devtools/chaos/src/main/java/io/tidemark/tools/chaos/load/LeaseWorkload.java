@@ -11,6 +11,7 @@ import io.tidemark.api.etcdserverpb.LeaseKeepAliveResponse;
 import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.tools.client.MemberClient;
+import io.tidemark.tools.client.Workload;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;

@@ -9,6 +9,7 @@ import io.tidemark.api.v3lockpb.LockRequest;
 import io.tidemark.api.v3lockpb.LockResponse;
 import io.tidemark.api.v3lockpb.UnlockRequest;
 import io.tidemark.tools.client.MemberClient;
+import io.tidemark.tools.client.Workload;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -3,6 +3,7 @@ package io.tidemark.tools.chaos.load;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.tools.client.CallResult;
 import io.tidemark.tools.client.MemberClient;
+import io.tidemark.tools.client.Workload;
 import io.tidemark.tools.process.Await;
 import java.net.URI;
 import java.time.Duration;

@@ -3,6 +3,7 @@ package io.tidemark.tools.chaos.load;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.tools.client.MemberClient;
+import io.tidemark.tools.client.Workload;
 import io.tidemark.tools.harness.ReplicaStates;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package io.tidemark.tools.chaos.load;
+package io.tidemark.tools.client;
 
 import io.tidemark.tools.process.TimeoutScale;
 import java.time.Duration;
@@ -8,6 +8,7 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Clients that each run a task in a loop, on a thread of their own, until they are stopped.
@@ -17,20 +18,20 @@ import java.util.concurrent.locks.LockSupport;
 public abstract class Workload<R> implements AutoCloseable {
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
 
-  /** One iteration of a worker's loop. */
-  interface Task {
+  /** One iteration of a worker's loop. A task with state of its own may loop until stopped. */
+  protected interface Task {
     void run(int worker, Random random) throws InterruptedException;
   }
 
-  final Queue<R> records = new ConcurrentLinkedQueue<>();
+  protected final Queue<R> records = new ConcurrentLinkedQueue<>();
   private final List<Thread> threads = new ArrayList<>();
   private volatile boolean stopped;
-  private volatile String failure = "";
+  private volatile @Nullable AssertionError failure;
 
-  Workload() {}
+  protected Workload() {}
 
   /** Starts threads that each have their own {@link Random}, derived from {@code seed}. */
-  final void start(String name, int size, long seed, Task task) {
+  protected final void start(String name, int size, long seed, Task task) {
     for (int i = 0; i < size; i++) {
       int worker = i;
       Thread thread =
@@ -49,16 +50,16 @@ public abstract class Workload<R> implements AutoCloseable {
     } catch (InterruptedException e) {
       // Interrupted by close(); exit immediately.
     } catch (RuntimeException | AssertionError e) {
-      failure = Thread.currentThread().getName() + ": " + e;
+      failure = new AssertionError(Thread.currentThread().getName() + ": " + e, e);
     }
   }
 
-  boolean isStopped() {
+  protected final boolean isStopped() {
     return stopped;
   }
 
   /** Sleeps for the given duration, returning early if the workload is stopped. */
-  void sleep(Duration duration) {
+  protected final void sleep(Duration duration) {
     long deadline = System.nanoTime() + duration.toNanos();
     for (long remainingNanos = duration.toNanos();
         remainingNanos > 0 && !stopped;
@@ -74,19 +75,20 @@ public abstract class Workload<R> implements AutoCloseable {
    */
   public List<R> stop() {
     stopped = true;
+    threads.forEach(LockSupport::unpark);
     for (Thread thread : threads) {
       try {
         thread.join(TimeoutScale.scale(STOP_TIMEOUT).toMillis());
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        return List.copyOf(records);
+        throw new AssertionError("interrupted while stopping " + thread.getName(), e);
       }
       if (thread.isAlive()) {
         throw new AssertionError(thread.getName() + " did not terminate");
       }
     }
-    if (!failure.isEmpty()) {
-      throw new AssertionError(failure);
+    if (failure != null) {
+      throw failure;
     }
     return List.copyOf(records);
   }
