@@ -57,7 +57,7 @@ class ChaosIT {
   @ParameterizedTest(name = "{0} members")
   @ValueSource(ints = {3, 5})
   @Tag("long")
-  @Timeout(value = 20, unit = TimeUnit.MINUTES)
+  @Timeout(value = 60, unit = TimeUnit.MINUTES)
   void historyPassesCheckersUnderAllFaults(int members) throws IOException {
     List<FaultKind> all = List.of(FaultKind.values());
     ChaosTestRunner.run(

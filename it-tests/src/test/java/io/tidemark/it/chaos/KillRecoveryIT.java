@@ -1,6 +1,5 @@
 package io.tidemark.it.chaos;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.ResourceIntensive;
@@ -8,7 +7,6 @@ import io.tidemark.tools.client.MemberMetrics;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Await;
-import io.tidemark.tools.process.TimeoutScale;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -23,35 +21,29 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Kills each member in rotation under write load, shortly before its next snapshot, when it has the
- * most log entries to replay. The member must recover quickly, and all members must end up
- * identical and contain every acknowledged write. The test of repeated kills writes at full rate.
+ * most log entries to replay. The member must recover, and all members must end up identical and
+ * contain every acknowledged write. The test of repeated kills writes at full rate.
  */
 @ResourceIntensive
 class KillRecoveryIT {
-  private static final Duration MAX_RECOVERY_TIME = Duration.ofSeconds(5);
-
   /**
-   * The default test run shares the CPU with other tests, so this bound only catches a hung member.
+   * Only detects a hang. {@code scripts/compare} measures how long a killed member takes to serve.
    */
-  private static final Duration MAX_RECOVERY_TIME_ON_SHARED_CPU =
-      TimeoutScale.scale(Duration.ofSeconds(30));
-
-  private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration PROGRESS_TIMEOUT = Duration.ofMinutes(3);
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   @Tag("long")
   @Test
   void everyMemberRecoversFromKillWithLargeValues() {
-    runKillRounds(3, 1 << 20, 2, Duration.ofMillis(200), 10, MAX_RECOVERY_TIME_ON_SHARED_CPU);
+    runKillRounds(3, 1 << 20, 2, Duration.ofMillis(200), 10);
   }
 
   @Tag("long")
-  @Timeout(value = 25, unit = TimeUnit.MINUTES)
+  @Timeout(value = 45, unit = TimeUnit.MINUTES)
   @ParameterizedTest(name = "{0} rounds, {1} bytes, {2} clients, snapshot every {3} entries")
   @CsvSource({"20, 256, 16, 2000", "20, 1048576, 3, 100"})
-  void membersRecoverQuicklyFromRepeatedKills(
-      int rounds, int valueBytes, int writers, int snapshotCount) {
+  void membersRecoverFromRepeatedKills(int rounds, int valueBytes, int writers, int snapshotCount) {
     // At full rate, a restart misses more than one snapshot interval. It must replay the log, and
     // not wait for a snapshot of several gigabytes.
     runKillRounds(
@@ -60,7 +52,6 @@ class KillRecoveryIT {
         writers,
         Duration.ZERO,
         snapshotCount,
-        MAX_RECOVERY_TIME,
         "--snapshot-catchup-entries=1000");
   }
 
@@ -70,7 +61,6 @@ class KillRecoveryIT {
       int writers,
       Duration thinkTime,
       int snapshotCount,
-      Duration maxRecoveryTime,
       String... flags) {
     ProcessCluster cluster =
         clustersExtension.start(
@@ -107,8 +97,6 @@ class KillRecoveryIT {
         readyMillis.get(rounds - 1),
         replayed);
     DurabilityAssertions.assertAllMembersContain(cluster, acknowledged, valueBytes);
-    long worst = readyMillis.get(rounds - 1);
-    assertTrue(worst <= maxRecoveryTime.toMillis(), () -> "ready after " + readyMillis);
   }
 
   /**

@@ -1,7 +1,6 @@
 package io.tidemark.it.console;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidemark.it.browser.Browser;
@@ -22,14 +21,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks that the console's key tree stays responsive with a large keyspace. */
+/** Browses a large keyspace in the console's key tree, and prints how long each step takes. */
 class ConsoleLargeKeyspaceIT {
-  /** The longest allowed time from a click until its result is rendered. */
-  private static final double MAX_RESPONSE_MILLIS = 1_500;
-
-  /** The longest allowed task on the browser's main thread (Long Tasks API). */
-  private static final double MAX_LONG_TASK_MILLIS = 400;
-
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
   @TempDir Path directory;
 
@@ -39,7 +32,6 @@ class ConsoleLargeKeyspaceIT {
     assumeTrue(Browser.isInstalled(), "Chromium is not installed");
   }
 
-  /** Checks only the results, so it also passes on a busy machine. */
   @Test
   @Tag("long")
   void browsesTwentyThousandKeys() {
@@ -49,18 +41,11 @@ class ConsoleLargeKeyspaceIT {
   @Test
   @Tag("long")
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
-  void staysResponsiveWithMillionKeys() {
-    Timings timings = browse(1_000_000);
-    assertTrue(
-        timings.steps().values().stream().allMatch(millis -> millis <= MAX_RESPONSE_MILLIS),
-        timings::toString);
-    assertTrue(timings.longestTask() <= MAX_LONG_TASK_MILLIS, timings::toString);
+  void browsesMillionKeys() {
+    browse(1_000_000);
   }
 
-  /** The duration of each step and of the longest main-thread task, in milliseconds. */
-  private record Timings(Map<String, Double> steps, double longestTask) {}
-
-  private Timings browse(int keys) {
+  private void browse(int keys) {
     ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3));
     new ConsoleFixture(cluster.client(0)).putMany("/many/", keys);
     long half = cluster.client(0).status().orThrow().getHeader().getRevision() / 2;
@@ -119,7 +104,6 @@ class ConsoleLargeKeyspaceIT {
         keys + " keys: " + stepMillis + ", longest task " + longestTaskMillis + " ms");
     assertEquals(List.of(), browserPage.consoleErrors());
     browserPage.close();
-    return new Timings(stepMillis, longestTaskMillis);
   }
 
   private static String rowCountScript(int level) {

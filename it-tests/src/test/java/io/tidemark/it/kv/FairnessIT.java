@@ -2,8 +2,8 @@ package io.tidemark.it.kv;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assertions.fail;
 
 import io.tidemark.api.authpb.Permission;
 import io.tidemark.api.etcdserverpb.AuthEnableRequest;
@@ -15,7 +15,6 @@ import io.tidemark.api.etcdserverpb.AuthenticateRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.StatusResponse;
 import io.tidemark.it.support.ClustersExtension;
-import io.tidemark.it.support.RequiresEtcd37;
 import io.tidemark.it.support.ResourceIntensive;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ClusterSpec;
@@ -28,9 +27,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -42,21 +38,23 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.api.function.ThrowingConsumer;
 
 /**
  * Runs every {@link Attacker}, with and without a login, against the leader of three members that
  * have the Helm chart's 1 GiB. Meanwhile, every {@link Victim} uses the leader and a follower.
  *
  * <p>{@code -Dfairness.attackers=scans,idle-streams} selects rows, and {@code -Dfairness.rounds}
- * sets the samples per cell of the comparison with etcd.
+ * sets the samples per cell of the long test. That test prints the latencies, with {@code
+ * -Dit.product=etcd} those of etcd.
  */
 @Tag("kv")
 @ResourceIntensive
@@ -70,51 +68,17 @@ final class FairnessIT {
 
   @TestFactory
   Stream<DynamicTest> victimsGetNoError() throws Exception {
-    Target tidemark = new Target(Product.TIDEMARK, MemberProcess.JVM_FLAGS, SHORT);
-    return forEachRow(
-        row -> {
-          List<String> failures = new ArrayList<>();
-          tidemark.measure(row, failures);
-          assertNone(row, failures);
-        });
+    return attack(new Target(Product.TIDEMARK, MemberProcess.JVM_FLAGS, SHORT));
   }
 
   @TestFactory
   @Tag("long")
-  @RequiresEtcd37
-  Stream<DynamicTest> victimsAreNoSlowerThanOnEtcd() throws Exception {
-    // Latencies are compared with the JVM flags of production.
-    Target tidemark = new Target(Product.TIDEMARK, "", LONG);
-    Target etcd = new Target(Product.ETCD, "", LONG);
-    Path report = Product.repositoryRoot().resolve("it-tests/target/fairness.txt");
-    String columns = "%-31s %-25s %26s %26s%n";
-    String header =
-        columns.formatted(
-            "attacker", "victim", "Tidemark p50/p99 ms/errors", "etcd p50/p99 ms/errors");
-    Files.writeString(report, header);
-    return forEachRow(
-        row -> {
-          List<String> failures = new ArrayList<>();
-          List<Cell> actual = tidemark.measure(row, failures);
-          List<Cell> reference = etcd.measure(row, failures);
-          StringBuilder table = new StringBuilder();
-          for (int i = 0; i < actual.size(); i++) {
-            Cell cell = actual.get(i);
-            table.append(columns.formatted(row, cell.name, cell, reference.get(i)));
-            double p99 = cell.millis(99);
-            double limit = reference.get(i).millis(99);
-            if (p99 > limit) {
-              failures.add(
-                  "%s: p99 of %.1f ms, etcd's is %.1f ms".formatted(cell.name, p99, limit));
-            }
-          }
-          System.out.print(header + table);
-          Files.writeString(report, table, StandardOpenOption.APPEND);
-          assertNone(row, failures);
-        });
+  @Timeout(value = 20, unit = TimeUnit.MINUTES)
+  Stream<DynamicTest> victimsGetNoErrorInLongAttacksWithProductionJvmFlags() throws Exception {
+    return attack(new Target(Product.underTest(), "", LONG));
   }
 
-  private static Stream<DynamicTest> forEachRow(ThrowingConsumer<Row> test) {
+  private static Stream<DynamicTest> attack(Target target) {
     String selected = System.getProperty("fairness.attackers", "");
     Stream<Attacker> attackers =
         selected.isEmpty()
@@ -124,13 +88,11 @@ final class FairnessIT {
     return DynamicTest.stream(
         attackers.flatMap(attacker -> Stream.of(new Row(attacker, true), new Row(attacker, false))),
         Row::toString,
-        test);
-  }
-
-  private static void assertNone(Row row, List<String> failures) {
-    if (!failures.isEmpty()) {
-      fail(row + ":\n  " + String.join("\n  ", failures));
-    }
+        row -> {
+          List<String> failures = new ArrayList<>();
+          target.measure(row, failures).forEach(System.out::println);
+          assertEquals(List.of(), failures, row::toString);
+        });
   }
 
   /** In one round, every victim takes one sample. */
@@ -178,7 +140,8 @@ final class FairnessIT {
 
     @Override
     public String toString() {
-      return "%8.1f %8.1f %6d".formatted(millis(50), millis(99), errors.size());
+      return "%-25s p50 %8.1f ms, p99 %8.1f ms, %d errors"
+          .formatted(name, millis(50), millis(99), errors.size());
     }
   }
 

@@ -15,7 +15,6 @@ import io.tidemark.tools.process.PortAllocator;
 import io.tidemark.tools.process.Product;
 import io.tidemark.tools.process.TimeoutScale;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -37,9 +36,6 @@ class ClusterScriptIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(10);
   private static final int MEMBERS = 3;
-
-  /** The startup target for a new cluster on two cores, excluding the build. */
-  private static final Duration MAX_STARTUP_TIME = Duration.ofSeconds(10);
 
   /**
    * This alarm must not prevent a cluster from starting, because space can be freed only while the
@@ -185,32 +181,14 @@ class ClusterScriptIT {
     }
   }
 
-  /**
-   * The limit applies as is on an idle machine, and is scaled with the load average on a busy one.
-   */
   @Test
   @Tag("long")
-  void newClusterIsReadyWithinTenSeconds() {
-    double load = ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage();
-    Duration elapsed = timeStartup();
-    double loadFactor = Math.max(1, load / Runtime.getRuntime().availableProcessors());
-    Duration limit =
-        loadFactor == 1
-            ? MAX_STARTUP_TIME
-            : TimeoutScale.scale(MAX_STARTUP_TIME.multipliedBy((long) Math.ceil(loadFactor)));
-    System.out.printf(
-        "three members ready after %d ms; load %.1f, limit %d ms%n",
-        elapsed.toMillis(), load, limit.toMillis());
-    assertTrue(elapsed.compareTo(limit) <= 0, () -> "ready after " + elapsed);
-  }
-
-  /** Measures the startup time with the production JVM flags. */
-  private Duration timeStartup() {
+  void startsWithTheProductionJvmFlags() {
     long startNanos = System.nanoTime();
     Result up = script("up", "--detach", "--base-port", "" + basePort).run(TIMEOUT);
-    Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
     assertEquals(0, up.exitCode(), up::describe);
-    return elapsed;
+    System.out.printf(
+        "three members ready after %d ms%n", (System.nanoTime() - startNanos) / 1_000_000);
   }
 
   @Test

@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
             + " membership changes). A nemesis injects faults on a schedule derived from the seed"
             + " and heals each one. The recorded history is then checked for consistency"
             + " violations. The run also fails if a fault has no effect, or if the cluster is not"
-            + " ready within 30 s of healing. The last line of output is the result; the exit code"
+            + " ready within 3 min of healing. The last line of output is the result; the exit code"
             + " is 0 only if it is PASSED.")
 final class ChaosFlags {
   @Option(names = "--minutes", description = "How long to inject faults (default: 2).")

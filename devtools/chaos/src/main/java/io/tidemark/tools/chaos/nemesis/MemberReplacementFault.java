@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * and adds a new member with the same peer URL.
  */
 final class MemberReplacementFault extends MemberFault {
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private long oldId;
   private long newId;

@@ -23,13 +23,16 @@ import java.util.stream.IntStream;
  * <p>Not thread-safe.
  */
 public final class Nemesis {
-  /** The time after healing within which all members must be serving and caught up. */
-  public static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(30);
+  /**
+   * The time after healing within which all members must be serving and caught up. It only detects
+   * a hang: five members that start together on two cores can need more than 30 s.
+   */
+  private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(3);
 
   /** The index of the member that gets a small disk for {@link FaultKind#DISK_FULL}. */
   public static final int SMALL_DISK_MEMBER = 0;
 
-  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
 
   private final ProcessCluster cluster;
