@@ -4,12 +4,12 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.backup.Buckets.EntrySink;
 import io.tidemark.backup.bbolt.CorruptFileException;
 import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.history.BackupCursor;
 import io.tidemark.mvcc.model.StoredRecord;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
@@ -18,33 +18,27 @@ import java.nio.ByteBuffer;
  * <p>A key is the main revision (8 bytes), {@code _}, the sub-revision (8 bytes) and, for a
  * tombstone, {@code t}. The value is a serialized {@link KeyValue}, which for a tombstone contains
  * only the key. An entry with an empty value is a placeholder that only records its revision.
- *
- * @param throttle called repeatedly during export; may sleep to limit the rate or throw to abort
  */
-record KeyBucket(Runnable throttle) implements BucketCodec {
+final class KeyBucket {
   static final String NAME = "key";
   private static final int KEY_BYTES = 17;
   private static final byte SEPARATOR = '_';
   private static final byte TOMBSTONE = 't';
 
-  @Override
-  public String name() {
-    return NAME;
-  }
+  private KeyBucket() {}
 
-  @Override
-  public void export(ReadView view, EntrySink entrySink) throws IOException {
+  static void export(ReadView view, EntrySink entrySink, Runnable throttle) {
     long newest = 0;
     try (BackupCursor records = view.backupCursor(throttle)) {
       for (StoredRecord next = records.next(); next != null; next = records.next()) {
         newest = next.main();
-        entrySink.put(revisionKey(next.main(), next.sub(), next.tombstone()), encodeValue(next));
+        entrySink.accept(revisionKey(next.main(), next.sub(), next.tombstone()), encodeValue(next));
       }
     }
     // etcd derives the current revision from the last entry, so add an empty entry if none has that
     // revision. A new store needs none: it starts at revision 1.
     if (newest < view.revision() && view.revision() > 1) {
-      entrySink.put(revisionKey(view.revision(), 0, false), ByteString.EMPTY);
+      entrySink.accept(revisionKey(view.revision(), 0, false), ByteString.EMPTY);
     }
   }
 
@@ -54,8 +48,7 @@ record KeyBucket(Runnable throttle) implements BucketCodec {
         : record.kv().toByteString();
   }
 
-  @Override
-  public void restore(ByteString key, ByteString value, BulkLoader loader)
+  static void restore(ByteString key, ByteString value, BulkLoader loader)
       throws CorruptFileException {
     long main = mainRevision(key);
     long sub = key.substring(9, KEY_BYTES).asReadOnlyByteBuffer().getLong();

@@ -1,15 +1,14 @@
 package io.tidemark.backup;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.backup.Buckets.EntrySink;
 import io.tidemark.backup.bbolt.BboltReader;
 import io.tidemark.backup.bbolt.CorruptFileException;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.statemachine.cluster.MemberTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -19,19 +18,15 @@ import java.util.stream.Collectors;
  * revision. Only the last is restored, by {@link SnapshotRestorer}; the others belong to the old
  * cluster.
  */
-final class MetaBucket implements BucketCodec {
+final class MetaBucket {
   static final String NAME = "meta";
   private static final String FINISHED_COMPACTION = "finishedCompactRev";
   private static final String SCHEDULED_COMPACTION = "scheduledCompactRev";
   private static final String STORAGE_VERSION = "storageVersion";
 
-  @Override
-  public String name() {
-    return NAME;
-  }
+  private MetaBucket() {}
 
-  @Override
-  public void export(ReadView view, EntrySink entrySink) throws IOException {
+  static void export(ReadView view, EntrySink entrySink) {
     put(entrySink, "confState", ByteString.copyFromUtf8(confStateJson(MemberTable.members(view))));
     put(entrySink, "consistent_index", encodeLong(Math.max(0, view.applied().index())));
     if (view.compactRevision() > 0) {
@@ -59,27 +54,17 @@ final class MetaBucket implements BucketCodec {
    * Returns etcd's storage schema version. It is empty before etcd 3.6 and in Tidemark's backups.
    */
   static String storageVersion(BboltReader file) throws IOException {
-    return value(file, STORAGE_VERSION).map(ByteString::toStringUtf8).orElse("");
+    return file.get(NAME, ByteString.copyFromUtf8(STORAGE_VERSION))
+        .map(ByteString::toStringUtf8)
+        .orElse("");
   }
 
   private static long revision(BboltReader file, String name) throws IOException {
-    Optional<ByteString> value = value(file, name);
+    Optional<ByteString> value = file.get(NAME, ByteString.copyFromUtf8(name));
     if (value.isPresent() && value.get().size() < Long.BYTES) {
       throw new CorruptFileException(name + " is not a valid revision");
     }
     return value.map(bytes -> bytes.asReadOnlyByteBuffer().getLong()).orElse(-1L);
-  }
-
-  private static Optional<ByteString> value(BboltReader file, String name) throws IOException {
-    List<ByteString> found = new ArrayList<>();
-    file.forEachEntry(
-        NAME,
-        (key, value) -> {
-          if (key.toStringUtf8().equals(name)) {
-            found.add(ByteString.copyFrom(value.asReadOnlyByteBuffer()));
-          }
-        });
-    return found.stream().findFirst();
   }
 
   private static String confStateJson(List<Member> members) {
@@ -91,13 +76,11 @@ final class MetaBucket implements BucketCodec {
     return "{\"voters\":[" + ids + "],\"auto_leave\":false}";
   }
 
-  private static void put(EntrySink entrySink, String name, ByteString value) throws IOException {
-    entrySink.put(ByteString.copyFromUtf8(name), value);
+  private static void put(EntrySink entrySink, String name, ByteString value) {
+    entrySink.accept(ByteString.copyFromUtf8(name), value);
   }
 
   private static ByteString encodeLong(long value) {
-    byte[] bytes = new byte[Long.BYTES];
-    ByteBuffer.wrap(bytes).putLong(value);
-    return UnsafeByteOperations.unsafeWrap(bytes);
+    return ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(value).array());
   }
 }

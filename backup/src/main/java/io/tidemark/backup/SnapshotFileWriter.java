@@ -1,15 +1,17 @@
 package io.tidemark.backup;
 
+import com.google.protobuf.ByteString;
+import io.tidemark.backup.Buckets.Bucket;
 import io.tidemark.backup.bbolt.BboltWriter;
 import io.tidemark.backup.bbolt.PageSink;
 import io.tidemark.mvcc.ReadView;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Objects;
 
 /**
  * Writes a view of the store as an etcd snapshot file: a bbolt database with etcd's buckets,
@@ -37,7 +39,7 @@ public final class SnapshotFileWriter {
    *     abort
    */
   public static SnapshotFileWriter measure(ReadView view, Runnable throttle) throws IOException {
-    return measure(view, throttle, List.of());
+    return measure(view, throttle, false);
   }
 
   /**
@@ -46,26 +48,37 @@ public final class SnapshotFileWriter {
    */
   public static SnapshotFileWriter measureForReplay(ReadView view, Runnable throttle)
       throws IOException {
-    return measure(view, throttle, List.of(new StateBucket()));
+    return measure(view, throttle, true);
   }
 
-  private static SnapshotFileWriter measure(
-      ReadView view, Runnable throttle, List<BucketCodec> extra) throws IOException {
-    List<BucketCodec> buckets =
-        Stream.concat(BucketCodec.all(throttle).stream(), extra.stream())
-            .filter(bucket -> bucket.isWritten(view))
-            .sorted(Comparator.comparing(BucketCodec::name))
+  private static SnapshotFileWriter measure(ReadView view, Runnable throttle, boolean forReplay)
+      throws IOException {
+    List<Bucket> buckets =
+        Buckets.of(throttle, forReplay).stream()
+            .filter(bucket -> bucket.isWritten().test(view))
             .toList();
     BboltWriter.Source source =
         out -> {
-          for (BucketCodec bucket : buckets) {
+          for (Bucket bucket : buckets) {
             out.beginBucket();
-            bucket.export(view, out::put);
+            try {
+              bucket.exporter().export(view, (key, value) -> put(out, key, value));
+            } catch (UncheckedIOException e) {
+              throw Objects.requireNonNull(e.getCause());
+            }
             out.endBucket(bucket.name());
           }
         };
     return new SnapshotFileWriter(
         source, BboltWriter.measure(source, (bytes, length) -> throttle.run()));
+  }
+
+  private static void put(BboltWriter out, ByteString key, ByteString value) {
+    try {
+      out.put(key, value);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Returns the size of the file, excluding the checksum. */

@@ -1,21 +1,17 @@
 package io.tidemark.backup;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.backup.Buckets.Bucket;
 import io.tidemark.backup.bbolt.BboltReader;
 import io.tidemark.backup.bbolt.CorruptFileException;
 import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.member.bootstrap.RestoredDataDir;
 import io.tidemark.mvcc.BulkLoader;
-import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.statemachine.cluster.InitialCluster;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.stream.Stream;
 import java.util.zip.Checksum;
 
 /**
@@ -70,9 +66,9 @@ final class SnapshotRestorer {
       load(
           bbolt,
           loader,
-          List.of(),
-          (codec, key, value) -> {
-            if (isSameInEquivalentFiles(codec, key, compacted)) {
+          false,
+          (bucket, key, value) -> {
+            if (isSameInEquivalentFiles(bucket, key, compacted)) {
               contents.update(key.asReadOnlyByteBuffer());
               contents.update(value.asReadOnlyByteBuffer());
             }
@@ -90,7 +86,7 @@ final class SnapshotRestorer {
     long compacted = MetaBucket.compactRevision(bbolt);
     try (BulkLoader loader = BulkLoader.create(store, limits, compacted)) {
       // The state follows the lease bucket in the file, so its rows replace those of that bucket.
-      load(bbolt, loader, List.of(new StateBucket()), (codec, key, value) -> {});
+      load(bbolt, loader, true, (bucket, key, value) -> {});
       loader.finish(lastRevision(bbolt, compacted), position);
     }
   }
@@ -99,35 +95,28 @@ final class SnapshotRestorer {
    * Files of one state that different members wrote can differ in their log position, and in the
    * compacted versions that have not been deleted yet.
    */
-  private static boolean isSameInEquivalentFiles(BucketCodec codec, ByteString key, long compacted)
+  private static boolean isSameInEquivalentFiles(String bucket, ByteString key, long compacted)
       throws IOException {
-    return codec instanceof KeyBucket
+    return bucket.equals(KeyBucket.NAME)
         ? KeyBucket.mainRevision(key) > compacted
-        : !(codec instanceof MetaBucket);
+        : !bucket.equals(MetaBucket.NAME);
   }
 
   private interface EntryListener {
-    void onRestored(BucketCodec codec, ByteString key, ByteString value) throws IOException;
+    void onRestored(String bucket, ByteString key, ByteString value) throws IOException;
   }
 
   private static void load(
-      BboltReader bbolt, BulkLoader loader, List<BucketCodec> extra, EntryListener listener)
+      BboltReader bbolt, BulkLoader loader, boolean forReplay, EntryListener listener)
       throws IOException {
-    Map<ByteString, BucketCodec> codecs = new TreeMap<>(KeyComparator::compare);
-    Stream.concat(BucketCodec.all(() -> {}).stream(), extra.stream())
-        .forEach(codec -> codecs.put(ByteString.copyFromUtf8(codec.name()), codec));
-    bbolt.forEachBucket(
-        (name, bucket) -> {
-          BucketCodec codec = codecs.get(name);
-          if (codec != null) {
-            bbolt.forEachEntryOf(
-                bucket,
-                (key, value) -> {
-                  codec.restore(key, value, loader);
-                  listener.onRestored(codec, key, value);
-                });
-          }
-        });
+    for (Bucket bucket : Buckets.of(() -> {}, forReplay)) {
+      bbolt.forEachEntry(
+          bucket.name(),
+          (key, value) -> {
+            bucket.restorer().restore(key, value, loader);
+            listener.onRestored(bucket.name(), key, value);
+          });
+    }
   }
 
   private static long lastRevision(BboltReader bbolt, long compacted) throws IOException {

@@ -1,6 +1,7 @@
 package io.tidemark.backup;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.backup.Buckets.EntrySink;
 import io.tidemark.backup.bbolt.BboltReader;
 import io.tidemark.backup.bbolt.CorruptFileException;
 import io.tidemark.common.log.AppliedPosition;
@@ -9,7 +10,6 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.SystemTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -18,7 +18,7 @@ import java.util.List;
  * alarms, lease renewals, the feature level and the deduplication state. etcd and an ordinary
  * restore ignore it.
  */
-final class StateBucket implements BucketCodec {
+final class StateBucket {
   static final String NAME = "tidemark_state";
 
   /**
@@ -39,26 +39,21 @@ final class StateBucket implements BucketCodec {
           SystemTable.BATCH,
           SystemTable.REMOVED_MEMBER);
 
-  @Override
-  public String name() {
-    return NAME;
-  }
+  private StateBucket() {}
 
-  @Override
-  public void export(ReadView view, EntrySink entrySink) throws IOException {
+  static void export(ReadView view, EntrySink entrySink) {
     ByteBuffer position =
         ByteBuffer.allocate(POSITION_BYTES)
             .putLong(view.applied().term())
             .putLong(view.applied().index());
-    entrySink.put(POSITION_KEY, ByteString.copyFrom(position.array()));
+    entrySink.accept(POSITION_KEY, ByteString.copyFrom(position.array()));
     for (SystemTable table : TABLES) {
       ByteString code = ByteString.copyFrom(new byte[] {table.code()});
-      BucketCodec.scan(view, table, (key, value) -> entrySink.put(code.concat(key), value));
+      view.tableScan(table, (key, value) -> entrySink.accept(code.concat(key), value));
     }
   }
 
-  @Override
-  public void restore(ByteString key, ByteString value, BulkLoader loader) {
+  static void restore(ByteString key, ByteString value, BulkLoader loader) {
     for (SystemTable table : TABLES) {
       if (key.byteAt(0) == table.code()) {
         loader.tablePut(
@@ -75,19 +70,11 @@ final class StateBucket implements BucketCodec {
    * @throws CorruptFileException if the file does not have this bucket
    */
   static AppliedPosition position(BboltReader file) throws IOException {
-    List<ByteString> found = new ArrayList<>();
-    file.forEachEntry(
-        NAME,
-        (key, value) -> {
-          if (key.equals(POSITION_KEY) && value.size() >= POSITION_BYTES) {
-            found.add(ByteString.copyFrom(value.asReadOnlyByteBuffer()));
-          }
-        });
-    if (found.isEmpty()) {
+    ByteBuffer position =
+        file.get(NAME, POSITION_KEY).orElse(ByteString.EMPTY).asReadOnlyByteBuffer();
+    if (position.remaining() < POSITION_BYTES) {
       throw new CorruptFileException("it was not written by a continuous backup");
     }
-
-    ByteBuffer position = found.get(0).asReadOnlyByteBuffer();
     return new AppliedPosition(position.getLong(), position.getLong());
   }
 }

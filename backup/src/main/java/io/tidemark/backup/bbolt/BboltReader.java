@@ -6,7 +6,9 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.Objects;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -113,6 +115,19 @@ public final class BboltReader implements AutoCloseable {
     new TreeWalker(plain).visit(readRoot(bucket), 0);
   }
 
+  /** Returns the value of a key. Scans the whole bucket, which must therefore be small. */
+  public Optional<ByteString> get(String bucket, ByteString key) throws IOException {
+    List<ByteString> found = new ArrayList<>();
+    forEachEntry(
+        bucket,
+        (candidate, value) -> {
+          if (candidate.equals(key)) {
+            found.add(value);
+          }
+        });
+    return found.stream().findFirst();
+  }
+
   /** Returns the greatest key of a bucket, or null if the bucket is empty or does not exist. */
   public @Nullable ByteString lastKey(String name) throws IOException {
     ByteString bucketName = ByteString.copyFromUtf8(name);
@@ -212,21 +227,17 @@ public final class BboltReader implements AutoCloseable {
    */
   private Meta newestMeta() throws IOException {
     Meta first = readMeta(0);
-    Meta second = null;
     if (first != null) {
-      second = readMeta(first.pageBytes());
-    } else {
-      for (int size : PAGE_SIZES) {
-        second = second == null ? readMeta(size) : second;
+      Meta second = readMeta(first.pageBytes());
+      return second == null || first.txid() >= second.txid() ? first : second;
+    }
+    for (int size : PAGE_SIZES) {
+      Meta second = readMeta(size);
+      if (second != null) {
+        return second;
       }
     }
-    if (first == null && second == null) {
-      throw new CorruptFileException("not a bbolt file: both meta pages are invalid");
-    }
-    if (first == null || second == null) {
-      return second == null ? Objects.requireNonNull(first) : second;
-    }
-    return first.txid() >= second.txid() ? first : second;
+    throw new CorruptFileException("not a bbolt file: both meta pages are invalid");
   }
 
   private @Nullable Meta readMeta(long offset) throws IOException {
