@@ -55,14 +55,14 @@ public record ServerHttpResponse(
         101, JSON, ByteString.EMPTY, headers, sink -> onOpen.accept((WebSocket) sink));
   }
 
+  /** Returns this response with the given extra headers instead of its own. */
+  public ServerHttpResponse withHeaders(Map<String, String> newHeaders) {
+    return new ServerHttpResponse(status, contentType, body, newHeaders, streamingBody);
+  }
+
   /** Returns a 405 response with the given {@code Allow} header. */
   public static ServerHttpResponse methodNotAllowed(String allowed) {
-    return new ServerHttpResponse(
-        405,
-        "text/plain; charset=utf-8",
-        ByteString.copyFromUtf8("Method Not Allowed\n"),
-        Map.of("allow", allowed),
-        null);
+    return text(405, "Method Not Allowed\n").withHeaders(Map.of("allow", allowed));
   }
 
   public static ServerHttpResponse notFound() {

@@ -7,10 +7,6 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.FileAppender;
 import ch.qos.logback.core.encoder.EchoEncoder;
 import ch.qos.logback.core.encoder.Encoder;
-import ch.qos.logback.core.rolling.RollingFileAppender;
-import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
-import ch.qos.logback.core.util.Duration;
-import ch.qos.logback.core.util.FileSize;
 import io.tidemark.clusterconfig.LogRotationConfig;
 import io.tidemark.clusterconfig.LoggingConfig;
 import java.io.IOException;
@@ -179,31 +175,12 @@ public final class LoggingConfigurator {
   /** Returns an appender that is not started and has no encoder yet. */
   static <E> FileAppender<E> createAppender(
       String output, @Nullable LogRotationConfig rotation, Clock clock, LoggerContext context) {
-    if (rotation != null) {
-      return createRollingAppender(output, rotation, clock, context);
-    }
-    FileAppender<E> file = new FileAppender<>();
+    FileAppender<E> file =
+        rotation == null
+            ? new FileAppender<>()
+            : new RotatingFileAppender<>(Path.of(output), rotation, clock);
     file.setContext(context);
     file.setFile(output);
-    return file;
-  }
-
-  private static <E> FileAppender<E> createRollingAppender(
-      String output, LogRotationConfig rotation, Clock clock, LoggerContext context) {
-    SizeBasedTriggeringPolicy<E> size = new SizeBasedTriggeringPolicy<>();
-    size.setContext(context);
-    size.setMaxFileSize(new FileSize(rotation.maxMegabytes() * FileSize.MB_COEFFICIENT));
-    // By default Logback checks the file size only once a minute.
-    size.setCheckIncrement(Duration.buildByMilliseconds(0));
-    size.start();
-    LogRotationPolicy rotationPolicy = new LogRotationPolicy(Path.of(output), rotation, clock);
-    rotationPolicy.setContext(context);
-    rotationPolicy.start();
-    RollingFileAppender<E> file = new RollingFileAppender<>();
-    file.setContext(context);
-    file.setFile(output);
-    file.setTriggeringPolicy(size);
-    file.setRollingPolicy(rotationPolicy);
     return file;
   }
 

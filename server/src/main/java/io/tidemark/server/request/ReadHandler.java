@@ -1,8 +1,6 @@
 package io.tidemark.server.request;
 
 import com.codahale.metrics.MetricRegistry;
-import io.grpc.Attributes;
-import io.grpc.Metadata;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.common.concurrent.Futures;
@@ -17,14 +15,14 @@ import io.tidemark.member.store.LocalStore;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
 import io.tidemark.mvcc.model.RevisionException;
+import io.tidemark.server.rpc.Budget;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallStage;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.rpc.RpcStatus;
-import io.tidemark.server.transport.limits.Budget;
 import io.tidemark.statemachine.auth.AuthState;
-import io.tidemark.statemachine.kv.KvReader;
+import io.tidemark.statemachine.kv.RangeEvaluator;
 import io.tidemark.statemachine.lease.LeaseReader;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -35,6 +33,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
@@ -357,43 +356,33 @@ public final class ReadHandler {
    *     failed
    */
   public @Nullable ReadView openViewOrFail(RequiredPermission required, Responder responder) {
-    AuthorizedView authorized =
-        openAuthorizedView(required, responder.headers(), responder.attributes());
-    if (authorized.view() == null) {
-      responder.fail(authorized.rejection());
-    }
-    return authorized.view();
+    return openView(required, responder, responder::fail);
   }
 
-  /**
-   * Either an authorized read view or the reason for the rejection.
-   *
-   * @param view the view, which the caller must close, or null if the call was rejected
-   * @param rejection the error to report; meaningless if {@code view} is not null
-   */
-  public record AuthorizedView(@Nullable ReadView view, EtcdError rejection) {}
-
-  /** Like {@link #openViewOrFail}, but returns the rejection instead of failing the call. */
-  public AuthorizedView openAuthorizedView(
-      RequiredPermission required, Metadata callHeaders, Attributes attributes) {
+  /** Like {@link #openViewOrFail}, but reports a rejection instead of failing the call. */
+  public @Nullable ReadView openView(
+      RequiredPermission required, Responder responder, Consumer<EtcdError> onRejected) {
     long startNanos = System.nanoTime();
     do {
       AuthState before = authorizer.authState();
       ReadView view = store.view();
       AuthorizationResult authorization =
-          authorizer.authorize(callHeaders, attributes, required, LeaseReader.keyLookup(view));
+          authorizer.authorize(
+              responder.headers(), responder.attributes(), required, LeaseReader.keyLookup(view));
       boolean consistent = isConsistent(authorization, before, view);
       EtcdError rejection = authorization.rejection();
       if (consistent && rejection == null) {
-        return new AuthorizedView(view, EtcdError.PERMISSION_DENIED);
+        return view;
       }
       view.close();
       if (consistent && rejection != null) {
-        return new AuthorizedView(null, rejection);
+        onRejected.accept(rejection);
+        return null;
       }
       Thread.yield();
     } while (System.nanoTime() - startNanos < CONSISTENT_AUTH_TIMEOUT_NANOS);
-    return new AuthorizedView(null, EtcdError.AUTH_OLD_REVISION);
+    onRejected.accept(EtcdError.AUTH_OLD_REVISION);
+    return null;
   }
 
   /**
@@ -471,7 +460,7 @@ public final class ReadHandler {
     } catch (CancellationException e) {
       responder.fail(Status.CANCELLED);
     } catch (RevisionException e) {
-      responder.fail(KvReader.toEtcdError(e));
+      responder.fail(RangeEvaluator.toEtcdError(e));
     } catch (OutOfMemoryError e) {
       // Only the lack of a direct buffer can be survived. The JVM exits if the heap is exhausted.
       if (!String.valueOf(e.getMessage()).contains("direct")) {

@@ -3,8 +3,13 @@ package io.tidemark.server.request;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.member.propose.Proposals;
 import io.tidemark.member.store.LocalStore;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.RequestHandler;
+import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.request.AdmissionValidator;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** The components with which the gRPC services of a member check and execute their requests. */
 public record ServiceContext(
@@ -20,6 +25,24 @@ public record ServiceContext(
   /** Returns this member's response header with the given revision. */
   public ResponseHeader header(long revision) {
     return responseHeaders.build(revision);
+  }
+
+  /** Runs a read of a small, bounded number of keys; see {@link ReadHandler#read}. */
+  public void shortRead(
+      boolean linearizable,
+      RequiredPermission required,
+      Responder responder,
+      Function<ReadView, @Nullable CompositeMessage> reader) {
+    readHandler.read(linearizable, readExecutors.shortReads(), required, responder, reader);
+  }
+
+  /** Runs a read that may scan many keys; see {@link ReadHandler#read}. */
+  public void scan(
+      boolean linearizable,
+      RequiredPermission required,
+      Responder responder,
+      Function<ReadView, @Nullable CompositeMessage> reader) {
+    readHandler.read(linearizable, readExecutors.scans(), required, responder, reader);
   }
 
   /** Returns a handler that passes on only the calls of users with the given permission. */

@@ -61,14 +61,11 @@ public record ClusterService(
   }
 
   private void memberList(MemberListRequest request, Responder responder) {
-    context
-        .readHandler()
-        .read(
-            request.getLinearizable(),
-            context.readExecutors().shortReads(),
-            RequiredPermission.AUTHENTICATED,
-            responder,
-            this::memberListResponse);
+    context.shortRead(
+        request.getLinearizable(),
+        RequiredPermission.AUTHENTICATED,
+        responder,
+        this::memberListResponse);
   }
 
   private CompositeMessage memberListResponse(ReadView view) {

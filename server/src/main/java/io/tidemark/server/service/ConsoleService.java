@@ -29,9 +29,7 @@ import io.tidemark.statemachine.stamp.RevisionSearch;
 import io.tidemark.statemachine.stamp.RevisionStamp;
 import io.tidemark.statemachine.stamp.StampTable;
 import java.util.List;
-import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@code tidemarkpb.Console}. By default, reads are serializable rather than
@@ -124,18 +122,15 @@ public record ConsoleService(
     }
     KeyRange range = KeyRange.prefix(request.getPrefix());
     ByteString first = range.key().isEmpty() ? FIRST_KEY : range.key();
-    context
-        .readHandler()
-        .read(
-            false,
-            context.readExecutors().scans(),
-            permissionChecker -> permissionChecker.checkRead(first, range.rangeEnd()),
-            responder,
-            view ->
-                CompositeMessage.of(
-                    KeyTreeLister.list(view, request)
-                        .setHeader(context.header(view.revision()))
-                        .build()));
+    context.scan(
+        false,
+        permissionChecker -> permissionChecker.checkRead(first, range.rangeEnd()),
+        responder,
+        view ->
+            CompositeMessage.of(
+                KeyTreeLister.list(view, request)
+                    .setHeader(context.header(view.revision()))
+                    .build()));
   }
 
   private void history(HistoryRequest request, Responder responder) {
@@ -143,14 +138,11 @@ public record ConsoleService(
       responder.fail(EtcdError.EMPTY_KEY);
       return;
     }
-    context
-        .readHandler()
-        .read(
-            request.getLinearizable(),
-            context.readExecutors().scans(),
-            permissionChecker -> permissionChecker.checkRead(request.getKey(), ByteString.EMPTY),
-            responder,
-            view -> CompositeMessage.of(versions(view, request)));
+    context.scan(
+        request.getLinearizable(),
+        permissionChecker -> permissionChecker.checkRead(request.getKey(), ByteString.EMPTY),
+        responder,
+        view -> CompositeMessage.of(versions(view, request)));
   }
 
   private HistoryResponse versions(ReadView view, HistoryRequest request) {
@@ -195,16 +187,18 @@ public record ConsoleService(
     if (request.getRevision() == 0 && time >= 0 && time <= now) {
       search(new RevisionSearch(time, now), request.getLinearizable(), now, responder);
     } else {
-      readStamps(
+      context.scan(
           request.getLinearizable(),
+          RequiredPermission.AUTHENTICATED,
           responder,
           view -> CompositeMessage.of(describeRevision(view, request.getRevision(), now)));
     }
   }
 
   private void search(RevisionSearch search, boolean linearizable, long now, Responder responder) {
-    readStamps(
+    context.scan(
         linearizable,
+        RequiredPermission.AUTHENTICATED,
         responder,
         view -> {
           RevisionSearch.Result result = search.advance(view, STAMPS_PER_TASK);
@@ -217,20 +211,6 @@ public record ConsoleService(
           }
           return null;
         });
-  }
-
-  private void readStamps(
-      boolean linearizable,
-      Responder responder,
-      Function<ReadView, @Nullable CompositeMessage> reader) {
-    context
-        .readHandler()
-        .read(
-            linearizable,
-            context.readExecutors().scans(),
-            RequiredPermission.AUTHENTICATED,
-            responder,
-            reader);
   }
 
   private RevisionTimeResponse describeRevision(ReadView view, long revision, long now) {

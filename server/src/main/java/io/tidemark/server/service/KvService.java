@@ -21,7 +21,6 @@ import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.kv.KvReader;
 import io.tidemark.statemachine.kv.ResponseEncoder;
-import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -57,8 +56,12 @@ public record KvService(ServiceContext context, int streamChunkBytes) {
       context
           .readHandler()
           .readKey(linearizable, context.readExecutors().shortReads(), required, responder, reader);
+    } else if (request.getLimit() > 0
+        && request.getLimit() <= MAX_SHORT_READ_KEYS
+        && !KvReader.requiresFullScan(request)) {
+      context.shortRead(linearizable, required, responder, reader);
     } else {
-      context.readHandler().read(linearizable, executorFor(request), required, responder, reader);
+      context.scan(linearizable, required, responder, reader);
     }
   }
 
@@ -128,27 +131,21 @@ public record KvService(ServiceContext context, int streamChunkBytes) {
       return;
     }
     responder.markReadOnlyTxn();
-    context
-        .readHandler()
-        .read(
-            !context.validator().isSerializableRead(request),
-            context.readExecutors().scans(),
-            permissionChecker -> permissionChecker.checkTxn(request),
-            responder,
-            view ->
-                context
-                    .responseHeaders()
-                    .withHeader(
-                        KvReader.readOnlyTxnResponse(
-                            view, request, context.store().counters(), responder::isDone)));
+    context.scan(
+        !context.validator().isSerializableRead(request),
+        permissionChecker -> permissionChecker.checkTxn(request),
+        responder,
+        view ->
+            context
+                .responseHeaders()
+                .withHeader(
+                    KvReader.readOnlyTxnResponse(
+                        view, request, context.store().counters(), responder::isDone)));
   }
 
   /** Compact requires the root role, which is checked before the request is validated. */
   private void compact(CompactionRequest request, Responder responder) {
-    EtcdError validationError = context.validator().validateCompact(request);
-    if (validationError != null) {
-      responder.fail(validationError);
-    } else {
+    if (!failIfError(responder, context.validator().validateCompact(request))) {
       context.writeHandler().compact(request, responder);
     }
   }
@@ -158,12 +155,5 @@ public record KvService(ServiceContext context, int streamChunkBytes) {
       responder.fail(rejection);
     }
     return rejection != null;
-  }
-
-  private Executor executorFor(RangeRequest request) {
-    boolean fewKeys = request.getLimit() > 0 && request.getLimit() <= MAX_SHORT_READ_KEYS;
-    return fewKeys && !KvReader.requiresFullScan(request)
-        ? context.readExecutors().shortReads()
-        : context.readExecutors().scans();
   }
 }

@@ -1,5 +1,7 @@
 package io.tidemark.server.http.console;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.tidemark.server.http.HttpHandler;
@@ -12,7 +14,6 @@ import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -74,33 +75,33 @@ public final class ConsoleAssetHandler implements HttpHandler {
   /** Loads all files into memory. */
   public ConsoleAssetHandler() {
     for (String name : FILES) {
-      byPath.put(PATH_PREFIX + name, assetResponse(name, readResource(name)));
+      byPath.put(PATH_PREFIX + name, assetResponse(name));
     }
-    byPath.put(PATH_PREFIX, assetResponse("index.html", readResource("index.html")));
+    byPath.put(PATH_PREFIX, assetResponse("index.html"));
   }
 
   public void register(HttpRouter router) {
-    router.addGet("/console", request -> completed(redirect())).addGet(PATH_PREFIX, this);
+    ServerHttpResponse redirect =
+        ServerHttpResponse.text(308, "").withHeaders(Map.of("location", PATH_PREFIX));
+    router.addGet("/console", request -> completedFuture(redirect)).addGet(PATH_PREFIX, this);
   }
 
   @Override
   public CompletionStage<ServerHttpResponse> handle(ServerHttpRequest request) {
     ServerHttpResponse asset = byPath.get(request.path());
     if (asset == null) {
-      return completed(ServerHttpResponse.notFound());
+      return completedFuture(ServerHttpResponse.notFound());
     }
     String etag = asset.headers().get("etag");
     return etag != null && etag.equals(request.headers().get("if-none-match"))
-        ? completed(response(304, asset.contentType(), ByteString.EMPTY, asset.headers()))
-        : completed(asset);
+        ? completedFuture(
+            ServerHttpResponse.of(304, asset.contentType(), ByteString.EMPTY)
+                .withHeaders(asset.headers()))
+        : completedFuture(asset);
   }
 
-  private static ServerHttpResponse redirect() {
-    return response(
-        308, "text/plain; charset=utf-8", ByteString.EMPTY, Map.of("location", PATH_PREFIX));
-  }
-
-  private static ServerHttpResponse assetResponse(String name, ByteString content) {
+  private static ServerHttpResponse assetResponse(String name) {
+    ByteString content = readResource(name);
     String type = MEDIA_TYPES.get(name.substring(name.lastIndexOf('.') + 1));
     if (type == null) {
       throw new IllegalArgumentException("no media type for " + name);
@@ -113,12 +114,7 @@ public final class ConsoleAssetHandler implements HttpHandler {
             "cross-origin-resource-policy", "same-origin",
             "cache-control", "no-cache",
             "etag", etag(content));
-    return response(200, type, content, headers);
-  }
-
-  private static ServerHttpResponse response(
-      int status, String type, ByteString body, Map<String, String> headers) {
-    return new ServerHttpResponse(status, type, body, headers, null);
+    return ServerHttpResponse.of(200, type, content).withHeaders(headers);
   }
 
   private static ByteString readResource(String name) {
@@ -136,9 +132,5 @@ public final class ConsoleAssetHandler implements HttpHandler {
     return '"'
         + Hashing.sha256().hashBytes(content.toByteArray()).toString().substring(0, 24)
         + '"';
-  }
-
-  private static CompletionStage<ServerHttpResponse> completed(ServerHttpResponse response) {
-    return CompletableFuture.completedFuture(response);
   }
 }

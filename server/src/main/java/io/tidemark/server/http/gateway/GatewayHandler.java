@@ -29,17 +29,12 @@ import org.slf4j.LoggerFactory;
  */
 public record GatewayHandler(MethodRegistry methodRegistry) implements HttpHandler {
   private static final Logger LOG = LoggerFactory.getLogger(GatewayHandler.class);
-  private static final GatewayRoutes ETCD_ROUTES = GatewayRoutes.etcdRoutes();
-  private static final Map<String, GatewayRoutes> ROUTES_BY_PREFIX =
+  private static final Map<String, Map<String, GatewayRoute>> ROUTES_BY_PREFIX =
       Map.of(
-          "/v3/",
-          ETCD_ROUTES,
-          "/v3beta/",
-          ETCD_ROUTES,
-          "/console/api/",
-          GatewayRoutes.consoleRoutes(),
-          "/tidemark/policy/",
-          GatewayRoutes.policyRoutes());
+          "/v3/", GatewayRoutes.ETCD,
+          "/v3beta/", GatewayRoutes.ETCD,
+          "/console/api/", GatewayRoutes.CONSOLE,
+          "/tidemark/policy/", GatewayRoutes.POLICIES);
 
   public void register(HttpRouter router) {
     ROUTES_BY_PREFIX.keySet().forEach(prefix -> router.add(prefix, this));
@@ -129,9 +124,9 @@ public record GatewayHandler(MethodRegistry methodRegistry) implements HttpHandl
   }
 
   private static @Nullable GatewayRoute findRoute(String path) {
-    for (Map.Entry<String, GatewayRoutes> entry : ROUTES_BY_PREFIX.entrySet()) {
+    for (var entry : ROUTES_BY_PREFIX.entrySet()) {
       if (path.startsWith(entry.getKey())) {
-        return entry.getValue().find(path.substring(entry.getKey().length()));
+        return entry.getValue().get(path.substring(entry.getKey().length()));
       }
     }
     return null;

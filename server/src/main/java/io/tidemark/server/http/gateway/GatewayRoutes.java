@@ -12,118 +12,82 @@ import io.tidemark.api.tidemarkpb.PoliciesGrpc;
 import io.tidemark.api.v3electionpb.ElectionGrpc;
 import io.tidemark.api.v3lockpb.LockGrpc;
 import java.util.Map;
-import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
-/** Maps gateway paths, without their prefix, to gRPC methods. Immutable. */
+/** The gRPC method of each gateway path, without its prefix. */
 final class GatewayRoutes {
-  private final Map<String, GatewayRoute> byPath = new TreeMap<>();
+  /** The routes of etcd's gateway, relative to {@code /v3/}. */
+  static final Map<String, GatewayRoute> ETCD =
+      Map.ofEntries(
+          route("kv/range", KVGrpc.getRangeMethod()),
+          route("kv/put", KVGrpc.getPutMethod()),
+          route("kv/deleterange", KVGrpc.getDeleteRangeMethod()),
+          route("kv/txn", KVGrpc.getTxnMethod()),
+          route("kv/compaction", KVGrpc.getCompactMethod()),
+          route("watch", WatchGrpc.getWatchMethod()),
+          route("lease/grant", LeaseGrpc.getLeaseGrantMethod()),
+          route("lease/keepalive", LeaseGrpc.getLeaseKeepAliveMethod()),
+          route("lease/revoke", LeaseGrpc.getLeaseRevokeMethod()),
+          route("lease/timetolive", LeaseGrpc.getLeaseTimeToLiveMethod()),
+          route("lease/leases", LeaseGrpc.getLeaseLeasesMethod()),
+          route("kv/lease/revoke", LeaseGrpc.getLeaseRevokeMethod()),
+          route("kv/lease/timetolive", LeaseGrpc.getLeaseTimeToLiveMethod()),
+          route("kv/lease/leases", LeaseGrpc.getLeaseLeasesMethod()),
+          route("cluster/member/add", ClusterGrpc.getMemberAddMethod()),
+          route("cluster/member/remove", ClusterGrpc.getMemberRemoveMethod()),
+          route("cluster/member/update", ClusterGrpc.getMemberUpdateMethod()),
+          route("cluster/member/list", ClusterGrpc.getMemberListMethod()),
+          route("cluster/member/promote", ClusterGrpc.getMemberPromoteMethod()),
+          route("maintenance/alarm", MaintenanceGrpc.getAlarmMethod()),
+          route("maintenance/status", MaintenanceGrpc.getStatusMethod()),
+          route("maintenance/defragment", MaintenanceGrpc.getDefragmentMethod()),
+          route("maintenance/hash", MaintenanceGrpc.getHashMethod()),
+          route("maintenance/hashkv", MaintenanceGrpc.getHashKVMethod()),
+          route("maintenance/snapshot", MaintenanceGrpc.getSnapshotMethod()),
+          route("maintenance/transfer-leadership", MaintenanceGrpc.getMoveLeaderMethod()),
+          route("maintenance/downgrade", MaintenanceGrpc.getDowngradeMethod()),
+          route("auth/enable", AuthGrpc.getAuthEnableMethod()),
+          route("auth/disable", AuthGrpc.getAuthDisableMethod()),
+          route("auth/status", AuthGrpc.getAuthStatusMethod()),
+          route("auth/authenticate", AuthGrpc.getAuthenticateMethod()),
+          route("auth/user/add", AuthGrpc.getUserAddMethod()),
+          route("auth/user/get", AuthGrpc.getUserGetMethod()),
+          route("auth/user/list", AuthGrpc.getUserListMethod()),
+          route("auth/user/delete", AuthGrpc.getUserDeleteMethod()),
+          route("auth/user/changepw", AuthGrpc.getUserChangePasswordMethod()),
+          route("auth/user/grant", AuthGrpc.getUserGrantRoleMethod()),
+          route("auth/user/revoke", AuthGrpc.getUserRevokeRoleMethod()),
+          route("auth/role/add", AuthGrpc.getRoleAddMethod()),
+          route("auth/role/get", AuthGrpc.getRoleGetMethod()),
+          route("auth/role/list", AuthGrpc.getRoleListMethod()),
+          route("auth/role/delete", AuthGrpc.getRoleDeleteMethod()),
+          route("auth/role/grant", AuthGrpc.getRoleGrantPermissionMethod()),
+          route("auth/role/revoke", AuthGrpc.getRoleRevokePermissionMethod()),
+          route("lock/lock", LockGrpc.getLockMethod()),
+          route("lock/unlock", LockGrpc.getUnlockMethod()),
+          route("election/campaign", ElectionGrpc.getCampaignMethod()),
+          route("election/proclaim", ElectionGrpc.getProclaimMethod()),
+          route("election/leader", ElectionGrpc.getLeaderMethod()),
+          route("election/observe", ElectionGrpc.getObserveMethod()),
+          route("election/resign", ElectionGrpc.getResignMethod()));
+
+  /** The console's additional routes, relative to {@code /console/api/}. */
+  static final Map<String, GatewayRoute> CONSOLE =
+      Map.ofEntries(
+          route("members", ConsoleGrpc.getMembersMethod()),
+          route("children", ConsoleGrpc.getChildrenMethod()),
+          route("history", ConsoleGrpc.getHistoryMethod()),
+          route("revision-time", ConsoleGrpc.getRevisionTimeMethod()));
+
+  /** The routes of the policy service, relative to {@code /tidemark/policy/}. */
+  static final Map<String, GatewayRoute> POLICIES =
+      Map.ofEntries(
+          route("set", PoliciesGrpc.getSetMethod()),
+          route("delete", PoliciesGrpc.getDeleteMethod()),
+          route("list", PoliciesGrpc.getListMethod()));
 
   private GatewayRoutes() {}
 
-  /** Returns the routes of etcd's gateway, relative to {@code /v3/}. */
-  static GatewayRoutes etcdRoutes() {
-    GatewayRoutes gatewayRoutes = new GatewayRoutes();
-    gatewayRoutes.addKvRoutes();
-    gatewayRoutes.addLeaseRoutes();
-    gatewayRoutes.addClusterRoutes();
-    gatewayRoutes.addAuthRoutes();
-    gatewayRoutes.addConcurrencyRoutes();
-    return gatewayRoutes;
-  }
-
-  /** Returns the console's additional routes, relative to {@code /console/api/}. */
-  static GatewayRoutes consoleRoutes() {
-    return new GatewayRoutes()
-        .add("members", ConsoleGrpc.getMembersMethod())
-        .add("children", ConsoleGrpc.getChildrenMethod())
-        .add("history", ConsoleGrpc.getHistoryMethod())
-        .add("revision-time", ConsoleGrpc.getRevisionTimeMethod());
-  }
-
-  /** Returns the routes of the policy service, relative to {@code /tidemark/policy/}. */
-  static GatewayRoutes policyRoutes() {
-    return new GatewayRoutes()
-        .add("set", PoliciesGrpc.getSetMethod())
-        .add("delete", PoliciesGrpc.getDeleteMethod())
-        .add("list", PoliciesGrpc.getListMethod());
-  }
-
-  @Nullable GatewayRoute find(String path) {
-    return byPath.get(path);
-  }
-
-  Map<String, GatewayRoute> all() {
-    return Map.copyOf(byPath);
-  }
-
-  private GatewayRoutes add(String path, MethodDescriptor<?, ?> method) {
-    byPath.put(path, GatewayRoute.of(method));
-    return this;
-  }
-
-  private void addKvRoutes() {
-    add("kv/range", KVGrpc.getRangeMethod())
-        .add("kv/put", KVGrpc.getPutMethod())
-        .add("kv/deleterange", KVGrpc.getDeleteRangeMethod())
-        .add("kv/txn", KVGrpc.getTxnMethod())
-        .add("kv/compaction", KVGrpc.getCompactMethod())
-        .add("watch", WatchGrpc.getWatchMethod());
-  }
-
-  private void addLeaseRoutes() {
-    add("lease/grant", LeaseGrpc.getLeaseGrantMethod())
-        .add("lease/keepalive", LeaseGrpc.getLeaseKeepAliveMethod());
-    for (String prefix : new String[] {"lease/", "kv/lease/"}) {
-      add(prefix + "revoke", LeaseGrpc.getLeaseRevokeMethod())
-          .add(prefix + "timetolive", LeaseGrpc.getLeaseTimeToLiveMethod())
-          .add(prefix + "leases", LeaseGrpc.getLeaseLeasesMethod());
-    }
-  }
-
-  private void addClusterRoutes() {
-    add("cluster/member/add", ClusterGrpc.getMemberAddMethod())
-        .add("cluster/member/remove", ClusterGrpc.getMemberRemoveMethod())
-        .add("cluster/member/update", ClusterGrpc.getMemberUpdateMethod())
-        .add("cluster/member/list", ClusterGrpc.getMemberListMethod())
-        .add("cluster/member/promote", ClusterGrpc.getMemberPromoteMethod())
-        .add("maintenance/alarm", MaintenanceGrpc.getAlarmMethod())
-        .add("maintenance/status", MaintenanceGrpc.getStatusMethod())
-        .add("maintenance/defragment", MaintenanceGrpc.getDefragmentMethod())
-        .add("maintenance/hash", MaintenanceGrpc.getHashMethod())
-        .add("maintenance/hashkv", MaintenanceGrpc.getHashKVMethod())
-        .add("maintenance/snapshot", MaintenanceGrpc.getSnapshotMethod())
-        .add("maintenance/transfer-leadership", MaintenanceGrpc.getMoveLeaderMethod())
-        .add("maintenance/downgrade", MaintenanceGrpc.getDowngradeMethod());
-  }
-
-  private void addAuthRoutes() {
-    add("auth/enable", AuthGrpc.getAuthEnableMethod())
-        .add("auth/disable", AuthGrpc.getAuthDisableMethod())
-        .add("auth/status", AuthGrpc.getAuthStatusMethod())
-        .add("auth/authenticate", AuthGrpc.getAuthenticateMethod())
-        .add("auth/user/add", AuthGrpc.getUserAddMethod())
-        .add("auth/user/get", AuthGrpc.getUserGetMethod())
-        .add("auth/user/list", AuthGrpc.getUserListMethod())
-        .add("auth/user/delete", AuthGrpc.getUserDeleteMethod())
-        .add("auth/user/changepw", AuthGrpc.getUserChangePasswordMethod())
-        .add("auth/user/grant", AuthGrpc.getUserGrantRoleMethod())
-        .add("auth/user/revoke", AuthGrpc.getUserRevokeRoleMethod())
-        .add("auth/role/add", AuthGrpc.getRoleAddMethod())
-        .add("auth/role/get", AuthGrpc.getRoleGetMethod())
-        .add("auth/role/list", AuthGrpc.getRoleListMethod())
-        .add("auth/role/delete", AuthGrpc.getRoleDeleteMethod())
-        .add("auth/role/grant", AuthGrpc.getRoleGrantPermissionMethod())
-        .add("auth/role/revoke", AuthGrpc.getRoleRevokePermissionMethod());
-  }
-
-  private void addConcurrencyRoutes() {
-    add("lock/lock", LockGrpc.getLockMethod())
-        .add("lock/unlock", LockGrpc.getUnlockMethod())
-        .add("election/campaign", ElectionGrpc.getCampaignMethod())
-        .add("election/proclaim", ElectionGrpc.getProclaimMethod())
-        .add("election/leader", ElectionGrpc.getLeaderMethod())
-        .add("election/observe", ElectionGrpc.getObserveMethod())
-        .add("election/resign", ElectionGrpc.getResignMethod());
+  private static Map.Entry<String, GatewayRoute> route(String path, MethodDescriptor<?, ?> method) {
+    return Map.entry(path, GatewayRoute.of(method));
   }
 }

@@ -3,6 +3,7 @@ package io.tidemark.server.http.gateway;
 import io.grpc.Status;
 import io.tidemark.common.io.JsonText;
 import io.tidemark.server.http.ServerHttpResponse;
+import java.util.Objects;
 
 /**
  * Formats errors as grpc-gateway does. Bodies contain the field names of both old and new
@@ -63,7 +64,6 @@ final class JsonErrors {
   }
 
   private static String description(Status status) {
-    String description = status.getDescription();
-    return description == null ? "" : description;
+    return Objects.requireNonNullElse(status.getDescription(), "");
   }
 }

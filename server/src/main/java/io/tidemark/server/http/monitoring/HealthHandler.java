@@ -8,7 +8,6 @@ import io.tidemark.common.metrics.LabeledMetric;
 import io.tidemark.server.http.HttpRouter;
 import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,10 +32,10 @@ public final class HealthHandler {
   private final Counter successes;
   private final Counter failures;
 
-  /** Checks by name, in the order in which the response lists them. */
-  private final Map<String, Supplier<CompletionStage<String>>> livezChecks = new LinkedHashMap<>();
+  private final List<Check> checks;
 
-  private final Map<String, Supplier<CompletionStage<String>>> readyzChecks = new LinkedHashMap<>();
+  /** A check of the endpoint {@code /livez} or {@code /readyz}, which is its type. */
+  private record Check(String type, String name, Supplier<CompletionStage<String>> run) {}
 
   /**
    * Creates the handler.
@@ -53,22 +52,33 @@ public final class HealthHandler {
             registry, "etcd_server_healthchecks_total", "type", "name", "status");
     successes = registry.counter("etcd_server_health_success");
     failures = registry.counter("etcd_server_health_failures");
-    livezChecks.put("serializable_read", this::checkStore);
-    readyzChecks.put("data_corruption", this::checkDataCorruption);
-    readyzChecks.put("serializable_read", healthChecks::serializableRead);
-    readyzChecks.put("linearizable_read", healthChecks::linearizableRead);
-    readyzChecks.put("non_learner", this::checkNonLearner);
-    livezChecks.keySet().forEach(name -> registerMetrics("livez", name));
-    readyzChecks.keySet().forEach(name -> registerMetrics("readyz", name));
+    checks =
+        List.of(
+            new Check("livez", "serializable_read", this::checkStore),
+            new Check("readyz", "data_corruption", this::checkDataCorruption),
+            new Check("readyz", "serializable_read", healthChecks::serializableRead),
+            new Check("readyz", "linearizable_read", healthChecks::linearizableRead),
+            new Check("readyz", "non_learner", this::checkNonLearner));
+    // The metrics of a check are exported as zero before its first run.
+    for (Check check : checks) {
+      lastResults.labels(check.type, check.name);
+      results.labels(check.type, check.name, "success");
+      results.labels(check.type, check.name, "error");
+    }
   }
 
   public void register(HttpRouter router) {
-    router
-        .addGet("/health", this::health)
-        .addGet("/livez", request -> runChecks(request, "livez", livezChecks))
-        .addGet("/livez/", request -> runSingleCheck(request, "livez", livezChecks))
-        .addGet("/readyz", request -> runChecks(request, "readyz", readyzChecks))
-        .addGet("/readyz/", request -> runSingleCheck(request, "readyz", readyzChecks));
+    router.addGet("/health", this::health);
+    for (String type : List.of("livez", "readyz")) {
+      List<Check> ofType = checks.stream().filter(check -> check.type.equals(type)).toList();
+      router.addGet("/" + type, request -> runChecks(request, ofType));
+      router.addGet(
+          "/" + type + "/",
+          request -> CompletableFuture.completedFuture(ServerHttpResponse.notFound()));
+      for (Check check : ofType) {
+        router.addGet("/" + type + "/" + check.name, request -> runChecks(request, List.of(check)));
+      }
+    }
   }
 
   private CompletionStage<ServerHttpResponse> health(ServerHttpRequest request) {
@@ -127,51 +137,29 @@ public final class HealthHandler {
         healthChecks.isOrdinaryLearner() ? "local node is a learner" : OK);
   }
 
-  private CompletionStage<ServerHttpResponse> runSingleCheck(
-      ServerHttpRequest request,
-      String type,
-      Map<String, Supplier<CompletionStage<String>>> checks) {
-    String name = request.path().substring(type.length() + 2);
-    Supplier<CompletionStage<String>> check = checks.get(name);
-    return check == null
-        ? CompletableFuture.completedFuture(ServerHttpResponse.notFound())
-        : runChecks(request, type, Map.of(name, check));
-  }
-
   /** Runs the checks concurrently and reports their results in order. */
   private CompletionStage<ServerHttpResponse> runChecks(
-      ServerHttpRequest request,
-      String type,
-      Map<String, Supplier<CompletionStage<String>>> checks) {
+      ServerHttpRequest request, List<Check> requested) {
     List<String> excluded = request.parameters("exclude");
-    List<String> names = checks.keySet().stream().filter(name -> !excluded.contains(name)).toList();
-    CompletionStage<List<String>> errors = CompletableFuture.completedFuture(new ArrayList<>());
-    for (Map.Entry<String, Supplier<CompletionStage<String>>> check : checks.entrySet()) {
-      if (names.contains(check.getKey())) {
+    CompletionStage<Map<String, String>> errors =
+        CompletableFuture.completedFuture(new LinkedHashMap<>());
+    for (Check check : requested) {
+      if (!excluded.contains(check.name)) {
         errors =
             errors.thenCombine(
-                check.getValue().get(),
-                (list, error) -> {
-                  recordResult(type, check.getKey(), error.isEmpty());
-                  list.add(error);
-                  return list;
+                check.run.get(),
+                (byName, error) -> {
+                  results
+                      .labels(check.type, check.name, error.isEmpty() ? "success" : "error")
+                      .inc();
+                  lastResults.labels(check.type, check.name).success = error.isEmpty();
+                  byName.put(check.name, error);
+                  return byName;
                 });
       }
     }
     boolean verbose = request.flag("verbose"); // a pending check must not retain the request
-    return errors.thenApply(list -> report(names, list, verbose));
-  }
-
-  /** Registers the metrics of a check, so that they are exported as zero before its first run. */
-  private void registerMetrics(String type, String name) {
-    lastResults.labels(type, name);
-    results.labels(type, name, "success");
-    results.labels(type, name, "error");
-  }
-
-  private void recordResult(String type, String name, boolean success) {
-    results.labels(type, name, success ? "success" : "error").inc();
-    lastResults.labels(type, name).success = success;
+    return errors.thenApply(byName -> report(byName, verbose));
   }
 
   /**
@@ -187,17 +175,15 @@ public final class HealthHandler {
     }
   }
 
-  private static ServerHttpResponse report(
-      List<String> names, List<String> errors, boolean verbose) {
+  private static ServerHttpResponse report(Map<String, String> errors, boolean verbose) {
     StringBuilder lines = new StringBuilder();
-    for (int i = 0; i < names.size(); i++) {
-      String error = errors.get(i);
-      lines.append(
-          error.isEmpty()
-              ? "[+]" + names.get(i) + " ok\n"
-              : "[-]" + names.get(i) + " failed: " + error + "\n");
-    }
-    if (errors.stream().allMatch(String::isEmpty)) {
+    errors.forEach(
+        (name, error) ->
+            lines.append(
+                error.isEmpty()
+                    ? "[+]" + name + " ok\n"
+                    : "[-]" + name + " failed: " + error + "\n"));
+    if (errors.values().stream().allMatch(String::isEmpty)) {
       return ServerHttpResponse.text(200, verbose ? lines + "ok\n" : "ok\n");
     }
     LOG.atWarn()

@@ -18,7 +18,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import javax.management.JMException;
 import javax.management.ObjectName;
 import jdk.jfr.Recording;
@@ -100,9 +100,9 @@ public final class PprofHandler implements AutoCloseable {
   private CompletionStage<ServerHttpResponse> diagnosticResponse(
       String command, String... arguments) {
     return runExclusively(
-        start ->
-            start.thenApplyAsync(
-                unused -> ServerHttpResponse.text(200, runDiagnosticCommand(command, arguments)),
+        () ->
+            CompletableFuture.supplyAsync(
+                () -> ServerHttpResponse.text(200, runDiagnosticCommand(command, arguments)),
                 executor));
   }
 
@@ -129,9 +129,8 @@ public final class PprofHandler implements AutoCloseable {
               400, "seconds must be a number from 1 to " + MAX_PROFILE_SECONDS + "\n"));
     }
     return runExclusively(
-        start ->
-            start
-                .thenApplyAsync(unused -> startRecording(), executor)
+        () ->
+            CompletableFuture.supplyAsync(this::startRecording, executor)
                 .thenApplyAsync(
                     PprofHandler::stopRecording,
                     CompletableFuture.delayedExecutor(seconds, TimeUnit.SECONDS, executor)));
@@ -156,12 +155,8 @@ public final class PprofHandler implements AutoCloseable {
     try (recording) {
       recording.stop();
       try (InputStream in = recording.getStream(null, null)) {
-        return new ServerHttpResponse(
-            200,
-            "application/octet-stream",
-            ByteString.readFrom(in),
-            Map.of("content-disposition", "attachment; filename=\"profile.jfr\""),
-            null);
+        return ServerHttpResponse.of(200, "application/octet-stream", ByteString.readFrom(in))
+            .withHeaders(Map.of("content-disposition", "attachment; filename=\"profile.jfr\""));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -173,12 +168,13 @@ public final class PprofHandler implements AutoCloseable {
    * whole JVM.
    */
   private CompletionStage<ServerHttpResponse> runExclusively(
-      Function<CompletableFuture<Void>, CompletableFuture<ServerHttpResponse>> task) {
+      Supplier<CompletableFuture<ServerHttpResponse>> task) {
     if (!busy.compareAndSet(false, true)) {
       return CompletableFuture.completedFuture(
           ServerHttpResponse.text(503, "another profile is in progress\n"));
     }
-    return task.apply(CompletableFuture.completedFuture(null))
+    return CompletableFuture.completedFuture(task)
+        .thenCompose(Supplier::get)
         .whenComplete((response, failure) -> busy.set(false));
   }
 

@@ -10,6 +10,7 @@ import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
+import io.tidemark.api.v3electionpb.LeaderKey;
 import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.flow.FairExecutor;
 import io.tidemark.common.flow.Flow;
@@ -17,7 +18,6 @@ import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.request.AuthorizationResult;
 import io.tidemark.server.request.BackendQuota;
-import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.request.StreamAuthorizer;
@@ -31,6 +31,7 @@ import io.tidemark.statemachine.kv.KvReader;
 import io.tidemark.watch.WatchStream;
 import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.model.WatchAuthorizer;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -47,6 +48,8 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe; only {@link #serializableRange} blocks.
  */
 final class LocalKvClient {
+  static final String NOT_LEADER = "election: not leader";
+
   /**
    * The TTL of the lease that is granted for a request without one. That lease is never renewed.
    */
@@ -55,7 +58,7 @@ final class LocalKvClient {
   private final ServiceContext context;
   private final WatchableStore watchableStore;
   private final LeaseGrantFactory grants;
-  private final Executor executor;
+
   private final Responder call;
 
   /** The user of the last authorized write. */
@@ -67,19 +70,17 @@ final class LocalKvClient {
   /**
    * Creates a client.
    *
-   * @param executor runs the reads
    * @param call the call whose credentials are used
    */
   LocalKvClient(
       ServiceContext context,
       WatchableStore watchableStore,
       LeaseGrantFactory grants,
-      Executor executor,
       Responder call) {
     this.context = context;
     this.watchableStore = watchableStore;
     this.grants = grants;
-    this.executor = executor;
+
     this.call = call;
   }
 
@@ -109,6 +110,21 @@ final class LocalKvClient {
         .whenComplete((response, failure) -> enqueuedKey = null);
   }
 
+  /**
+   * Updates a candidate's value if its key still has the original create revision, and yields the
+   * revision of that write. The future fails with "election: not leader" otherwise.
+   */
+  CompletableFuture<Long> proclaim(LeaderKey leader, long lease, ByteString value) {
+    return txn(WaitQueueKeys.ifOwned(leader, WaitQueueKeys.put(leader.getKey(), value, lease)))
+        .thenApply(
+            done -> {
+              if (!done.getSucceeded()) {
+                throw new CallRejectedException(NOT_LEADER);
+              }
+              return done.getHeader().getRevision();
+            });
+  }
+
   CompletableFuture<TxnResponse> txn(TxnRequest request) {
     return execute(
             new Command.Txn(request),
@@ -130,7 +146,7 @@ final class LocalKvClient {
    * key did not exist.
    */
   CompletableFuture<Long> delete(ByteString key) {
-    DeleteRangeRequest request = WaitQueueKeys.delete(key);
+    DeleteRangeRequest request = DeleteRangeRequest.newBuilder().setKey(key).build();
     return execute(
             new Command.DeleteRange(request), 0, context.validator().validateDeleteRange(request))
         .thenApply(CommandResult.Success::revision);
@@ -142,54 +158,49 @@ final class LocalKvClient {
    * blocked until the lease expires. The future completes after the first attempt.
    */
   CompletableFuture<Void> cleanUp(TxnRequest request) {
-    return cleanUp(context, eventLoop(), call.flow(), lastAuthInfo, request);
+    return cleaner().cleanUp(request);
   }
 
   ScheduledExecutorService eventLoop() {
     return CallAttributes.eventLoop(call.attributes());
   }
 
-  /**
-   * Static, because the retries must not retain the call. The deletion waits in the client's flow,
-   * so that a client cannot abandon keys faster than they are deleted.
-   */
-  private static CompletableFuture<Void> cleanUp(
-      ServiceContext context, Executor executor, Flow flow, AuthInfo authInfo, TxnRequest request) {
-    Command command = new Command.Txn(request);
-    Executor retryExecutor = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, executor);
-    return new WaiterKeyCleanup(
-            attempt -> context.proposals().propose(attempt, flow, executor, new CallScope()),
-            retryExecutor,
-            () -> asUser(context, authInfo, command))
-        .start();
+  private Cleaner cleaner() {
+    return new Cleaner(context, eventLoop(), call.flow(), lastAuthInfo);
   }
 
   /**
-   * Attaches a user to a command. Uses the current auth revision, because the state machine rejects
-   * a command with an older one.
+   * Deletes keys as a call's user, without retaining the call. A deletion waits in the client's
+   * flow, so that a client cannot abandon keys faster than they are deleted.
    */
-  private static Command asUser(ServiceContext context, AuthInfo authInfo, Command command) {
-    return authInfo.isAnonymous()
-        ? command
-        : new Command.Authenticated(
-            new AuthInfo(authInfo.user(), context.authorizer().authState().revision()), command);
-  }
+  private record Cleaner(ServiceContext context, Executor executor, Flow flow, AuthInfo authInfo) {
+    CompletableFuture<Void> cleanUp(TxnRequest request) {
+      Command command = new Command.Txn(request);
+      return new WaiterKeyCleanup(
+              attempt -> context.proposals().propose(attempt, flow, executor, new CallScope()),
+              CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, executor),
+              () -> asUser(command))
+          .start();
+    }
 
-  private static Consumer<ProposalResult> deleteIfCreated(
-      ServiceContext context,
-      Executor executor,
-      Flow flow,
-      AuthInfo authInfo,
-      @Nullable ByteString key) {
-    return result -> {
-      if (key != null
-          && result instanceof ProposalResult.Applied applied
-          && applied.commandResult() instanceof CommandResult.Success success
-          && txnResponse(success).getSucceeded()) {
-        TxnRequest delete = WaitQueueKeys.deleteIfUnmodifiedTxn(key, success.revision());
-        var unused = cleanUp(context, executor, flow, authInfo, delete);
-      }
-    };
+    /** Uses the current auth revision, because the state machine rejects an older one. */
+    private Command asUser(Command command) {
+      return authInfo.isAnonymous()
+          ? command
+          : new Command.Authenticated(
+              new AuthInfo(authInfo.user(), context.authorizer().authState().revision()), command);
+    }
+
+    Consumer<ProposalResult> deleteIfCreated(@Nullable ByteString key) {
+      return result -> {
+        if (key != null
+            && result instanceof ProposalResult.Applied applied
+            && applied.commandResult() instanceof CommandResult.Success success
+            && txnResponse(success).getSucceeded()) {
+          var unused = cleanUp(WaitQueueKeys.deleteIfUnmodifiedTxn(key, success.revision()));
+        }
+      };
+    }
   }
 
   /** Performs a linearizable range read. */
@@ -203,7 +214,7 @@ final class LocalKvClient {
         .thenAccept(
             failure -> {
               if (failure.isPresent()) {
-                throw toException(failure.get());
+                throw new CallRejectedException(failure.get());
               }
             });
   }
@@ -214,13 +225,12 @@ final class LocalKvClient {
    */
   RangeResponse serializableRange(RangeRequest request) {
     RequiredPermission required = permissionChecker -> permissionChecker.checkRange(request);
-    ReadHandler.AuthorizedView authorized =
-        context.readHandler().openAuthorizedView(required, call.headers(), call.attributes());
-    ReadView allowed = authorized.view();
-    if (allowed == null) {
-      throw toException(authorized.rejection());
-    }
-    try (ReadView view = allowed) {
+    Consumer<EtcdError> onRejected =
+        error -> {
+          throw new CallRejectedException(error);
+        };
+    try (ReadView view =
+        Objects.requireNonNull(context.readHandler().openView(required, call, onRejected))) {
       return RangeResponse.parseFrom(KvReader.rangeResponse(view, request));
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("failed to parse locally generated RangeResponse", e);
@@ -241,9 +251,12 @@ final class LocalKvClient {
     CallScope scope = call.scope();
     return read -> {
       try {
-        executor.execute(
-            new FairExecutor.Task(
-                Flow.INTERNAL, FairExecutor.TASK_OVERHEAD_BYTES, scope, scope.bind(read)));
+        context
+            .readExecutors()
+            .scans()
+            .execute(
+                new FairExecutor.Task(
+                    Flow.INTERNAL, FairExecutor.TASK_OVERHEAD_BYTES, scope, scope.bind(read)));
       } catch (RejectedExecutionException stopped) {
         // The member is stopping, which ends the call.
       }
@@ -270,11 +283,12 @@ final class LocalKvClient {
     CompletableFuture<CommandResult.Success> overQuota = new CompletableFuture<>();
     if (!context
         .quota()
-        .checkAvailable(cost, error -> overQuota.completeExceptionally(toException(error)))) {
+        .checkAvailable(
+            cost, error -> overQuota.completeExceptionally(new CallRejectedException(error)))) {
       return overQuota;
     }
     return validationError != null
-        ? CompletableFuture.failedFuture(toException(validationError))
+        ? CompletableFuture.failedFuture(new CallRejectedException(validationError))
         : authorizeAndPropose(command);
   }
 
@@ -295,7 +309,7 @@ final class LocalKvClient {
   private CompletableFuture<CommandResult.Success> propose(
       Command command, AuthorizationResult authorization) {
     if (authorization.rejection() != null) {
-      return CompletableFuture.failedFuture(toException(authorization.rejection()));
+      return CompletableFuture.failedFuture(new CallRejectedException(authorization.rejection()));
     }
     lastAuthInfo = authorization.authInfo();
     CompletableFuture<ProposalResult> proposal =
@@ -303,54 +317,20 @@ final class LocalKvClient {
             .proposals()
             .propose(authorization.withAuthInfo(command), call.flow(), eventLoop(), call.scope());
     return call.scope()
-        .bind(
-            proposal, deleteIfCreated(context, eventLoop(), call.flow(), lastAuthInfo, enqueuedKey))
-        .thenCompose(
-            result ->
-                usedStaleAuthState(authorization, result)
-                    ? authorizeAndPropose(command)
-                    : CompletableFuture.completedFuture(result.accept(RESULT_EXTRACTOR)));
+        .bind(proposal, cleaner().deleteIfCreated(enqueuedKey))
+        .thenCompose(result -> onResult(command, authorization, result));
   }
 
-  private boolean usedStaleAuthState(AuthorizationResult authorization, ProposalResult result) {
-    return result instanceof ProposalResult.Applied applied
-        && applied.commandResult() instanceof CommandResult.Rejected rejected
-        && context.authorizer().usedStaleAuthState(authorization, rejected.error());
-  }
-
-  static CallRejectedException toException(EtcdError error) {
-    return new CallRejectedException(error);
-  }
-
-  private static final ResultExtractor RESULT_EXTRACTOR = new ResultExtractor();
-
-  /** Returns the result of a successful proposal, or throws {@link CallRejectedException}. */
-  private static final class ResultExtractor
-      implements ProposalResult.Visitor<CommandResult.Success>,
-          CommandResult.Visitor<CommandResult.Success> {
-    @Override
-    public CommandResult.Success applied(ProposalResult.Applied applied) {
-      return applied.commandResult().accept(this);
+  private CompletableFuture<CommandResult.Success> onResult(
+      Command command, AuthorizationResult authorization, ProposalResult result) {
+    if (result instanceof ProposalResult.Applied applied
+        && applied.commandResult() instanceof CommandResult.Success success) {
+      return CompletableFuture.completedFuture(success);
     }
-
-    @Override
-    public CommandResult.Success notStarted(ProposalResult.NotStarted notStarted) {
-      throw toException(notStarted.error());
-    }
-
-    @Override
-    public CommandResult.Success unknown(ProposalResult.Unknown unknown) {
-      throw toException(unknown.error());
-    }
-
-    @Override
-    public CommandResult.Success success(CommandResult.Success success) {
-      return success;
-    }
-
-    @Override
-    public CommandResult.Success rejected(CommandResult.Rejected rejected) {
-      throw toException(rejected.error());
-    }
+    EtcdError error = result.failure().orElseThrow();
+    return result instanceof ProposalResult.Applied
+            && context.authorizer().usedStaleAuthState(authorization, error)
+        ? authorizeAndPropose(command)
+        : CompletableFuture.failedFuture(new CallRejectedException(error));
   }
 }

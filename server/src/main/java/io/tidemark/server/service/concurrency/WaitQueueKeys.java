@@ -8,6 +8,7 @@ import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
+import io.tidemark.api.v3electionpb.LeaderKey;
 import io.tidemark.mvcc.model.KeyRange;
 
 /**
@@ -54,8 +55,10 @@ final class WaitQueueKeys {
     return RangeRequest.newBuilder().setKey(key).build();
   }
 
-  static DeleteRangeRequest delete(ByteString key) {
-    return DeleteRangeRequest.newBuilder().setKey(key).build();
+  static RequestOp deleteOp(ByteString key) {
+    return RequestOp.newBuilder()
+        .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key))
+        .build();
   }
 
   /**
@@ -98,8 +101,16 @@ final class WaitQueueKeys {
     return enqueued.getResponses(1).getResponseRange().getKvs(0).getCreateRevision() == revision;
   }
 
+  /** Returns a transaction that runs an operation only if a candidate's key is still its own. */
+  static TxnRequest ifOwned(LeaderKey leader, RequestOp operation) {
+    return TxnRequest.newBuilder()
+        .addCompare(createRevisionEquals(leader.getKey(), leader.getRev()))
+        .addSuccess(operation)
+        .build();
+  }
+
   /** Returns a comparison of the key's create revision, which is 0 for a missing key. */
-  static Compare createRevisionEquals(ByteString key, long revision) {
+  private static Compare createRevisionEquals(ByteString key, long revision) {
     return Compare.newBuilder()
         .setTarget(Compare.CompareTarget.CREATE)
         .setResult(Compare.CompareResult.EQUAL)
@@ -119,7 +130,7 @@ final class WaitQueueKeys {
                 .setResult(Compare.CompareResult.EQUAL)
                 .setKey(key)
                 .setModRevision(revision))
-        .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(delete(key)))
+        .addSuccess(deleteOp(key))
         .build();
   }
 

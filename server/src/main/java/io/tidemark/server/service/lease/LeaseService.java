@@ -33,7 +33,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@code etcdserverpb.Lease}. Every member serves all lease RPCs; the remaining TTL is
@@ -100,18 +102,12 @@ public final class LeaseService implements AutoCloseable {
   }
 
   private void timeToLive(LeaseTimeToLiveRequest request, Responder responder) {
-    context
-        .readHandler()
-        .read(
-            true,
-            request.getKeys()
-                ? context.readExecutors().scans()
-                : context.readExecutors().shortReads(),
-            request.getKeys()
-                ? permissionChecker -> permissionChecker.checkLeaseRead(request.getID())
-                : RequiredPermission.AUTHENTICATED,
-            responder,
-            view -> timeToLive(view, request));
+    Function<ReadView, @Nullable CompositeMessage> reader = view -> timeToLive(view, request);
+    if (request.getKeys()) {
+      context.scan(true, checker -> checker.checkLeaseRead(request.getID()), responder, reader);
+    } else {
+      context.shortRead(true, RequiredPermission.AUTHENTICATED, responder, reader);
+    }
   }
 
   private CompositeMessage timeToLive(ReadView view, LeaseTimeToLiveRequest request) {
@@ -133,14 +129,7 @@ public final class LeaseService implements AutoCloseable {
   }
 
   private void leases(LeaseLeasesRequest request, Responder responder) {
-    context
-        .readHandler()
-        .read(
-            false,
-            context.readExecutors().scans(),
-            PermissionChecker::checkLeaseList,
-            responder,
-            this::leases);
+    context.scan(false, PermissionChecker::checkLeaseList, responder, this::leases);
   }
 
   private CompositeMessage leases(ReadView view) {

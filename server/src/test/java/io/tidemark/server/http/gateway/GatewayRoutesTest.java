@@ -13,6 +13,7 @@ import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
 import io.tidemark.api.v3electionpb.ElectionGrpc;
 import io.tidemark.api.v3lockpb.LockGrpc;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -20,7 +21,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class GatewayRoutesTest {
-  private final GatewayRoutes gatewayRoutes = GatewayRoutes.etcdRoutes();
+  private final Map<String, GatewayRoute> gatewayRoutes = GatewayRoutes.ETCD;
 
   /** The exception is RangeStream, which etcd's gateway does not expose either. */
   @Test
@@ -40,7 +41,7 @@ class GatewayRoutesTest {
             .collect(Collectors.toCollection(TreeSet::new));
     expected.remove(KVGrpc.getRangeStreamMethod().getFullMethodName());
     Set<String> routed =
-        gatewayRoutes.all().values().stream()
+        gatewayRoutes.values().stream()
             .map(GatewayRoute::method)
             .collect(Collectors.toCollection(TreeSet::new));
     assertEquals(expected, routed);
@@ -53,10 +54,7 @@ class GatewayRoutesTest {
         .getMethods()
         .forEach(method -> expected.add(method.getFullMethodName()));
     Set<String> routed = new TreeSet<>();
-    GatewayRoutes.consoleRoutes()
-        .all()
-        .values()
-        .forEach(gatewayRoute -> routed.add(gatewayRoute.method()));
+    GatewayRoutes.CONSOLE.values().forEach(gatewayRoute -> routed.add(gatewayRoute.method()));
     assertEquals(expected, routed);
   }
 
@@ -64,12 +62,11 @@ class GatewayRoutesTest {
   @Test
   void onlyLeasesHaveTwoPaths() {
     Set<String> second =
-        gatewayRoutes.all().keySet().stream()
+        gatewayRoutes.keySet().stream()
             .filter(path -> path.startsWith("kv/lease/"))
             .collect(Collectors.toCollection(TreeSet::new));
     assertEquals(Set.of("kv/lease/leases", "kv/lease/revoke", "kv/lease/timetolive"), second);
-    long methods =
-        gatewayRoutes.all().values().stream().map(GatewayRoute::method).distinct().count();
-    assertEquals(gatewayRoutes.all().size(), methods + second.size());
+    long methods = gatewayRoutes.values().stream().map(GatewayRoute::method).distinct().count();
+    assertEquals(gatewayRoutes.size(), methods + second.size());
   }
 }

@@ -16,6 +16,7 @@ import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -31,12 +32,9 @@ class JsonRequestTranscoderTest {
 
   @Test
   void readsEveryFieldOfEveryRequestAsProtobufPrintsIt() throws Exception {
-    for (GatewayRoutes routes :
-        List.of(
-            GatewayRoutes.etcdRoutes(),
-            GatewayRoutes.consoleRoutes(),
-            GatewayRoutes.policyRoutes())) {
-      for (GatewayRoute route : routes.all().values()) {
+    for (Map<String, GatewayRoute> routes :
+        List.of(GatewayRoutes.ETCD, GatewayRoutes.CONSOLE, GatewayRoutes.POLICIES)) {
+      for (GatewayRoute route : routes.values()) {
         for (Message request : withEachField(route.requestPrototype(), 4)) {
           assertEquals(
               request, read(JsonFormat.printer().print(request), route.requestPrototype()));

@@ -14,6 +14,7 @@ import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.StatusResponse;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -74,12 +75,9 @@ class JsonResponsePrinterTest {
   void everyResponseTypeIsPrintedAsByProtobuf() throws Exception {
     var reference =
         JsonFormat.printer().preservingProtoFieldNames().omittingInsignificantWhitespace();
-    for (GatewayRoutes routes :
-        List.of(
-            GatewayRoutes.etcdRoutes(),
-            GatewayRoutes.consoleRoutes(),
-            GatewayRoutes.policyRoutes())) {
-      for (GatewayRoute route : routes.all().values()) {
+    for (Map<String, GatewayRoute> routes :
+        List.of(GatewayRoutes.ETCD, GatewayRoutes.CONSOLE, GatewayRoutes.POLICIES)) {
+      for (GatewayRoute route : routes.values()) {
         for (int i = 0; i < 30; i++) {
           Message message = fill(route.responsePrototype().newBuilderForType(), 7);
           assertEquals(reference.print(message), print("", message, ""), "seed " + seed);

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests log rotation and retention with a fixed clock. */
 @Timeout(60)
-class LogRotationPolicyTest {
+class RotatingFileAppenderTest {
   private static final String OLDEST = "member-2026-03-01T10-00-00.000.log";
   private static final String OLDER = "member-2026-03-08T10-00-00.000.log.gz";
   private static final String NEW = "member-2026-03-10T10-00-00.000.log";
