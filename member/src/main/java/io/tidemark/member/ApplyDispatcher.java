@@ -9,7 +9,6 @@ import io.tidemark.member.apply.ApplyListener;
 import io.tidemark.member.lease.LeaseManager;
 import io.tidemark.member.maintenance.BackgroundTasks;
 import io.tidemark.member.membership.MembershipManager;
-import io.tidemark.member.metrics.CompactionMetrics;
 import io.tidemark.member.propose.Proposer;
 import io.tidemark.member.store.LocalReplica;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;

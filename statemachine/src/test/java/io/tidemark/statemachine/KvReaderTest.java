@@ -30,6 +30,7 @@ import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.kv.KvReader;
 import io.tidemark.statemachine.kv.RangeChunkIterator;
+import io.tidemark.statemachine.kv.RangeEvaluator;
 import io.tidemark.statemachine.kv.ResponseEncoder;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,7 +61,7 @@ final class KvReaderTest {
   }
 
   private EtcdError readError(RangeRequest request) {
-    return KvReader.toEtcdError(assertThrows(RevisionException.class, () -> read(request)));
+    return RangeEvaluator.toEtcdError(assertThrows(RevisionException.class, () -> read(request)));
   }
 
   @Test

@@ -13,6 +13,7 @@ import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.kv.KvReader;
+import io.tidemark.statemachine.kv.RangeEvaluator;
 import io.tidemark.statemachine.lease.Lease;
 import io.tidemark.statemachine.lease.LeaseReader;
 import io.tidemark.statemachine.testing.CommandArbitraries;
@@ -132,7 +133,7 @@ final class KvStateMachineProperties {
     try {
       return new CommandResult.Success(KvReader.rangeResponse(view, request), view.revision());
     } catch (RevisionException error) {
-      return new CommandResult.Rejected(KvReader.toEtcdError(error));
+      return new CommandResult.Rejected(RangeEvaluator.toEtcdError(error));
     }
   }
 

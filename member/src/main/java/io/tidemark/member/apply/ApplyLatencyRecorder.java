@@ -2,7 +2,7 @@ package io.tidemark.member.apply;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.clusterconfig.types.GoDuration;
-import io.tidemark.member.metrics.WriteMetrics;
+import io.tidemark.member.propose.WriteMetrics;
 import io.tidemark.statemachine.command.EntrySummary;
 import java.time.Duration;
 import org.slf4j.Logger;

@@ -9,9 +9,4 @@ import java.util.function.LongSupplier;
  * @param leaseNanoClock the monotonic time source of the lease clock, like {@link System#nanoTime}
  * @param addressMapper maps advertised peer addresses to the addresses to connect to
  */
-public record MemberEnvironment(LongSupplier leaseNanoClock, PeerAddressMapper addressMapper) {
-  /** Returns the environment of a standalone server process. */
-  public static MemberEnvironment ofProcess() {
-    return new MemberEnvironment(System::nanoTime, PeerAddressMapper.fromSystemProperty());
-  }
-}
+public record MemberEnvironment(LongSupplier leaseNanoClock, PeerAddressMapper addressMapper) {}

@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /**
  * Batches a member's lease keep-alives into renewal requests to the leader.
@@ -30,18 +31,23 @@ public final class KeepAliveBatcher
           /* maxInFlight= */ 32,
           /* resendNanos= */ Long.MAX_VALUE);
 
-  private final RenewalTransport transport;
+  private final Function<long[], CompletableFuture<long[]>> renew;
   private final BooleanSupplier hasLeader;
 
-  /** Creates a batcher whose keep-alives fail after {@code timeout}. */
+  /**
+   * Creates a batcher whose keep-alives fail after {@code timeout}.
+   *
+   * @param renew sends lease IDs once to the leader's {@link Lessor#renew}, in process or by peer
+   *     RPC
+   */
   public KeepAliveBatcher(
-      RenewalTransport transport,
+      Function<long[], CompletableFuture<long[]>> renew,
       BooleanSupplier hasLeader,
       Duration timeout,
       Runnable requestTick,
       Executor completionExecutor) {
     super(LIMITS, timeout, requestTick, completionExecutor, System::nanoTime);
-    this.transport = transport;
+    this.renew = renew;
     this.hasLeader = hasLeader;
   }
 
@@ -52,8 +58,8 @@ public final class KeepAliveBatcher
 
   @Override
   protected CompletableFuture<?> send(List<KeepAlive> keepAlives) {
-    return transport
-        .renew(keepAlives.stream().mapToLong(keepAlive -> keepAlive.id).toArray())
+    return renew
+        .apply(keepAlives.stream().mapToLong(keepAlive -> keepAlive.id).toArray())
         .thenAccept(ttls -> complete(keepAlives, ttls));
   }
 

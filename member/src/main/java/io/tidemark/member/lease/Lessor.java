@@ -130,10 +130,10 @@ public final class Lessor {
 
   private long lastLoggedClock;
 
-  /** Whether ticks are due. Otherwise a long gap between two steps is not a stall. */
+  /** Whether ticks are due. Otherwise a long gap between two ticks is not a stall. */
   private boolean ticking;
 
-  private long lastStepNanos;
+  private long lastTickNanos;
   private long noExpiryUntilNanos;
 
   /**
@@ -167,9 +167,9 @@ public final class Lessor {
     this.executor = executor;
     this.requestTick = requestTick;
     this.metrics = metrics;
-    this.lastStepNanos = clock.nanos();
-    this.noExpiryUntilNanos = lastStepNanos;
-    this.lastExpiryNanos = lastStepNanos - EXPIRY_INTERVAL_NANOS;
+    this.lastTickNanos = clock.nanos();
+    this.noExpiryUntilNanos = lastTickNanos;
+    this.lastExpiryNanos = lastTickNanos - EXPIRY_INTERVAL_NANOS;
   }
 
   /**
@@ -199,11 +199,6 @@ public final class Lessor {
     }
   }
 
-  /** Checks for a leadership change and submits any due work. Called on the lease thread. */
-  public void tick() {
-    step();
-  }
-
   /** Fails all queued and future renewals. May be called from any thread. */
   public void close() {
     renewalQueue.close();
@@ -216,14 +211,15 @@ public final class Lessor {
     }
   }
 
-  private void step() {
+  /** Checks for a leadership change and submits any due work. Called on the lease thread. */
+  public void tick() {
     long now = clock.nanos();
-    if (ticking && now - lastStepNanos > stallNanos) {
+    if (ticking && now - lastTickNanos > stallNanos) {
       // This process stalled, and so did incoming keep-alives. Let them arrive before expiring
       // leases.
       deferExpiries(stallNanos);
     }
-    lastStepNanos = now;
+    lastTickNanos = now;
     long leaderTerm = log.readyLeaderTerm();
     if (leaderTerm != term) {
       changeTerm(leaderTerm);
@@ -301,7 +297,7 @@ public final class Lessor {
       }
       if (!ticking) {
         ticking = true;
-        lastStepNanos = clock.nanos();
+        lastTickNanos = clock.nanos();
         requestTick.run();
       }
     }
@@ -393,7 +389,7 @@ public final class Lessor {
 
   private void poll() {
     pollScheduled.set(false);
-    step();
+    tick();
   }
 
   /**
@@ -440,7 +436,7 @@ public final class Lessor {
       entry.fail();
       unloggedGrants.addAll(entry.grants);
     }
-    step();
+    tick();
   }
 
   /**

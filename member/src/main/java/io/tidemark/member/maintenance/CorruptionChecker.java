@@ -4,10 +4,13 @@ import io.tidemark.api.peerpb.PeerHashKvRequest;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.member.config.BackgroundTasksConfig;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -28,6 +31,9 @@ import org.slf4j.LoggerFactory;
 final class CorruptionChecker {
   /** The shortest interval between calls to {@link #tick}. */
   static final Duration TICK = Duration.ofMillis(200);
+
+  /** The alarm's member ID when the corrupt member cannot be identified, as in etcd. */
+  private static final long ALL_MEMBERS = 0;
 
   private static final Logger LOG = LoggerFactory.getLogger(CorruptionChecker.class);
 
@@ -105,8 +111,8 @@ final class CorruptionChecker {
   }
 
   private void evaluate(PeerHashKvRequest request, int members, Map<Long, Integer> hashes) {
-    HashCheckResult result = HashCheckResult.of(hashes, members);
-    for (long corrupt : result.corruptMemberIds()) {
+    List<Long> corruptIds = findCorrupt(hashes, members);
+    for (long corrupt : corruptIds) {
       LOG.atError()
           .addKeyValue("name", member)
           .addKeyValue("revision", request.getRevision())
@@ -116,7 +122,7 @@ final class CorruptionChecker {
           .log("found different hash values from remote peer");
       context.raiseCorruptAlarm(corrupt);
     }
-    if (result.corruptMemberIds().isEmpty() && hashes.size() == members) {
+    if (corruptIds.isEmpty() && hashes.size() == members) {
       LOG.atInfo()
           .addKeyValue("name", member)
           .addKeyValue("number-of-peers-checked", members - 1)
@@ -128,6 +134,26 @@ final class CorruptionChecker {
       }
       lastCheckedCompactRevision = request.getCompactRevision();
     }
+  }
+
+  /**
+   * Returns the members that disagree with the majority in ascending order, or {@link #ALL_MEMBERS}
+   * if the hashes differ and no majority agrees.
+   *
+   * @param hashes the hashes that were received, by member ID
+   * @param members the cluster size
+   */
+  static List<Long> findCorrupt(Map<Long, Integer> hashes, int members) {
+    Set<Integer> distinct = Set.copyOf(hashes.values());
+    for (int hash : distinct) {
+      if (Collections.frequency(hashes.values(), hash) > members / 2) {
+        return hashes.keySet().stream()
+            .filter(id -> !Objects.equals(hashes.get(id), hash))
+            .sorted()
+            .toList();
+      }
+    }
+    return distinct.size() > 1 ? List.of(ALL_MEMBERS) : List.of();
   }
 
   /**

@@ -66,8 +66,8 @@ final class ConfChangeWaiter {
    */
   CompletableFuture<Boolean> await(MemberChange change, long deadlineNanos) {
     if (change instanceof MemberChange.Add || change instanceof MemberChange.Update) {
-      return CompletableFuture.completedFuture(
-          true); // these need not wait for Raft's configuration
+      // A new member joins Raft only once it runs, and peer URLs change when the entry is applied.
+      return CompletableFuture.completedFuture(true);
     }
     Waiter waiter = new Waiter(change, deadlineNanos, new CompletableFuture<>());
     synchronized (this) {
@@ -114,33 +114,16 @@ final class ConfChangeWaiter {
   }
 
   private boolean isInEffect(MemberChange change) {
-    return change.accept(
-        new MemberChange.Visitor<>() {
-          @Override
-          public Boolean add(MemberChange.Add add) {
-            return true; // the new member joins Raft only once it runs
-          }
-
-          @Override
-          public Boolean remove(MemberChange.Remove remove) {
-            ConfState confState = group.confState();
-            boolean removed =
-                confState.isStable()
-                    && !confState.contains(remove.id())
-                    && !changeInProgress.getAsBoolean();
-            return removed || (remove.id() == self && selfRemoved.getAsBoolean());
-          }
-
-          @Override
-          public Boolean update(MemberChange.Update update) {
-            return true; // peer URLs change as soon as the entry is applied
-          }
-
-          @Override
-          public Boolean promote(MemberChange.Promote promote) {
-            ConfState confState = group.confState();
-            return confState.isStable() && confState.voters().contains(promote.id());
-          }
-        });
+    ConfState confState = group.confState();
+    if (change instanceof MemberChange.Remove remove) {
+      boolean removed =
+          confState.isStable()
+              && !confState.contains(remove.id())
+              && !changeInProgress.getAsBoolean();
+      return removed || (remove.id() == self && selfRemoved.getAsBoolean());
+    }
+    return change instanceof MemberChange.Promote promote
+        && confState.isStable()
+        && confState.voters().contains(promote.id());
   }
 }

@@ -39,12 +39,9 @@ final class SelfRemovalMonitor {
 
   private final long self;
   private final ReplicationGroup group;
-  private final Supplier<List<Long>> peerIds;
-  private final LongFunction<CompletableFuture<RemovalStatus>> fetchStatus;
-  private final BooleanSupplier leaderless;
+  private final Dependencies dependencies;
   private final long leaderlessTimeoutNanos;
   private final Executor executor;
-  private final Runnable onRemoved;
 
   private volatile boolean outOfConfiguration;
   private volatile boolean removed;
@@ -75,10 +72,7 @@ final class SelfRemovalMonitor {
       Executor executor) {
     this.self = self;
     this.group = group;
-    this.peerIds = dependencies.peerIds();
-    this.fetchStatus = dependencies.fetchStatus();
-    this.leaderless = dependencies.leaderless();
-    this.onRemoved = dependencies.onRemoved();
+    this.dependencies = dependencies;
     this.leaderlessTimeoutNanos = leaderlessTimeoutNanos;
     this.executor = executor;
     this.lastPollNanos = System.nanoTime();
@@ -99,7 +93,7 @@ final class SelfRemovalMonitor {
 
   /** Returns whether {@link #tick} has anything to do or to time. */
   boolean needsTick() {
-    return removed || leaderlessSinceNanos != -1 || leaderless.getAsBoolean();
+    return removed || leaderlessSinceNanos != -1 || dependencies.leaderless.getAsBoolean();
   }
 
   /** Returns whether this member has left the Raft configuration. */
@@ -116,7 +110,7 @@ final class SelfRemovalMonitor {
     if (outOfConfiguration) {
       if (!notified && now - outOfConfigurationNanos >= SHUTDOWN_GRACE_NANOS) {
         notified = true;
-        onRemoved.run();
+        dependencies.onRemoved.run();
       }
       return;
     }
@@ -129,9 +123,7 @@ final class SelfRemovalMonitor {
     }
     if ((removed || isLeaderlessTooLong(now)) && now - lastPollNanos >= POLL_INTERVAL_NANOS) {
       lastPollNanos = now;
-      for (long peerId : peerIds.get()) {
-        Futures.logFailure(fetchStatus.apply(peerId).thenAcceptAsync(this::onStatus, executor));
-      }
+      pollPeers().forEach(Futures::logFailure);
     }
   }
 
@@ -144,11 +136,7 @@ final class SelfRemovalMonitor {
       executor.execute(this::markOutOfConfiguration);
       return CompletableFuture.completedFuture(true);
     }
-    List<CompletableFuture<Void>> polls =
-        peerIds.get().stream()
-            .map(peerId -> fetchStatus.apply(peerId).thenAcceptAsync(this::onStatus, executor))
-            .toList();
-    return CompletableFuture.allOf(polls.toArray(CompletableFuture[]::new))
+    return CompletableFuture.allOf(pollPeers().toArray(CompletableFuture[]::new))
         .thenApply(
             all -> {
               if (removed) {
@@ -156,6 +144,12 @@ final class SelfRemovalMonitor {
               }
               return removed;
             });
+  }
+
+  private List<CompletableFuture<Void>> pollPeers() {
+    return dependencies.peerIds.get().stream()
+        .map(id -> dependencies.fetchStatus.apply(id).thenAcceptAsync(this::onStatus, executor))
+        .toList();
   }
 
   private void onStatus(RemovalStatus status) {
@@ -175,7 +169,7 @@ final class SelfRemovalMonitor {
   }
 
   private boolean isLeaderlessTooLong(long now) {
-    if (!leaderless.getAsBoolean()) {
+    if (!dependencies.leaderless.getAsBoolean()) {
       leaderlessSinceNanos = -1;
       return false;
     }

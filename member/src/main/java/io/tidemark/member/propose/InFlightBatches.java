@@ -1,6 +1,5 @@
 package io.tidemark.member.propose;
 
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +13,7 @@ final class InFlightBatches {
   void add(ProposalBatch batch) {
     bySequence.put(batch.sequence, batch);
     bytes += batch.bytes;
+    batch.bytesInFlight = bytes;
   }
 
   void remove(ProposalBatch batch) {
@@ -32,7 +32,7 @@ final class InFlightBatches {
   }
 
   /** Returns a copy, so that batches may be removed during iteration. */
-  Collection<ProposalBatch> all() {
+  List<ProposalBatch> all() {
     return List.copyOf(bySequence.values());
   }
 

@@ -67,6 +67,12 @@ final class PendingProposal {
     this.scope = scope;
   }
 
+  /** Sets {@link #encoded} and {@link #bypassesThrottle}, before the proposal is queued. */
+  void onAccepted(ByteString encodedCommand, boolean bypassing) {
+    encoded = encodedCommand;
+    bypassesThrottle = bypassing;
+  }
+
   /** Sets {@link #encoded}. Returns false instead if the caller has stopped waiting. */
   boolean encode() {
     if (!encoded.isEmpty()) {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** A batch of proposals that is submitted as one Raft entry. Guarded by the proposer's lock. */
 final class ProposalBatch {
   /** The submission state of a batch. */
-  enum State {
+  private enum State {
     /** Waiting for a leader to accept it. */
     WAITING_FOR_LEADER,
     /** Sent to {@link #target}; the response is pending. */
@@ -40,7 +40,7 @@ final class ProposalBatch {
    * Whether the commands have been taken for encoding into an entry, after which none may be
    * removed.
    */
-  boolean sealed;
+  private boolean sealed;
 
   final long bytes;
 
@@ -50,21 +50,21 @@ final class ProposalBatch {
   /** The estimated time to apply the entry. */
   long applyNanos;
 
-  State state = State.WAITING_FOR_LEADER;
+  private State state = State.WAITING_FOR_LEADER;
 
   /** Whether an earlier attempt may have appended the entry to a log. */
-  boolean maybeAppended;
+  private boolean maybeAppended;
 
   /** The number of commands whose callers are still waiting. */
   int waiters;
 
   /** Identifies the current attempt, so that responses to earlier attempts can be ignored. */
-  int attempt;
+  private int attempt;
 
   /** The {@link System#nanoTime} of the first submission, or 0 before it. */
   long sentNanos;
 
-  @Nullable String target;
+  private @Nullable String target;
   @Nullable ByteString entry;
 
   ProposalBatch(long sequence, List<PendingProposal> proposals, long bytes) {
@@ -72,6 +72,54 @@ final class ProposalBatch {
     this.proposals = new ArrayList<>(proposals);
     this.bytes = bytes;
     this.waiters = proposals.size();
+  }
+
+  /** Makes the proposals refer to this batch, whose apply time is estimated as given. */
+  void onFormed(long estimatedApplyNanos) {
+    applyNanos = estimatedApplyNanos;
+    proposals.forEach(proposal -> proposal.batch = this);
+  }
+
+  /** Returns whether the batch waits to be sent to a leader, for the first time or again. */
+  boolean isWaitingForLeader() {
+    return state == State.WAITING_FOR_LEADER;
+  }
+
+  /** Returns the time until the last deadline of the proposals, or 0 if all have passed. */
+  long remainingNanos(long nowNanos) {
+    long nanos = 0;
+    for (PendingProposal proposal : proposals) {
+      nanos = Math.max(nanos, proposal.deadlineNanos - nowNanos);
+    }
+    return nanos;
+  }
+
+  /** Records an attempt to send the entry, and returns its number for {@link #onSubmitResult}. */
+  int startAttempt(String leader, ByteString encodedEntry, long nowNanos) {
+    if (sentNanos == 0) {
+      sentNanos = nowNanos;
+    }
+    state = State.SENDING;
+    target = leader;
+    entry = encodedEntry;
+    return ++attempt;
+  }
+
+  /**
+   * Gives up an attempt that went to another leader, which may never respond. Returns whether there
+   * was one.
+   */
+  boolean abandonAttemptUnlessSentTo(String leader) {
+    if (state != State.SENDING || leader.equals(target)) {
+      return false;
+    }
+    markMaybeAppended();
+    return true;
+  }
+
+  void finish() {
+    state = State.FINISHED;
+    entry = null;
   }
 
   /** Fixes the batch's content and moves the encoded commands out of the proposals. */
@@ -123,7 +171,7 @@ final class ProposalBatch {
   }
 
   /** Records that the outcome of the last attempt is unknown and that the batch must be resent. */
-  void markMaybeAppended() {
+  private void markMaybeAppended() {
     maybeAppended = true;
     state = State.WAITING_FOR_LEADER;
   }
@@ -133,8 +181,7 @@ final class ProposalBatch {
    * the command can never be applied, otherwise {@code Unknown}.
    */
   ProposalResult abandon(PendingProposal proposal, EtcdError error) {
-    boolean neverAppended =
-        !sealed || (state == State.WAITING_FOR_LEADER && !maybeAppended && waiters == 1);
+    boolean neverAppended = !sealed || (isWaitingForLeader() && !maybeAppended && waiters == 1);
     if (!sealed) {
       proposals.remove(proposal); // not sent yet, so it never will be
     }

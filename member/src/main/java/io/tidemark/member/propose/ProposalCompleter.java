@@ -1,16 +1,16 @@
 package io.tidemark.member.propose;
 
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.member.metrics.WriteMetrics;
 import io.tidemark.statemachine.command.CommandResult;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Completes the futures of applied proposals, in apply order. Thread-safe. */
+/** Completes the futures of proposals; those that were applied, in apply order. Thread-safe. */
 final class ProposalCompleter {
   private final Executor completionExecutor;
   private final WriteMetrics metrics;
@@ -18,6 +18,14 @@ final class ProposalCompleter {
   ProposalCompleter(Executor completionExecutor, WriteMetrics metrics) {
     this.completionExecutor = completionExecutor;
     this.metrics = metrics;
+  }
+
+  /** Completes proposals that were given up, in one task on the completion executor. */
+  void fail(Map<PendingProposal, ProposalResult> results) {
+    if (!results.isEmpty()) {
+      completionExecutor.execute(
+          () -> results.forEach((proposal, result) -> proposal.future.complete(result)));
+    }
   }
 
   /**

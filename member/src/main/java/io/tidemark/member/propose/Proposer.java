@@ -8,7 +8,6 @@ import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.concurrent.StepoutClock;
 import io.tidemark.common.flow.Flow;
-import io.tidemark.member.metrics.WriteMetrics;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.statemachine.AppliedEntry;
@@ -23,7 +22,9 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -205,11 +206,11 @@ public final class Proposer implements Proposals {
       if (throttled) {
         metrics.recordThrottled();
       }
-      if (queue.bytes() < limits.batchBytes()) {
-        proposal.encoded = encoded; // A backlog is encoded again, so that it takes no second copy.
-      }
+      // A backlog is encoded again, so that it takes no second copy.
+      proposal.onAccepted(
+          queue.bytes() < limits.batchBytes() ? encoded : ByteString.EMPTY,
+          throttle.isActive() && !throttled);
       deadlines.register(proposal);
-      proposal.bypassesThrottle = throttle.isActive() && !throttled;
       queue.add(proposal);
       requestTick.run();
       if (queue.size() > 1 || inFlight.count() > 0) {
@@ -322,7 +323,7 @@ public final class Proposer implements Proposals {
     List<ProposalBatch> all;
     lock.lock();
     try {
-      all = List.copyOf(inFlight.all());
+      all = inFlight.all();
     } finally {
       lock.unlock();
     }
@@ -353,17 +354,13 @@ public final class Proposer implements Proposals {
     String leader = transport.leader();
     lock.lock();
     try {
-      for (ProposalBatch batch : inFlight.all()) {
-        if (batch.state == ProposalBatch.State.WAITING_FOR_LEADER) {
-          if (leader != null && !sendable.contains(batch)) {
+      if (leader != null) {
+        for (ProposalBatch batch : inFlight.all()) {
+          if (batch.isWaitingForLeader()
+              ? !sendable.contains(batch)
+              : batch.abandonAttemptUnlessSentTo(leader)) {
             sendable.add(batch);
           }
-        } else if (batch.state == ProposalBatch.State.SENDING
-            && leader != null
-            && !leader.equals(batch.target)) {
-          // The old leader may never respond.
-          batch.markMaybeAppended();
-          sendable.add(batch);
         }
       }
       signalIfReady();
@@ -377,14 +374,14 @@ public final class Proposer implements Proposals {
    * proposal is pending.
    */
   public void tick() {
-    DeferredCompletions completions = new DeferredCompletions();
+    Map<PendingProposal, ProposalResult> failed = new LinkedHashMap<>();
     long now = System.nanoTime();
     lock.lock();
     try {
       queue.unpark().forEach(parked -> deadlines.restart(parked, now));
       for (PendingProposal expired : deadlines.expired(now)) {
         boolean timedOut = expired.deadlineNanos - now <= 0;
-        expire(expired, completions, timedOut ? EtcdError.TIMEOUT : EtcdError.CANCELED);
+        failed.put(expired, expire(expired, timedOut ? EtcdError.TIMEOUT : EtcdError.CANCELED));
       }
       throttle.setPressure(compactionPressure.getAsDouble());
       if (!deadlines.isEmpty()) {
@@ -393,7 +390,7 @@ public final class Proposer implements Proposals {
     } finally {
       lock.unlock();
     }
-    completions.run(completionExecutor);
+    completer.fail(failed);
     onLeaderEvent();
   }
 
@@ -409,19 +406,19 @@ public final class Proposer implements Proposals {
 
   /** Fails all pending proposals and stops the proposer thread. */
   public void stop() {
-    DeferredCompletions completions = new DeferredCompletions();
+    Map<PendingProposal, ProposalResult> failed = new LinkedHashMap<>();
     lock.lock();
     try {
       closed = true;
       running = false;
       for (PendingProposal proposal : deadlines.all()) {
-        expire(proposal, completions, EtcdError.STOPPED);
+        failed.put(proposal, expire(proposal, EtcdError.STOPPED));
       }
       workAvailable.signalAll();
     } finally {
       lock.unlock();
     }
-    completions.run(completionExecutor);
+    completer.fail(failed);
   }
 
   private void run() {
@@ -468,7 +465,7 @@ public final class Proposer implements Proposals {
   @GuardedBy("lock")
   private @Nullable ProposalBatch nextBatch() {
     for (ProposalBatch batch = sendable.poll(); batch != null; batch = sendable.poll()) {
-      if (batch.state == ProposalBatch.State.WAITING_FOR_LEADER) {
+      if (batch.isWaitingForLeader()) {
         return batch;
       }
     }
@@ -524,7 +521,7 @@ public final class Proposer implements Proposals {
   @GuardedBy("lock")
   private @Nullable ProposalBatch formBatch() {
     long overhead = EntryCodec.overheadBytes();
-    DeferredCompletions dropped = new DeferredCompletions();
+    Map<PendingProposal, ProposalResult> dropped = new LinkedHashMap<>();
     List<PendingProposal> cancelled = new ArrayList<>();
     List<PendingProposal> proposals =
         queue.take(
@@ -535,19 +532,17 @@ public final class Proposer implements Proposals {
     for (PendingProposal proposal : cancelled) {
       metrics.recordFailedProposal();
       deadlines.finish(proposal);
-      dropped.add(proposal, new ProposalResult.NotStarted(EtcdError.TIMEOUT));
+      dropped.put(proposal, new ProposalResult.NotStarted(EtcdError.TIMEOUT));
     }
-    dropped.run(completionExecutor);
+    completer.fail(dropped);
     if (proposals.isEmpty()) {
       return null;
     }
     long bytes = overhead + proposals.stream().mapToLong(c -> c.size).sum();
     ProposalBatch batch = new ProposalBatch(nextSequence++, proposals, bytes);
     proposals.forEach(deadlines::extend);
-    proposals.forEach(c -> c.batch = batch);
-    batch.applyNanos = queue.estimateNanos(proposals);
+    batch.onFormed(queue.estimateNanos(proposals));
     inFlight.add(batch);
-    batch.bytesInFlight = inFlight.bytes();
     if (!proposals.get(proposals.size() - 1).bypassesThrottle) {
       throttle.onBatchFormed(bytes);
     }
@@ -562,23 +557,17 @@ public final class Proposer implements Proposals {
     ByteString entry = encode(batch);
     long now = System.nanoTime();
     int attempt;
-    long timeoutNanos = 0;
+    long timeoutNanos;
     lock.lock();
     try {
-      if (batch.state != ProposalBatch.State.WAITING_FOR_LEADER) {
+      if (!batch.isWaitingForLeader()) {
         return;
       }
       if (batch.sentNanos == 0) {
-        batch.sentNanos = now;
         metrics.recordSent(batch.proposals.size(), now - batch.proposals.get(0).startNanos);
       }
-      batch.state = ProposalBatch.State.SENDING;
-      batch.target = leader;
-      batch.entry = entry;
-      attempt = ++batch.attempt;
-      for (PendingProposal proposal : batch.proposals) {
-        timeoutNanos = Math.max(timeoutNanos, proposal.deadlineNanos - now);
-      }
+      attempt = batch.startAttempt(leader, entry, now);
+      timeoutNanos = batch.remainingNanos(now);
     } finally {
       lock.unlock();
     }
@@ -635,8 +624,7 @@ public final class Proposer implements Proposals {
   @GuardedBy("lock")
   private void finishBatch(ProposalBatch batch) {
     inFlight.remove(batch);
-    batch.state = ProposalBatch.State.FINISHED;
-    batch.entry = null;
+    batch.finish();
     for (PendingProposal proposal : batch.proposals) {
       // A proposal that was requeued no longer belongs to this batch and stays pending.
       if (proposal.batch == batch) {
@@ -646,20 +634,21 @@ public final class Proposer implements Proposals {
     signalIfReady();
   }
 
+  /** Stops waiting for a proposal, and returns the result for its caller. */
   @GuardedBy("lock")
-  private void expire(PendingProposal proposal, DeferredCompletions completions, EtcdError error) {
+  private ProposalResult expire(PendingProposal proposal, EtcdError error) {
     metrics.recordFailedProposal();
     deadlines.finish(proposal);
     ProposalBatch batch = proposal.batch;
     if (batch == null) {
       queue.remove(proposal);
-      completions.add(proposal, new ProposalResult.NotStarted(error));
-      return;
+      return new ProposalResult.NotStarted(error);
     }
-    completions.add(proposal, batch.abandon(proposal, error));
+    ProposalResult result = batch.abandon(proposal, error);
     if (batch.waiters == 0) {
       finishBatch(batch);
     }
+    return result;
   }
 
   private CompletableFuture<ProposalResult> reject(EtcdError error) {

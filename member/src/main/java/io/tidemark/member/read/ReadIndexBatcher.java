@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Batches a member's linearizable reads into ReadIndex requests, like etcd's {@code
@@ -39,13 +40,18 @@ public final class ReadIndexBatcher
           /* maxInFlight= */ 1,
           RETRY_TIMEOUT_NANOS);
 
-  private final ReadIndexSource source;
+  private final Supplier<CompletableFuture<Long>> source;
   private final AppliedIndexTracker appliedIndex;
   private final LongAdder slow = new LongAdder();
 
-  /** Creates a batcher whose reads fail if they have waited for {@code timeout}. */
+  /**
+   * Creates a batcher whose reads fail if they have waited for {@code timeout}.
+   *
+   * @param source sends one ReadIndex request to the leader; its future fails if no leader can
+   *     serve it now
+   */
   public ReadIndexBatcher(
-      ReadIndexSource source,
+      Supplier<CompletableFuture<Long>> source,
       AppliedIndexTracker appliedIndex,
       Duration timeout,
       Runnable requestTick,
@@ -54,7 +60,7 @@ public final class ReadIndexBatcher
   }
 
   ReadIndexBatcher(
-      ReadIndexSource source,
+      Supplier<CompletableFuture<Long>> source,
       AppliedIndexTracker appliedIndex,
       Duration timeout,
       Runnable requestTick,
@@ -92,7 +98,7 @@ public final class ReadIndexBatcher
   protected CompletableFuture<?> send(List<Waiter<ReadBarrierResult>> reads) {
     long startNanos = nanoClock.getAsLong();
     return source
-        .readIndex()
+        .get()
         .whenComplete(
             (index, failure) -> {
               if (nanoClock.getAsLong() - startNanos > RETRY_TIMEOUT_NANOS) {

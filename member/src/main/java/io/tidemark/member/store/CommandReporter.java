@@ -1,6 +1,6 @@
 package io.tidemark.member.store;
 
-import io.tidemark.member.metrics.OperationHistograms;
+import io.tidemark.common.metrics.OperationHistograms;
 import io.tidemark.statemachine.CommandObserver;
 import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.command.Command;

@@ -10,8 +10,8 @@ import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.common.metrics.BucketHistogram;
 import io.tidemark.common.metrics.LabeledMetric;
+import io.tidemark.common.metrics.OperationHistograms;
 import io.tidemark.member.lease.LeaseState;
-import io.tidemark.member.metrics.OperationHistograms;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.MvccLimits;
@@ -381,17 +381,14 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
 
   /**
    * Returns whether a member is the only voter of the member table, or of the initial cluster
-   * before that.
+   * before that. Must be called before the first entry is applied.
    */
   public boolean isSoleVoter(long memberId) {
-    try (ReadView view = view()) {
-      List<Member> members = MemberTable.members(view);
-      return members.isEmpty()
-          ? initialCluster.initialMembers().stream()
-              .map(Member::getID)
-              .toList()
-              .equals(List.of(memberId))
-          : members.stream().allMatch(m -> m.getIsLearner() || m.getID() == memberId);
-    }
+    return members.isEmpty()
+        ? initialCluster.initialMembers().stream()
+            .map(Member::getID)
+            .toList()
+            .equals(List.of(memberId))
+        : members.stream().allMatch(m -> m.getIsLearner() || m.getID() == memberId);
   }
 }

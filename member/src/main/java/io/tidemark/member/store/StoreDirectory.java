@@ -12,7 +12,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -77,13 +76,17 @@ public final class StoreDirectory {
       Files.createDirectories(root);
       if (Files.notExists(root.resolve(CURRENT))) {
         failIfStoresExist();
-        writeCurrent(1);
+        writeCurrent(root, 1);
       }
       // A killed process may not have fsynced CURRENT, which must outlast the other stores.
       long generation = generationOf(DurableFiles.createDirectories(currentPath()));
       // Delete all store directories but the live one: replaced stores, and copies that a crash
       // left unfinished.
-      delete(other -> other != generation);
+      for (Path other : listStores()) {
+        if (generationOf(other) != generation) {
+          SnapshotFiles.delete(other);
+        }
+      }
       MvccStore store =
           MvccStore.openWithoutAutoCompaction(currentPath(), limits, member, FAILPOINTS);
       List<SnapshotFiles.SnapshotDir> received = SnapshotFiles.list(snapshots);
@@ -123,7 +126,7 @@ public final class StoreDirectory {
       MvccStore store = MvccStore.open(target, limits, member, FAILPOINTS);
       Failpoint.AFTER_OPEN_SNAPSHOT.hit();
       Failpoint.BEFORE_APPLY_SNAPSHOT.hit();
-      writeCurrent(next);
+      writeCurrent(root, next);
       return store;
     } catch (IOException e) {
       throw new UncheckedIOException("failed to restore snapshot " + snapshot, e);
@@ -160,31 +163,20 @@ public final class StoreDirectory {
    * wrong guess would delete it.
    */
   private void failIfStoresExist() throws IOException {
-    try (Stream<Path> children = Files.list(root)) {
-      List<Path> stores =
-          children
-              .filter(c -> c.getFileName().toString().startsWith(STORE_PREFIX))
-              .sorted()
-              .toList();
-      if (!stores.isEmpty()) {
-        throw new CorruptDataException(
-            "found stores "
-                + stores
-                + ", but no file "
-                + root.resolve(CURRENT)
-                + " that names the live one");
-      }
+    List<Path> stores = listStores();
+    if (!stores.isEmpty()) {
+      throw new CorruptDataException(
+          "found stores %s, but no file %s that names the live one"
+              .formatted(stores, root.resolve(CURRENT)));
     }
   }
 
-  private void delete(LongPredicate obsolete) throws IOException {
+  private List<Path> listStores() throws IOException {
     try (Stream<Path> children = Files.list(root)) {
-      for (Path child : children.toList()) {
-        if (child.getFileName().toString().startsWith(STORE_PREFIX)
-            && obsolete.test(generationOf(child))) {
-          SnapshotFiles.delete(child);
-        }
-      }
+      return children
+          .filter(child -> child.getFileName().toString().startsWith(STORE_PREFIX))
+          .sorted()
+          .toList();
     }
   }
 
@@ -199,10 +191,6 @@ public final class StoreDirectory {
 
   private static long generationOf(Path store) {
     return Long.parseLong(store.getFileName().toString().substring(STORE_PREFIX.length()));
-  }
-
-  private void writeCurrent(long generation) throws IOException {
-    writeCurrent(root, generation);
   }
 
   private static void writeCurrent(Path root, long generation) throws IOException {

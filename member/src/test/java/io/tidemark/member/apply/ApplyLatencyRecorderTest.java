@@ -8,7 +8,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
-import io.tidemark.member.metrics.WriteMetrics;
+import io.tidemark.member.propose.WriteMetrics;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.EntryCodec;
 import java.time.Duration;

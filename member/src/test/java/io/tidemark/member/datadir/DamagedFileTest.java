@@ -14,7 +14,6 @@ import io.tidemark.member.bootstrap.OfflineBackup;
 import io.tidemark.member.bootstrap.RestoredDataDir;
 import io.tidemark.member.config.BackgroundTasksConfig;
 import io.tidemark.member.config.DirectoryIdentity;
-import io.tidemark.member.config.MemberEnvironment;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.config.WalConfig;
 import io.tidemark.member.testing.TestCluster;
@@ -249,7 +248,7 @@ final class DamagedFileTest {
     return RaftMember.start(
         ClusterBootstrap.resolveConfig(
             config, ClusterBootstrap.Mode.STATIC, PeerAddressMapper.fromSystemProperty()),
-        MemberEnvironment.ofProcess(),
+        TestCluster.ENVIRONMENT,
         (name, operation, cause) -> fatalErrors.add(cause),
         new MetricRegistry());
   }

@@ -9,9 +9,9 @@ import com.codahale.metrics.MetricRegistry;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.config.BackgroundTasksConfig;
 import io.tidemark.member.config.DirectoryIdentity;
-import io.tidemark.member.config.MemberEnvironment;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.config.WalConfig;
+import io.tidemark.member.testing.TestCluster;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftLimits;
@@ -60,7 +60,7 @@ class MemberIdentityFileTest {
   private static RaftMember start(RaftMemberConfig config) {
     return RaftMember.start(
         config,
-        MemberEnvironment.ofProcess(),
+        TestCluster.ENVIRONMENT,
         (name, operation, cause) -> {
           throw new AssertionError(operation, cause);
         },

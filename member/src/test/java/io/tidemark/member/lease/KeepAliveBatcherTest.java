@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -19,7 +20,7 @@ class KeepAliveBatcherTest {
   private final KeepAliveBatcher batcher = batcherWithTimeout(Duration.ofHours(1));
 
   private KeepAliveBatcher batcherWithTimeout(Duration timeout) {
-    RenewalTransport leader =
+    Function<long[], CompletableFuture<long[]>> leader =
         ids -> {
           CompletableFuture<long[]> response = new CompletableFuture<>();
           requests.add(ids);

@@ -93,7 +93,6 @@ class BatchingPolicyTest {
       do {
         last = new ProposalBatch(sequence++, List.of(), policy.maxBatchBytes());
         inFlight.add(last);
-        last.bytesInFlight = inFlight.bytes();
       } while (untilNext() == 0);
       inFlight.all().forEach(inFlight::remove);
       policy.onApplied(

@@ -16,7 +16,6 @@ import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
-import io.tidemark.member.metrics.WriteMetrics;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.statemachine.AppliedEntry;

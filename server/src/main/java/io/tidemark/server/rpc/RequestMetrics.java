@@ -8,7 +8,7 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AuthGrpc;
 import io.tidemark.common.metrics.BucketHistogram;
 import io.tidemark.common.metrics.LabeledMetric;
-import io.tidemark.member.metrics.OperationHistograms;
+import io.tidemark.common.metrics.OperationHistograms;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;

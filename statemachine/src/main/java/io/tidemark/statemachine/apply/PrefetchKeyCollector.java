@@ -17,7 +17,7 @@ import java.util.TreeSet;
  * prefetch them. Includes both branches of a transaction, because its compares have not been
  * evaluated yet.
  */
-public final class PrefetchKeyCollector implements Command.Visitor<PrefetchKeyCollector> {
+public final class PrefetchKeyCollector {
   /** An entry may name many more keys than its limits let it use. */
   private static final int MAX_KEYS = 8_192;
 
@@ -37,118 +37,39 @@ public final class PrefetchKeyCollector implements Command.Visitor<PrefetchKeyCo
     PrefetchKeyCollector collector = new PrefetchKeyCollector(leases);
     for (Command command : commands) {
       if (collector.keys.size() < MAX_KEYS) {
-        command.accept(collector);
+        collector.add(command);
       }
     }
     return collector.keys;
   }
 
-  @Override
-  public PrefetchKeyCollector put(Command.Put put) {
-    return addIfSingleKey(put.request().getKey(), ByteString.EMPTY);
+  /** A command that is not listed here still works: it reads its keys one by one. */
+  private void add(Command command) {
+    if (command instanceof Command.Put put) {
+      addIfSingleKey(put.request().getKey(), ByteString.EMPTY);
+    } else if (command instanceof Command.Txn txn) {
+      add(txn.request());
+    } else if (command instanceof Command.DeleteRange delete) {
+      addIfSingleKey(delete.request().getKey(), delete.request().getRangeEnd());
+    } else if (command instanceof Command.Authenticated authenticated) {
+      add(authenticated.command());
+    } else if (command instanceof Command.LeaseRevoke revoke) {
+      keys.addAll(leases.cachedKeys(revoke.request().getID()));
+    } else if (command instanceof Command.ExpireLease expire) {
+      keys.addAll(leases.cachedKeys(expire.expiry().id()));
+    }
   }
 
-  @Override
-  public PrefetchKeyCollector deleteRange(Command.DeleteRange deleteRange) {
-    return addIfSingleKey(deleteRange.request().getKey(), deleteRange.request().getRangeEnd());
-  }
-
-  @Override
-  public PrefetchKeyCollector txn(Command.Txn txn) {
-    return txn(txn.request());
-  }
-
-  @Override
-  public PrefetchKeyCollector compact(Command.Compact compact) {
-    return this;
-  }
-
-  @Override
-  public PrefetchKeyCollector autoCompact(Command.AutoCompact compact) {
-    return this;
-  }
-
-  @Override
-  public PrefetchKeyCollector changeMembers(Command.ChangeMembers change) {
-    return this;
-  }
-
-  @Override
-  public PrefetchKeyCollector publishMember(Command.PublishMember publish) {
-    return this;
-  }
-
-  @Override
-  public PrefetchKeyCollector auth(Command.Auth auth) {
-    return this;
-  }
-
-  @Override
-  public PrefetchKeyCollector authenticated(Command.Authenticated authenticated) {
-    return authenticated.command().accept(this);
-  }
-
-  @Override
-  public PrefetchKeyCollector alarm(Command.Alarm alarm) {
-    return this;
-  }
-
-  @Override
-  public PrefetchKeyCollector changePolicy(Command.ChangePolicy change) {
-    return this;
-  }
-
-  @Override
-  public PrefetchKeyCollector leaseGrant(Command.LeaseGrant grant) {
-    return this;
-  }
-
-  @Override
-  public PrefetchKeyCollector raiseAlarm(Command.RaiseAlarm alarm) {
-    return this;
-  }
-
-  @Override
-  public PrefetchKeyCollector leaseRevoke(Command.LeaseRevoke revoke) {
-    return addLeaseKeys(revoke.request().getID());
-  }
-
-  @Override
-  public PrefetchKeyCollector raiseFeatureLevel(Command.RaiseFeatureLevel raise) {
-    return this;
-  }
-
-  @Override
-  public PrefetchKeyCollector downgrade(Command.Downgrade downgrade) {
-    return this;
-  }
-
-  @Override
-  public PrefetchKeyCollector renewLeases(Command.RenewLeases renew) {
-    return this;
-  }
-
-  @Override
-  public PrefetchKeyCollector expireLease(Command.ExpireLease expire) {
-    return addLeaseKeys(expire.expiry().id());
-  }
-
-  private PrefetchKeyCollector addLeaseKeys(long lease) {
-    keys.addAll(leases.cachedKeys(lease));
-    return this;
-  }
-
-  private PrefetchKeyCollector txn(TxnRequest request) {
+  private void add(TxnRequest request) {
     for (Compare compare : request.getCompareList()) {
       addIfSingleKey(compare.getKey(), compare.getRangeEnd());
     }
-    request.getSuccessList().forEach(this::addOperation);
-    request.getFailureList().forEach(this::addOperation);
-    return this;
+    request.getSuccessList().forEach(this::add);
+    request.getFailureList().forEach(this::add);
   }
 
-  private PrefetchKeyCollector addOperation(RequestOp operation) {
-    return switch (operation.getRequestCase()) {
+  private void add(RequestOp operation) {
+    switch (operation.getRequestCase()) {
       case REQUEST_RANGE ->
           addIfSingleKey(
               operation.getRequestRange().getKey(), operation.getRequestRange().getRangeEnd());
@@ -157,15 +78,14 @@ public final class PrefetchKeyCollector implements Command.Visitor<PrefetchKeyCo
           addIfSingleKey(
               operation.getRequestDeleteRange().getKey(),
               operation.getRequestDeleteRange().getRangeEnd());
-      case REQUEST_TXN -> txn(operation.getRequestTxn());
-      case REQUEST_NOT_SET -> this;
-    };
+      case REQUEST_TXN -> add(operation.getRequestTxn());
+      case REQUEST_NOT_SET -> {}
+    }
   }
 
-  private PrefetchKeyCollector addIfSingleKey(ByteString key, ByteString rangeEnd) {
+  private void addIfSingleKey(ByteString key, ByteString rangeEnd) {
     if (rangeEnd.isEmpty() && !key.isEmpty()) {
       keys.add(key);
     }
-    return this;
   }
 }

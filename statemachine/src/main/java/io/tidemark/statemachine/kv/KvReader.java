@@ -1,7 +1,6 @@
 package io.tidemark.statemachine.kv;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.mvcc.ReadView;
@@ -64,10 +63,5 @@ public final class KvReader {
     counters.countTxn(request, plan, /* readOnly= */ true);
     return ResponseEncoder.txn(
         view.revision(), plan.succeeded(), plan.execute(new ReadOnlyTxnExecutor(kvView)));
-  }
-
-  /** Maps an unreadable revision to etcd's compacted or future revision error. */
-  public static EtcdError toEtcdError(RevisionException exception) {
-    return RangeEvaluator.toEtcdError(exception);
   }
 }

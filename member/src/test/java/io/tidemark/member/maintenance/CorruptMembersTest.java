@@ -7,9 +7,9 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Tests which members are reported as corrupt for a given set of hashes. */
-class HashCheckResultTest {
+class CorruptMembersTest {
   private static List<Long> corrupt(int members, Map<Long, Integer> hashes) {
-    return HashCheckResult.of(hashes, members).corruptMemberIds();
+    return CorruptionChecker.findCorrupt(hashes, members);
   }
 
   @Test

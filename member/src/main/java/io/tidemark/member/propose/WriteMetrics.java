@@ -1,4 +1,4 @@
-package io.tidemark.member.metrics;
+package io.tidemark.member.propose;
 
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.MetricRegistry;
@@ -52,7 +52,7 @@ public final class WriteMetrics {
    *
    * @param waitedNanos how long the entry's oldest command was queued
    */
-  public void recordSent(int commandCount, long waitedNanos) {
+  void recordSent(int commandCount, long waitedNanos) {
     commands.observe(commandCount);
     queue.observe(waitedNanos / NANOS_PER_SECOND);
   }
@@ -60,7 +60,7 @@ public final class WriteMetrics {
   /**
    * Records the time from submitting one of this member's entries until its local apply started.
    */
-  public void recordCommitted(long nanos) {
+  void recordCommitted(long nanos) {
     commit.observe(nanos / NANOS_PER_SECOND);
   }
 
@@ -73,17 +73,17 @@ public final class WriteMetrics {
   /**
    * Records the time from the end of an entry's apply until its callers' futures were completed.
    */
-  public void recordReplied(long nanos) {
+  void recordReplied(long nanos) {
     reply.observe(nanos / NANOS_PER_SECOND);
   }
 
   /** Counts a proposal that ended without being applied locally. */
-  public void recordFailedProposal() {
+  void recordFailedProposal() {
     failed.inc();
   }
 
   /** Counts a write that arrived while RocksDB's compactions were behind. */
-  public void recordThrottled() {
+  void recordThrottled() {
     throttleDelayed.inc();
   }
 

@@ -1,7 +1,5 @@
-package io.tidemark.member.metrics;
+package io.tidemark.common.metrics;
 
-import io.tidemark.common.metrics.BucketHistogram;
-import io.tidemark.common.metrics.LabeledMetric;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;

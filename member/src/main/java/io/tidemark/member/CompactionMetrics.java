@@ -1,4 +1,4 @@
-package io.tidemark.member.metrics;
+package io.tidemark.member;
 
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.Gauge;
@@ -12,7 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Measures and logs physical compactions. Thread-safe. */
-public final class CompactionMetrics {
+final class CompactionMetrics {
   private static final Logger LOG = LoggerFactory.getLogger(CompactionMetrics.class);
 
   private final BucketHistogram durationMillis = BucketHistogram.exponential(100, 2, 14);
@@ -20,7 +20,7 @@ public final class CompactionMetrics {
   private volatile long lastEpochSeconds;
 
   /** Registers the metrics of one member. */
-  public CompactionMetrics(MetricRegistry registry) {
+  CompactionMetrics(MetricRegistry registry) {
     this.keys = registry.counter("etcd_debugging_mvcc_db_compaction_keys_total");
     registry.register(
         "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds", durationMillis);
@@ -32,7 +32,7 @@ public final class CompactionMetrics {
    * Called when a compaction at {@code revision} has been applied. Records and logs it once the
    * history has been physically removed. Does not block.
    */
-  public void onScheduled(MvccStore store, long revision) {
+  void onScheduled(MvccStore store, long revision) {
     long startNanos = System.nanoTime();
     Futures.logFailure(
         store
