@@ -6,6 +6,7 @@ import io.tidemark.tools.bench.runner.BenchWorkload;
 import io.tidemark.tools.bench.runner.ClusterEvent;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.BiFunction;
@@ -115,6 +116,21 @@ record BenchCase(
     BenchPhases phases = BenchPhases.of(Duration.ofSeconds(from), Duration.ofSeconds(to - from));
     return new BenchCase(
         name, description, generator, keySpace, phases, routing, workload, warmupWorkload);
+  }
+
+  /** Returns a copy that runs on the long-running clusters. */
+  BenchCase onWarmClusters() {
+    return new BenchCase(
+        name, description, generator, keySpace, null, routing, workload, warmupWorkload);
+  }
+
+  /** Returns the row with a {@link #fullName}, which must not depend on {@code --rate}. */
+  static BenchCase named(String fullName) {
+    return Arrays.stream(Routing.values())
+        .flatMap(routing -> all(routing, QUIET_RATE).stream())
+        .filter(each -> each.fullName().equals(fullName))
+        .findFirst()
+        .orElseThrow();
   }
 
   private BenchCase withKeys(UnaryOperator<BenchKeySpace> other) {

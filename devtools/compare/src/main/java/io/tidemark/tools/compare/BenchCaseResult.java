@@ -58,7 +58,7 @@ record BenchCaseResult(
     return MinMedianMax.ofRatios(values(tidemark, metric), values(etcd, metric));
   }
 
-  private static List<Double> values(List<BenchRunResult> runs, String metric) {
+  static List<Double> values(List<BenchRunResult> runs, String metric) {
     ToDoubleFunction<BenchRunResult> value = METRICS.getOrDefault(metric, run -> 0);
     return runs.stream().map(value::applyAsDouble).toList();
   }
@@ -106,7 +106,7 @@ record BenchCaseResult(
   }
 
   /** Returns the description with any error counts, because errors distort the results. */
-  private String label() {
+  String label() {
     return description + (errors(etcd) + errors(tidemark) == 0 ? "" : " (" + errorCounts() + ")");
   }
 

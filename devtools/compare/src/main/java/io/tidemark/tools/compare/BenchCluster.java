@@ -238,6 +238,11 @@ final class BenchCluster implements AutoCloseable {
   void restart(int member) throws InterruptedException {
     members.get(member).terminate();
     var unused = members.get(member).awaitExit(READY_TIMEOUT);
+    startMember(member);
+  }
+
+  /** Starts a stopped member, and waits until all members serve. */
+  void startMember(int member) throws InterruptedException {
     members.get(member).start();
     awaitReady();
   }

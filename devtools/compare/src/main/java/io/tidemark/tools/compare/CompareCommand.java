@@ -113,6 +113,12 @@ final class CompareCommand implements Callable<Integer> {
   private List<String> caseNames = List.of();
 
   @Option(
+      names = "--summary",
+      description =
+          "Instead of the rows, measure the table of README.md, in about 22 minutes on two cores. --pairs applies to all its rows.")
+  private boolean summary;
+
+  @Option(
       names = "--large-data",
       paramLabel = "SIZE",
       description =
@@ -134,7 +140,7 @@ final class CompareCommand implements Callable<Integer> {
   @Option(
       names = "--recovery-pairs",
       description =
-          "Pairs of runs with a rolling restart and a killed leader (default: 3,"
+          "Pairs of runs with a rolling restart and a killed leader that returns (default: 3,"
               + " or 0 with --rows, --watch-pairs or fewer than 3 members). Turns off the default rows.")
   private @Nullable Integer requestedRecoveryPairs;
 
@@ -237,6 +243,8 @@ final class CompareCommand implements Callable<Integer> {
       requireDisk(directory);
       if (largeDataBytes > 0) {
         measureLargeData(largeDataBytes, directory, stdout);
+      } else if (summary) {
+        measureSummary(directory, stdout);
       } else {
         measure(cases, directory, stdout);
       }
@@ -284,6 +292,11 @@ final class CompareCommand implements Callable<Integer> {
     if (etcdOnly && tidemarkOnly) {
       throw new ParameterException(
           spec.commandLine(), "--etcd-only and --tidemark-only are mutually exclusive");
+    }
+    if (summary && (!measuresDefaults() || largeData != null || members < 3)) {
+      throw new ParameterException(
+          spec.commandLine(),
+          "--summary needs at least 3 members, and no other flag that selects rows");
     }
     boolean needsFollowers = pairsOf(requestedRecoveryPairs) + pairsOf(requestedWatchPairs) > 0;
     if (members < 1 || members > MAX_MEMBERS || (needsFollowers && members < 3)) {
@@ -347,15 +360,7 @@ final class CompareCommand implements Callable<Integer> {
     String conditions = describeSetup() + (cases.isEmpty() ? "" : describeMethod());
     BenchClusterConfig config = clusterConfig(QUOTA_BYTES);
     PrintWriter progress = spec.commandLine().getErr();
-    try (ComparisonRunner runner =
-        new ComparisonRunner(
-            systems(),
-            directory,
-            config,
-            new BenchKeySpace("bench/", keySpace, valueBytes, 1),
-            BenchPhases.of(warmup, duration),
-            new EtcdBenchmarkRunner(benchmark, directory),
-            progress)) {
+    try (ComparisonRunner runner = newRunner(directory)) {
       List<BenchCaseResult> results = new ArrayList<>();
       List<BenchCase> warmCases = new ArrayList<>();
       // Fresh clusters run first, so that they have the machine to themselves.
@@ -373,17 +378,17 @@ final class CompareCommand implements Callable<Integer> {
         save(new ComparisonReport(conditions, results, List.of(), List.of()));
       }
       List<RecoveryResult> recoveries =
-          new RecoveryRunner(goClient, directory, config, progress)
+          new RecoveryRunner(goClient, directory, config, true, progress)
               .run(systems(), pairsOf(requestedRecoveryPairs));
       List<WatchBenchResult> watches =
-          new WatchBenchRunner(goClient, directory, config, progress)
+          new WatchBenchRunner(goClient, directory, config, WatchBenchRunner.ROWS, progress)
               .run(systems(), pairsOf(requestedWatchPairs), jitWarmup);
       if (!warmCases.isEmpty()) {
         runner.startClusters();
       }
       runner.warmUp(warmCases, jitWarmup);
       for (BenchCase benchCase : warmCases) {
-        results.add(runner.run(benchCase, pairs));
+        results.add(runner.run(benchCase, pairs, BenchPhases.of(warmup, duration)));
         save(new ComparisonReport(conditions, results, recoveries, watches));
       }
       ComparisonReport report = new ComparisonReport(conditions, results, recoveries, watches);
@@ -391,6 +396,40 @@ final class CompareCommand implements Callable<Integer> {
       stdout.print(report.summary());
       stdout.flush();
     }
+  }
+
+  private ComparisonRunner newRunner(Path directory) {
+    return new ComparisonRunner(
+        systems(),
+        directory,
+        clusterConfig(QUOTA_BYTES),
+        new BenchKeySpace("bench/", keySpace, valueBytes, 1),
+        BenchPhases.of(warmup, duration),
+        new EtcdBenchmarkRunner(benchmark, directory),
+        spec.commandLine().getErr());
+  }
+
+  private void measureSummary(Path directory, PrintWriter stdout)
+      throws IOException, InterruptedException {
+    BenchClusterConfig config = clusterConfig(QUOTA_BYTES);
+    PrintWriter progress = spec.commandLine().getErr();
+    String conditions =
+        describeSetup() + "Each row is %d interleaved pairs of runs.".formatted(pairs);
+    List<BenchCaseResult> cases;
+    try (ComparisonRunner runner = newRunner(directory)) {
+      cases = Summary.measureThroughput(runner, pairs, jitWarmup);
+    }
+    save(new ComparisonReport(conditions, cases, List.of(), List.of()));
+    List<WatchBenchResult> watches =
+        new WatchBenchRunner(goClient, directory, config, Summary.WATCH_ROWS, progress)
+            .run(systems(), pairs, jitWarmup);
+    save(new ComparisonReport(conditions, cases, List.of(), watches));
+    List<RecoveryResult> recoveries =
+        new RecoveryRunner(goClient, directory, config, false, progress).run(systems(), pairs);
+    ComparisonReport report = new ComparisonReport(conditions, cases, recoveries, watches);
+    save(report);
+    stdout.print(Summary.toMarkdown(report));
+    stdout.flush();
   }
 
   private BenchPhases freshPhases(BenchPhases defaults) {

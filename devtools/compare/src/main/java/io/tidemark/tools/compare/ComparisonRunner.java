@@ -114,12 +114,27 @@ final class ComparisonRunner implements AutoCloseable {
   }
 
   /** Measures a case on the long-running clusters. */
-  BenchCaseResult run(BenchCase benchCase, int pairs) throws IOException, InterruptedException {
+  BenchCaseResult run(BenchCase benchCase, int pairs, BenchPhases phases)
+      throws IOException, InterruptedException {
     return runPairs(
         benchCase,
         benchCase.describe(keys),
         pairs,
-        system -> measure(benchCase, clusters.get(systems.indexOf(system)), benchPhases));
+        system -> measure(benchCase, clusters.get(systems.indexOf(system)), phases));
+  }
+
+  /**
+   * Compacts the long-running clusters, so that the next row does not pay for earlier rows'
+   * history.
+   */
+  void compact() {
+    clusters.forEach(BenchCluster::compact);
+  }
+
+  /** Stops the long-running clusters and deletes their data. */
+  void stopClusters() {
+    clusters.forEach(BenchCluster::deleteData);
+    clusters.clear();
   }
 
   /**

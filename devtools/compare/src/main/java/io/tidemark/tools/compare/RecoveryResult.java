@@ -1,19 +1,43 @@
 package io.tidemark.tools.compare;
 
 import io.tidemark.tools.chaos.MinMedianMax;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a client saw in one run of the {@link RecoveryRunner}.
  *
- * @param restartSeconds the mean time from SIGTERM until the restarted member served a read
+ * @param restart null if the run had no rolling restart
+ * @param rejoinMillis the time from the start of the killed leader until it served a read
  */
 record RecoveryResult(
-    SystemUnderTest system, Window restart, double restartSeconds, Window failover) {
+    SystemUnderTest system,
+    Steady steady,
+    @Nullable Restart restart,
+    Window failover,
+    double rejoinMillis) {
+  /**
+   * The period before the first restart. CPU usage and memory are the mean of the members.
+   *
+   * @param idleRssBytes the resident memory before the load
+   */
+  record Steady(Window window, double millicores, long idleRssBytes, long rssBytes) {}
+
+  /**
+   * The period of the rolling restart.
+   *
+   * @param seconds the mean time from SIGTERM until the restarted member served a read
+   */
+  record Restart(Window window, double seconds) {}
+
   /**
    * The results of one period.
    *
@@ -36,32 +60,42 @@ record RecoveryResult(
   }
 
   Map<String, Object> toJson() {
-    return Map.of(
-        "system",
-        system.name(),
-        "restart",
-        restart.toJson(),
-        "restart_seconds",
-        restartSeconds,
-        "failover",
-        failover.toJson());
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("system", system.name());
+    json.put("steady", steady.window.toJson());
+    json.put("steady_millicores", steady.millicores);
+    json.put("idle_rss_bytes", steady.idleRssBytes);
+    json.put("steady_rss_bytes", steady.rssBytes);
+    if (restart != null) {
+      json.put("restart", restart.window.toJson());
+      json.put("restart_seconds", restart.seconds);
+    }
+    json.put("failover", failover.toJson());
+    json.put("rejoin_ms", rejoinMillis);
+    return json;
   }
 
   /** Returns a Markdown table with the median and the range of each system's runs. */
   static String toTable(List<RecoveryResult> runs) {
     List<SystemUnderTest> systems = runs.stream().map(RecoveryResult::system).distinct().toList();
-    return String.join(
-        "\n",
+    List<String> lines = new ArrayList<>();
+    lines.add(
         systems.stream()
             .map(SystemUnderTest::productName)
-            .collect(Collectors.joining(" | ", "| Recovery | ", " |")),
-        "|---".repeat(1 + systems.size()) + "|",
-        row(runs, "SIGKILL of the leader: no put succeeds for, ms", r -> r.failover.millis),
-        row(runs, "The same: failed requests", r -> r.failover.failures),
-        row(runs, "Rolling restart: put p50, ms", r -> r.restart.p50Millis),
-        row(runs, "The same: put p99, ms", r -> r.restart.p99Millis),
-        row(runs, "The same: failed requests", r -> r.restart.failures),
-        row(runs, "The same: stop and start of one member, s", r -> r.restartSeconds));
+            .collect(Collectors.joining(" | ", "| Recovery | ", " |")));
+    lines.add("|---".repeat(1 + systems.size()) + "|");
+    lines.add(row(runs, "SIGKILL of the leader: no put succeeds for, ms", r -> r.failover.millis));
+    lines.add(row(runs, "The same: failed requests", r -> r.failover.failures));
+    lines.add(row(runs, "The same: start of that member until it serves, ms", r -> r.rejoinMillis));
+    if (runs.get(0).restart != null) {
+      Function<RecoveryResult, Restart> restart = r -> Objects.requireNonNull(r.restart);
+      lines.add(row(runs, "Rolling restart: put p50, ms", r -> restart.apply(r).window.p50Millis));
+      lines.add(row(runs, "The same: put p99, ms", r -> restart.apply(r).window.p99Millis));
+      lines.add(row(runs, "The same: failed requests", r -> restart.apply(r).window.failures));
+      lines.add(
+          row(runs, "The same: stop and start of one member, s", r -> restart.apply(r).seconds));
+    }
+    return String.join("\n", lines);
   }
 
   private static String row(

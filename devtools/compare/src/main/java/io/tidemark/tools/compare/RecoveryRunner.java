@@ -1,5 +1,7 @@
 package io.tidemark.tools.compare;
 
+import io.tidemark.tools.compare.RecoveryResult.Restart;
+import io.tidemark.tools.compare.RecoveryResult.Steady;
 import io.tidemark.tools.compare.RecoveryResult.Window;
 import io.tidemark.tools.process.Cgroup;
 import io.tidemark.tools.process.ExternalCommand;
@@ -14,14 +16,21 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Measures a rolling restart and the death of the leader under a steady load. Blocks.
+ * Measures a steady load on a new cluster, and under that load a rolling restart, the death of the
+ * leader and its return. Blocks.
  *
  * @param program the client, built from {@code it-tests/etcd/compareload}
+ * @param rollingRestart whether to restart each member before the leader is killed
  */
 record RecoveryRunner(
-    String program, Path directory, BenchClusterConfig config, PrintWriter progress) {
+    String program,
+    Path directory,
+    BenchClusterConfig config,
+    boolean rollingRestart,
+    PrintWriter progress) {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
-  private static final Duration WARMUP = Duration.ofSeconds(40);
+  private static final Duration WARMUP = Duration.ofSeconds(50);
+  private static final Duration STEADY_WINDOW = Duration.ofSeconds(10);
 
   /** The time after each restart and after the kill, which counts towards the results. */
   private static final Duration PAUSE = Duration.ofSeconds(4);
@@ -64,31 +73,53 @@ record RecoveryRunner(
   private RecoveryResult measure(BenchCluster cluster) throws IOException, InterruptedException {
     String[] endpoints =
         cluster.endpoints().stream().map(e -> e.host() + ":" + e.port()).toArray(String[]::new);
+    cluster.awaitIdle();
+    long idleRssBytes = cluster.memberRssBytes();
     try (ExternalCommand.Running load =
         ExternalCommand.of(program, "steady")
             .withArgs(endpoints)
             .start(directory.resolve("compareload.log"))) {
       LockSupport.parkNanos(WARMUP.toNanos());
       var unused = endWindow(load, "warm-up");
+      Steady steady = measureSteady(cluster, load, idleRssBytes);
+      Restart restart = rollingRestart ? measureRollingRestart(cluster, load) : null;
 
-      long restartNanos = 0;
-      for (int member = 0; member < endpoints.length; member++) {
-        long startNanos = System.nanoTime();
-        cluster.restart(member);
-        restartNanos += System.nanoTime() - startNanos;
-        LockSupport.parkNanos(PAUSE.toNanos());
-      }
       int leader = cluster.leaderIndex();
-      Window restart = endWindow(load, "restart");
-
       cluster.kill(leader);
       LockSupport.parkNanos(PAUSE.toNanos());
+      Window failover = endWindow(load, "failover");
+
+      long startNanos = System.nanoTime();
+      cluster.startMember(leader);
       return new RecoveryResult(
-          cluster.system(),
-          restart,
-          restartNanos / 1e9 / endpoints.length,
-          endWindow(load, "failover"));
+          cluster.system(), steady, restart, failover, (System.nanoTime() - startNanos) / 1e6);
     }
+  }
+
+  private Steady measureSteady(
+      BenchCluster cluster, ExternalCommand.Running load, long idleRssBytes) throws IOException {
+    long startNanos = System.nanoTime();
+    double cpuSecondsBefore = cluster.usage().cpuSeconds();
+    LockSupport.parkNanos(STEADY_WINDOW.toNanos());
+    double cores =
+        (cluster.usage().cpuSeconds() - cpuSecondsBefore) * 1e9 / (System.nanoTime() - startNanos);
+    return new Steady(
+        endWindow(load, "steady"),
+        1000 * cores / config.members(),
+        idleRssBytes,
+        cluster.memberRssBytes());
+  }
+
+  private Restart measureRollingRestart(BenchCluster cluster, ExternalCommand.Running load)
+      throws IOException, InterruptedException {
+    long restartNanos = 0;
+    for (int member = 0; member < config.members(); member++) {
+      long startNanos = System.nanoTime();
+      cluster.restart(member);
+      restartNanos += System.nanoTime() - startNanos;
+      LockSupport.parkNanos(PAUSE.toNanos());
+    }
+    return new Restart(endWindow(load, "restart"), restartNanos / 1e9 / config.members());
   }
 
   private static Window endWindow(ExternalCommand.Running load, String name) throws IOException {

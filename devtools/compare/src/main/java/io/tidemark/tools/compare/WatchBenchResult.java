@@ -81,7 +81,7 @@ record WatchBenchResult(
         .collect(Collectors.joining(" / "));
   }
 
-  private static List<Double> values(
+  static List<Double> values(
       List<WatchBenchResult> runs, String name, Function<WatchBenchResult, Double> value) {
     return runs.stream().filter(run -> run.system.equals(name)).map(value).toList();
   }

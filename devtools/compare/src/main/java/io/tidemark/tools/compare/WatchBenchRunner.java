@@ -14,23 +14,31 @@ import java.util.List;
  * on warm ones. Blocks.
  *
  * @param program the client, built from {@code it-tests/etcd/compareload}
+ * @param rows what to measure after the storm
  */
 record WatchBenchRunner(
-    String program, Path directory, BenchClusterConfig config, PrintWriter progress) {
+    String program,
+    Path directory,
+    BenchClusterConfig config,
+    List<Row> rows,
+    PrintWriter progress) {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
-  private static final String STORM = "Storm: 100,000 watchers resume on a new cluster, s";
+  static final String STORM = "Storm: 100,000 watchers resume on a new cluster, s";
 
-  private record Row(String title, String flags) {}
+  record Row(String title, String flags) {}
 
-  private static final List<Row> ROWS =
+  static final Row BUSY_BROADCAST =
+      new Row(
+          "Busy broadcast: 1,000 connections, 100 puts/s, µs", "-conns=1000 -puts=300 -rate=100");
+  static final Row MULTIPLEXED =
+      new Row(
+          "Multiplexed: 20 streams of 500 watchers, 10 puts/s, µs",
+          "-conns=20 -watchers=500 -puts=50 -rate=10");
+  static final List<Row> ROWS =
       List.of(
           new Row("Broadcast: 1,000 connections, 10 puts/s, µs", "-conns=1000 -puts=50 -rate=10"),
-          new Row(
-              "Busy broadcast: 1,000 connections, 100 puts/s, µs",
-              "-conns=1000 -puts=300 -rate=100"),
-          new Row(
-              "Multiplexed: 20 streams of 500 watchers, 10 puts/s, µs",
-              "-conns=20 -watchers=500 -puts=50 -rate=10"),
+          BUSY_BROADCAST,
+          MULTIPLEXED,
           new Row(
               "Informers: 50 watchers with `prev_kv`, 200 puts/s of 4 KiB, µs",
               "-conns=50 -prev-kv -value-bytes=4096 -puts=1000 -rate=200"),
@@ -58,7 +66,7 @@ record WatchBenchRunner(
           warmUp(cluster, jitWarmup);
         }
       }
-      for (Row row : ROWS) {
+      for (Row row : rows) {
         for (int run = 0; run < pairs * clusters.size(); run++) {
           for (BenchCluster cluster : clusters) {
             cluster.awaitIdle();
@@ -75,7 +83,7 @@ record WatchBenchRunner(
 
   private void warmUp(BenchCluster cluster, Duration atLeast) {
     for (long start = System.nanoTime(); System.nanoTime() - start < atLeast.toNanos(); ) {
-      for (Row row : ROWS) {
+      for (Row row : rows) {
         var unused = measure(cluster, new Row("(warm-up) " + row.title, row.flags));
       }
     }

@@ -93,7 +93,14 @@ final class BenchCaseResultTest {
     List<RecoveryResult> recoveries =
         Stream.of("w: 3.5 9.0 2 1000", "w: 4.0 9.0 2 2000", "w: 4.0 9.0 2 1200")
             .map(RecoveryResult.Window::parse)
-            .map(w -> new RecoveryResult(new SystemUnderTest("etcd", "etcd"), w, 9, w))
+            .map(
+                w ->
+                    new RecoveryResult(
+                        new SystemUnderTest("etcd", "etcd"),
+                        new RecoveryResult.Steady(w, 0, 0, 0),
+                        new RecoveryResult.Restart(w, 9),
+                        w,
+                        70))
             .toList();
     ComparisonReport report =
         new ComparisonReport("One machine.", List.of(result), recoveries, List.of());

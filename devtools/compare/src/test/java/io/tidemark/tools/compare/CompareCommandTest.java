@@ -49,6 +49,7 @@ final class CompareCommandTest {
     assertEquals(2, commandLine.execute("--list", "--large-data=15"));
     assertEquals(2, commandLine.execute("--list", "--large-data=15GB", "--members=1"));
     assertEquals(2, commandLine.execute("--list", "--members=1", "--recovery-pairs=1"));
+    assertEquals(2, commandLine.execute("--list", "--summary", "--rows=put-1"));
   }
 
   @Test
