@@ -25,8 +25,8 @@ import io.tidemark.server.rpc.CallTracer;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.OpenTelemetryTracer;
 import io.tidemark.server.rpc.ReadinessGate;
+import io.tidemark.server.service.HealthService;
 import io.tidemark.server.service.KvService;
-import io.tidemark.server.service.ServingState;
 import io.tidemark.server.service.auth.AuthBootstrap;
 import io.tidemark.server.service.auth.AuthenticationManager;
 import io.tidemark.server.transport.TransportConfig;
@@ -59,7 +59,7 @@ public final class Member implements AutoCloseable {
   private static final Duration DRAIN_TIMEOUT = Duration.ofMillis(500);
 
   private final MetricRegistry metrics = new MetricRegistry();
-  private final ServingState servingState = new ServingState();
+  private final HealthService health = new HealthService();
   private final ReadinessGate readiness = new ReadinessGate();
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
   private final String name;
@@ -123,7 +123,7 @@ public final class Member implements AutoCloseable {
       MemberBootstrap.runInitialCorruptCheck(raft.backgroundTasks());
     }
     ArchiveWiring.startBackup(config, raft, metrics, resources);
-    servingState.addListener(raft.statusReporter()::setServing);
+    health.addListener(raft.statusReporter()::setServing);
     AuthenticationManager authManager =
         resources.add(
             "authentication manager",
@@ -141,7 +141,7 @@ public final class Member implements AutoCloseable {
     ServiceContext context = services.newContext(authManager.authenticator(), readExecutors);
     this.authorizer = context.authorizer();
     MethodRegistry methods = services.newRegistry(authorizer, readiness, tracer, auditWriter);
-    services.register(methods, context, authManager, servingState, resources);
+    services.register(methods, context, authManager, health, resources);
     HttpWiring http =
         new HttpWiring(
             services,
@@ -275,7 +275,7 @@ public final class Member implements AutoCloseable {
    */
   @Override
   public void close() {
-    servingState.setServing(false);
+    health.setServing(false);
     ready.cancel(false);
     resources.closeAll();
     termination.onClosed();
@@ -288,7 +288,7 @@ public final class Member implements AutoCloseable {
    * #close} have no effect.
    */
   public void abort() {
-    servingState.setServing(false);
+    health.setServing(false);
     ready.cancel(false);
     transport.close();
     raft.abort();
@@ -344,7 +344,7 @@ public final class Member implements AutoCloseable {
         warmUp.run();
       }
       if (failure.isEmpty() && !ready.isDone()) {
-        servingState.setServing(true);
+        health.setServing(true);
         readiness.open();
         ready.complete(null);
       }

@@ -38,7 +38,6 @@ import io.tidemark.server.service.ConsoleService;
 import io.tidemark.server.service.HealthService;
 import io.tidemark.server.service.KvService;
 import io.tidemark.server.service.PolicyService;
-import io.tidemark.server.service.ServingState;
 import io.tidemark.server.service.auth.AuthService;
 import io.tidemark.server.service.auth.AuthenticationManager;
 import io.tidemark.server.service.concurrency.ConcurrencyServices;
@@ -126,7 +125,7 @@ record ServiceWiring(
       MethodRegistry methods,
       ServiceContext context,
       AuthenticationManager authManager,
-      ServingState servingState,
+      HealthService health,
       ResourceCloser resources) {
     String name = config.name();
     MemberLimits limits = config.limits();
@@ -149,7 +148,7 @@ record ServiceWiring(
     new ConsoleService(context, raft.statusReporter(), raft.statusReporter()::timeline)
         .register(methods);
     new PolicyService(context).register(methods);
-    new HealthService(servingState).register(methods);
+    health.register(methods);
 
     LeaseGrantFactory grants = new LeaseGrantFactory(raftConfig.electionTimeout());
     LeaderLossMonitor leaderLoss =

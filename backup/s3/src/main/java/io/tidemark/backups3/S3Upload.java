@@ -8,8 +8,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 
 /**
@@ -88,11 +90,7 @@ final class S3Upload extends OutputStream {
   private void uploadPart() throws IOException {
     if (uploadId == null) {
       uploadId =
-          connection
-              .call(
-                  "write",
-                  name,
-                  s3 -> s3.createMultipartUpload(request -> request.bucket(bucket).key(key)))
+          send(s3 -> s3.createMultipartUpload(request -> request.bucket(bucket).key(key)))
               .uploadId();
     }
     String id = uploadId;
@@ -100,20 +98,16 @@ final class S3Upload extends OutputStream {
     RequestBody body = body();
     Duration timeout = bodyTimeout();
     String tag =
-        connection
-            .call(
-                "write",
-                name,
-                s3 ->
-                    s3.uploadPart(
-                        request ->
-                            request
-                                .bucket(bucket)
-                                .key(key)
-                                .uploadId(id)
-                                .partNumber(number)
-                                .overrideConfiguration(config -> config.apiCallTimeout(timeout)),
-                        body))
+        send(s3 ->
+                s3.uploadPart(
+                    request ->
+                        request
+                            .bucket(bucket)
+                            .key(key)
+                            .uploadId(id)
+                            .partNumber(number)
+                            .overrideConfiguration(config -> config.apiCallTimeout(timeout)),
+                    body))
             .eTag();
     parts.add(CompletedPart.builder().partNumber(number).eTag(tag).build());
     size = 0;
@@ -125,9 +119,7 @@ final class S3Upload extends OutputStream {
     if (id == null) {
       RequestBody body = body();
       Duration timeout = bodyTimeout();
-      connection.call(
-          "write",
-          name,
+      send(
           s3 ->
               s3.putObject(
                   request ->
@@ -139,9 +131,7 @@ final class S3Upload extends OutputStream {
       return;
     }
     uploadPart();
-    connection.call(
-        "write",
-        name,
+    send(
         s3 ->
             s3.completeMultipartUpload(
                 request ->
@@ -152,6 +142,10 @@ final class S3Upload extends OutputStream {
                         .multipartUpload(upload -> upload.parts(parts))
                         .overrideConfiguration(config -> config.apiCallTimeout(COMPLETE_TIMEOUT))));
     uploadId = null;
+  }
+
+  private <T> T send(Function<S3Client, T> request) throws IOException {
+    return connection.call("write", name, request);
   }
 
   /**

@@ -111,8 +111,15 @@ public final class FairExecutor implements Executor {
     pool.shutdownNow();
   }
 
-  /** Waits for the tasks that were running at {@link #shutdownNow}, at most for the timeout. */
-  public void awaitTermination(long timeout, TimeUnit unit) throws InterruptedException {
-    pool.awaitTermination(timeout, unit);
+  /**
+   * Waits for the tasks that were running at {@link #shutdownNow}, until the timeout or an
+   * interrupt.
+   */
+  public void awaitTermination(long timeout, TimeUnit unit) {
+    try {
+      pool.awaitTermination(timeout, unit);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 }

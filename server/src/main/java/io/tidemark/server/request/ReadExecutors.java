@@ -65,12 +65,6 @@ public final class ReadExecutors implements AutoCloseable {
     List<FairExecutor> executors =
         List.of(shortReads, scans, oversizeReads, leaseRenewals, healthProbes);
     executors.forEach(FairExecutor::shutdownNow);
-    try {
-      for (FairExecutor executor : executors) {
-        executor.awaitTermination(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    executors.forEach(pool -> pool.awaitTermination(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS));
   }
 }

@@ -2,8 +2,6 @@ package io.tidemark.server.testing;
 
 import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.MessageLite;
-import io.grpc.Attributes;
-import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.tidemark.common.flow.ClientRegistry;
 import io.tidemark.member.RaftMember;
@@ -29,8 +27,6 @@ import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.ReadinessGate;
 import io.tidemark.server.service.concurrency.ConcurrencyServices;
 import io.tidemark.server.service.lease.LeaseGrantFactory;
-import io.tidemark.statemachine.auth.AuthInfo;
-import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.request.AdmissionValidator;
 import io.tidemark.statemachine.request.RequestLimits;
 import java.lang.reflect.InvocationTargetException;
@@ -95,7 +91,9 @@ public final class ServiceFixture implements AutoCloseable {
     raft = member.raft();
     store = intercept(LocalStore.class, raft.store());
     proposals = intercept(Proposals.class, raft.proposals());
-    authorizer = new Authorizer(new AnonymousAuthenticator(), store.authStore(), raft.reads());
+    Authenticator anonymous =
+        new Authenticator((token, state) -> AuthenticationResult.ANONYMOUS, false);
+    authorizer = new Authorizer(anonymous, store.authStore(), raft.reads());
     backendQuota =
         new BackendQuota(store, proposals, -1, raft.prober()::memory, () -> false, () -> false, 2);
     leaderLossMonitor = new LeaderLossMonitor("direct", () -> true, Duration.ofHours(1));
@@ -163,29 +161,6 @@ public final class ServiceFixture implements AutoCloseable {
     leaderLossMonitor.close();
     manualTimerEventLoop.shutdownNow();
     readExecutors.close();
-  }
-
-  private static final class AnonymousAuthenticator implements Authenticator {
-    @Override
-    public AuthenticationResult authenticate(
-        Metadata headers, Attributes attributes, AuthState state) {
-      return new AuthenticationResult(AuthInfo.ANONYMOUS, null);
-    }
-
-    @Override
-    public Metadata extractCredentials(Metadata headers) {
-      return headers;
-    }
-
-    @Override
-    public boolean hasToken(Metadata headers) {
-      return false;
-    }
-
-    @Override
-    public boolean isAheadOfAppliedIndex(Metadata headers) {
-      return false;
-    }
   }
 
   /** A scheduled task that the test runs manually. */

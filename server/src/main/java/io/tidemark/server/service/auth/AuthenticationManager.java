@@ -8,6 +8,7 @@ import io.tidemark.member.monitor.StatusReporter;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.server.request.Authenticator;
 import io.tidemark.server.request.ServiceContext;
+import io.tidemark.server.request.TokenProvider;
 import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.command.Command;
 import java.io.IOException;
@@ -72,7 +73,7 @@ public final class AuthenticationManager implements AutoCloseable {
     } else {
       tokenProvider = jwt;
     }
-    this.authenticator = new CredentialsAuthenticator(tokenProvider, config.clientCertAuth());
+    this.authenticator = new Authenticator(tokenProvider, config.clientCertAuth());
     this.passwordHasher = new PasswordHasher(member, config.bcryptCost());
   }
 

@@ -13,6 +13,7 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AuthenticateResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.server.request.AuthenticationResult;
+import io.tidemark.server.request.TokenProvider;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthState;
 import java.io.IOException;
@@ -111,11 +112,6 @@ final class JwtTokenProvider implements TokenProvider {
     return verified.isExpired(now) || verified.isNotYetValid(now)
         ? AuthenticationResult.rejected(EtcdError.INVALID_AUTH_TOKEN)
         : AuthenticationResult.of(verified.principal());
-  }
-
-  @Override
-  public boolean isAheadOfAppliedIndex(String token) {
-    return false;
   }
 
   AuthenticateHandler.TokenIssuer issuer(Supplier<ResponseHeader> header) {

@@ -6,6 +6,7 @@ import com.google.common.hash.Hashing;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.server.request.AuthenticationResult;
+import io.tidemark.server.request.TokenProvider;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.auth.TokenListener;

@@ -1,6 +1,5 @@
 /**
- * Implements the {@code etcdserverpb.Auth} service, and authentication by password, token or client
- * certificate.
+ * Implements the {@code etcdserverpb.Auth} service, and provides its passwords and tokens.
  *
  * <p>Passwords are hashed and verified on dedicated threads, never on an event loop or the apply
  * thread. Permission checks belong to the {@code request} package, which delegates them to the

@@ -58,7 +58,6 @@ final class LocalKvClient {
   private final ServiceContext context;
   private final WatchableStore watchableStore;
   private final LeaseGrantFactory grants;
-
   private final Responder call;
 
   /** The user of the last authorized write. */
@@ -80,7 +79,6 @@ final class LocalKvClient {
     this.context = context;
     this.watchableStore = watchableStore;
     this.grants = grants;
-
     this.call = call;
   }
 

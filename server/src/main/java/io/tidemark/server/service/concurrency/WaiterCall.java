@@ -38,7 +38,6 @@ final class WaiterCall {
 
   WaiterCall(LocalKvClient client, ByteString name) {
     this.client = client;
-
     this.name = name;
     this.responder = client.call();
   }

@@ -115,10 +115,6 @@ public final class HashRpcHandler implements AutoCloseable {
   @Override
   public void close() {
     executor.shutdownNow();
-    try {
-      executor.awaitTermination(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    executor.awaitTermination(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 }

@@ -118,14 +118,17 @@ final class SnapshotCall {
     long deadline = System.nanoTime() + nanos;
     throwIfEnded();
     for (long timeLeft = nanos; timeLeft > 0; timeLeft = deadline - System.nanoTime()) {
-      try {
-        TimeUnit.NANOSECONDS.timedWait(this, timeLeft);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new CallEndedException();
-      }
-      throwIfEnded();
+      awaitSignal(timeLeft);
     }
+  }
+
+  private synchronized void awaitSignal(long nanos) throws CallEndedException {
+    try {
+      TimeUnit.NANOSECONDS.timedWait(this, nanos);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    throwIfEnded();
   }
 
   private synchronized void throwIfEnded() throws CallEndedException {
@@ -138,20 +141,14 @@ final class SnapshotCall {
     long deadline = System.nanoTime() + STALL_TIMEOUT.toNanos();
     throwIfEnded();
     while (!responder.isReady()) {
-      long timeLeft = Duration.ofNanos(deadline - System.nanoTime()).toMillis();
+      long timeLeft = deadline - System.nanoTime();
       if (timeLeft <= 0) {
         responder.fail(
             Status.ABORTED.withDescription(
                 "etcdserver: snapshot stream aborted: client has not read for five minutes"));
         throw new CallEndedException();
       }
-      try {
-        wait(timeLeft);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new CallEndedException();
-      }
-      throwIfEnded();
+      awaitSignal(timeLeft);
     }
   }
 

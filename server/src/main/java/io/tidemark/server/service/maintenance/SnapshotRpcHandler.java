@@ -65,10 +65,6 @@ public final class SnapshotRpcHandler implements AutoCloseable {
   @Override
   public void close() {
     executor.shutdownNow();
-    try {
-      executor.awaitTermination(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    executor.awaitTermination(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
 }

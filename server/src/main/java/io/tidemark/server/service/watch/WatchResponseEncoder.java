@@ -52,38 +52,23 @@ final class WatchResponseEncoder implements WatchMessage.Visitor<CompositeMessag
   @Override
   public CompositeMessage rejected(WatchMessage.Rejected message) {
     return withHeader(
-        message,
-        WatchResponse.newBuilder()
-            .setWatchId(INVALID_WATCH_ID)
-            .setCreated(true)
-            .setCanceled(true)
-            .setCancelReason(message.reason()));
+        message, cancellation(INVALID_WATCH_ID).setCreated(true).setCancelReason(message.reason()));
   }
 
   @Override
   public CompositeMessage canceled(WatchMessage.Canceled message) {
-    return withHeader(
-        message, WatchResponse.newBuilder().setWatchId(message.watchId()).setCanceled(true));
+    return withHeader(message, cancellation(message.watchId()));
   }
 
   @Override
   public CompositeMessage compacted(WatchMessage.Compacted message) {
     return withHeader(
-        message,
-        WatchResponse.newBuilder()
-            .setWatchId(message.watchId())
-            .setCanceled(true)
-            .setCompactRevision(message.compactRevision()));
+        message, cancellation(message.watchId()).setCompactRevision(message.compactRevision()));
   }
 
   @Override
   public CompositeMessage failed(WatchMessage.Failed message) {
-    return withHeader(
-        message,
-        WatchResponse.newBuilder()
-            .setWatchId(message.watchId())
-            .setCanceled(true)
-            .setCancelReason(message.reason()));
+    return withHeader(message, cancellation(message.watchId()).setCancelReason(message.reason()));
   }
 
   @Override
@@ -122,6 +107,10 @@ final class WatchResponseEncoder implements WatchMessage.Visitor<CompositeMessag
       field[i] = (byte) (i < field.length - 1 ? rest | 0x80 : rest);
     }
     return UnsafeByteOperations.unsafeWrap(field);
+  }
+
+  private static WatchResponse.Builder cancellation(long watchId) {
+    return WatchResponse.newBuilder().setWatchId(watchId).setCanceled(true);
   }
 
   private ByteString header(long revision) {

@@ -20,11 +20,11 @@ import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.Change;
 import io.tidemark.mvcc.model.RevisionBatch;
-import io.tidemark.server.request.AuthenticationResult;
 import io.tidemark.server.request.Authenticator;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.ResponseHeaders;
+import io.tidemark.server.request.TokenProvider;
 import io.tidemark.server.rpc.Budget;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CompositeMessage;
@@ -34,7 +34,6 @@ import io.tidemark.server.rpc.RequestLimiter;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.rpc.ResponseLimiter;
 import io.tidemark.server.rpc.StallDetector;
-import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.history.HistorySource;
@@ -85,28 +84,10 @@ final class WatchCallTest {
   }
 
   /** Fails the test if it has to authenticate a call, because authentication is disabled. */
-  private static final class UnusedAuthenticator implements Authenticator {
-    @Override
-    public AuthenticationResult authenticate(
-        Metadata headers, Attributes attributes, AuthState state) {
-      throw new AssertionError("authentication is off");
-    }
-
-    @Override
-    public Metadata extractCredentials(Metadata headers) {
-      return headers;
-    }
-
-    @Override
-    public boolean hasToken(Metadata headers) {
-      return false;
-    }
-
-    @Override
-    public boolean isAheadOfAppliedIndex(Metadata headers) {
-      return false;
-    }
-  }
+  private static final TokenProvider UNUSED_TOKENS =
+      (token, state) -> {
+        throw new AssertionError("authentication is off");
+      };
 
   private final StubHistorySource history = new StubHistorySource();
   private final WatchableStore store =
@@ -135,7 +116,7 @@ final class WatchCallTest {
     MethodRegistry methodRegistry = new MethodRegistry(MIB);
     Authorizer authorizer =
         new Authorizer(
-            new UnusedAuthenticator(),
+            new Authenticator(UNUSED_TOKENS, false),
             authStore,
             () -> {
               throw new AssertionError("unexpected read barrier");

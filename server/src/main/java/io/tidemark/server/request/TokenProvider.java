@@ -1,10 +1,9 @@
-package io.tidemark.server.service.auth;
+package io.tidemark.server.request;
 
-import io.tidemark.server.request.AuthenticationResult;
 import io.tidemark.statemachine.auth.AuthState;
 
 /** Validates tokens of one type. Implementations are thread-safe and never block. */
-interface TokenProvider {
+public interface TokenProvider {
   /** Returns the token's user, or the reason why the token is invalid. */
   AuthenticationResult authenticate(String token, AuthState state);
 
@@ -12,5 +11,7 @@ interface TokenProvider {
    * Returns whether the token may have been issued by a Raft entry that this member has not applied
    * yet.
    */
-  boolean isAheadOfAppliedIndex(String token);
+  default boolean isAheadOfAppliedIndex(String token) {
+    return false;
+  }
 }
