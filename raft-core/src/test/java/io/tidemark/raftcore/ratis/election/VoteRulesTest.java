@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.Status;
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.raftcore.fixtures.FakeRaftPeer;
 import io.tidemark.raftcore.testing.ToyCluster;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletionException;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Test;
@@ -185,7 +187,18 @@ final class VoteRulesTest {
 
     private boolean request(long term, long lastTerm, long lastIndex, boolean preVote) {
       try (FakeRaftPeer peer = new FakeRaftPeer(cluster, id, term, voter)) {
-        return peer.requestVote(lastTerm, lastIndex, preVote).join().getServerReply().getSuccess();
+        while (true) {
+          try {
+            return peer.requestVote(lastTerm, lastIndex, preVote)
+                .join()
+                .getServerReply()
+                .getSuccess();
+          } catch (CompletionException e) {
+            // The voter is still processing a message of the old term. A real candidate retries
+            // too.
+            assertEquals(Status.Code.ABORTED, Status.fromThrowable(e).getCode(), e::toString);
+          }
+        }
       }
     }
   }
