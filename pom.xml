@@ -68,9 +68,9 @@
     <test.jvm.args>-Xmx${test.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+UseTransparentHugePages -Djava.awt.headless=true</test.jvm.args>
     <test.heap>768m</test.heap>
     <tests.directory>${project.basedir}/src/test/java</tests.directory>
-    <!-- The first tier of TESTING.md. The profiles "it" and "long" select the other two. -->
+    <!-- The profiles "it" and "long" select the other tests; see TESTING.md. -->
     <surefire.includes>**/*Test.java,**/*Properties.java</surefire.includes>
-    <excludedGroups>long,simulation</excludedGroups>
+    <excludedGroups>long</excludedGroups>
     <skipITs>true</skipITs>
     <checks.skip>false</checks.skip>
     <shade.skip>false</shade.skip>
@@ -728,16 +728,24 @@
       </modules>
     </profile>
     <profile>
-      <!-- The second tier: the simulation tests and every *IT, without the tag "long". -->
+      <!-- Every *IT, without the tag "long". -->
       <id>it</id>
       <properties>
-        <excludedGroups>long</excludedGroups>
         <skipITs>false</skipITs>
-        <surefire.includes>**/*SimulationTest.java</surefire.includes>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <skipTests>true</skipTests>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
-      <!-- The third tier: only tests with the tag "long", one JVM at a time. -->
+      <!-- Only tests with the tag "long", one JVM at a time. -->
       <id>long</id>
       <properties>
         <groups>long</groups>
@@ -933,7 +941,6 @@
       <id>quick</id>
       <properties>
         <test>NoTestUnlessNamed</test>
-        <excludedGroups>long</excludedGroups>
         <checks.skip>true</checks.skip>
         <shade.skip>true</shade.skip>
         <spotless.check.skip>true</spotless.check.skip>

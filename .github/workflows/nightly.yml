@@ -9,7 +9,7 @@ permissions:
   contents: read
 
 jobs:
-  # Together, these jobs run what scripts/test --long runs, except for the stage robustness, which needs root.
+  # Together, these jobs run what scripts/test --long runs.
   long:
     name: ${{ matrix.stage }}
     runs-on: ubuntu-24.04
@@ -17,13 +17,17 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [integration, mutants, pit, conformance, kubernetes]
+        stage: [integration, mutants, pit, conformance, robustness, kubernetes]
     steps:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # RollingUpgradeIT builds the previous release.
       - uses: ./.github/actions/setup
-      - run: scripts/test --long ${{ matrix.stage }}
+      - if: matrix.stage != 'robustness'
+        run: scripts/test --long ${{ matrix.stage }}
+      # The faults of etcd's validators need root.
+      - if: matrix.stage == 'robustness'
+        run: sudo -E env "PATH=$PATH" scripts/test --long robustness
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
@@ -32,4 +36,5 @@ jobs:
             target/test-logs
             target/conformance
             target/kubernetes-tests
+            target/robustness
             **/target/*-reports

@@ -13,7 +13,7 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  # Together, these jobs run what scripts/test runs.
+  # Together, these jobs run what scripts/test --all runs.
   stage:
     name: ${{ matrix.stages }}
     runs-on: ubuntu-24.04
@@ -22,15 +22,15 @@ jobs:
       fail-fast: false
       matrix:
         stages:
-          - lint verify
-          - simulation kv security
+          - quick lint verify
+          - kv security
           - chaos
           - clients operations console
           - examples budgets conformance
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup
-      - run: scripts/test ${{ matrix.stages }}
+      - run: scripts/test --all ${{ matrix.stages }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

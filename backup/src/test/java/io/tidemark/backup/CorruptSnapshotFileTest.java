@@ -13,10 +13,12 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that a truncated or corrupt file is rejected with an error message instead of a crash. */
+@Tag("slow")
 class CorruptSnapshotFileTest {
   @TempDir Path directory;
   private byte[] validFile = {};

@@ -28,8 +28,10 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class CommandArgumentsTest {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 

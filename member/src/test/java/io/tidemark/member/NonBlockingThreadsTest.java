@@ -12,12 +12,14 @@ import java.util.regex.Pattern;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordedEvent;
 import jdk.jfr.consumer.RecordingFile;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Observes with JFR which threads use the data directory. JFR does not see RocksDB's files. */
 @Timeout(120)
+@Tag("slow")
 class NonBlockingThreadsTest {
   private static final Pattern NON_BLOCKING =
       Pattern.compile("tidemark-.*-(timer|complete|lease|peer-io|peer-out).*");

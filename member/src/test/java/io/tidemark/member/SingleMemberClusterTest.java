@@ -7,10 +7,12 @@ import io.tidemark.member.monitor.RaftStatus;
 import io.tidemark.member.testing.TestCluster;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests writes, reads and a restart in a single-member cluster. */
+@Tag("slow")
 class SingleMemberClusterTest {
   @TempDir Path directory;
 

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +33,7 @@ import org.rocksdb.RocksDB;
  * a message that names both versions.
  */
 @Timeout(120)
+@Tag("slow")
 final class VersionCompatibilityTest {
   private static final byte[] FORMAT = "format".getBytes(StandardCharsets.US_ASCII);
 

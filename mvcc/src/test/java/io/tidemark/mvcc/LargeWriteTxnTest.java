@@ -21,10 +21,12 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests reads in a transaction that replaces more values than it can cache. */
+@Tag("slow")
 class LargeWriteTxnTest {
   private static final int KEYS = 40;
   private static final int VALUE_BYTES = 1 << 20;

@@ -43,6 +43,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
@@ -54,6 +55,7 @@ import org.slf4j.LoggerFactory;
  * cover TLS.
  */
 @Timeout(180)
+@Tag("slow")
 final class DiscoveryTest {
   private static final String WAITING = "waiting for peers from discovery service";
   private static final String A = "http://127.0.0.1:1";

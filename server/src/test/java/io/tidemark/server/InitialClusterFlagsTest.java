@@ -27,6 +27,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,6 +38,7 @@ import org.slf4j.LoggerFactory;
  * retried.
  */
 @Timeout(180)
+@Tag("slow")
 final class InitialClusterFlagsTest {
   private static final String PEER_URLS_IGNORED = "--initial-advertise-peer-urls differs";
   private static final String CLUSTER_IGNORED = "--initial-cluster, --initial-cluster-state or";

@@ -12,12 +12,14 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Limits the copies of a large value on the heap, from the socket to the stores of two members. */
 @Timeout(120)
+@Tag("slow")
 final class LargePutAllocationTest {
   private static final int VALUE_BYTES = 1_000_000;
   private static final int WRITES = 10;

@@ -10,12 +10,14 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a member accepts peer connections on every URL in {@code --listen-peer-urls}. */
 @Timeout(60)
+@Tag("slow")
 final class ListenPeerUrlsTest {
   @Test
   void listensOnEveryPeerUrl(@TempDir Path data) throws Exception {

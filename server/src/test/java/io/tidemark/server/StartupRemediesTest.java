@@ -23,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +33,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Provokes an error at startup, follows its remedy, and checks the data of the member. */
 @Timeout(120)
+@Tag("slow")
+@Tag("openssl")
 final class StartupRemediesTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
 

@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests a cluster whose peer URLs are Unix domain sockets. */
 @Timeout(120)
+@Tag("slow")
 final class UnixSocketPeersTest {
   private static final List<String> NAMES = List.of("a", "b", "c");
   private static final ByteString KEY = ByteString.copyFromUtf8("k");

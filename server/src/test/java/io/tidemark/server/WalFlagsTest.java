@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests {@code --wal-dir} and {@code --unsafe-no-fsync}. */
 @Timeout(120)
+@Tag("slow")
 final class WalFlagsTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
   private static final int PUTS = 20;

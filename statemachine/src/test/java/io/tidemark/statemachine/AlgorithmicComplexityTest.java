@@ -25,6 +25,7 @@ import java.util.Random;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.Test;
  * chooses. Cost is measured as the CPU time of the applying thread, so other load on the machine
  * has no effect.
  */
+@Tag("slow")
 final class AlgorithmicComplexityTest {
   /** The target ratio is 2, with a margin for JIT compilation. Quadratic work exceeds 10. */
   private static final int MAX_RATIO = 4;

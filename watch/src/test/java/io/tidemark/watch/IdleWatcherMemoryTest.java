@@ -11,9 +11,11 @@ import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the heap use of an idle watcher, including its 20-byte keys and excluding its stream. */
+@Tag("slow")
 final class IdleWatcherMemoryTest {
   private static final int STREAMS = 20;
   private static final int WATCHERS = 100_000;

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests what is listed, read and retained of an archive with many pages of objects. */
+@Tag("slow")
 final class LongArchiveTest {
   private static final String TIMELINE = "20200101T000000.000Z-abc";
   private static final int SEGMENTS_PER_SNAPSHOT = 1800;

@@ -17,6 +17,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -116,6 +117,7 @@ class KeyFileTest {
   }
 
   @Test
+  @Tag("openssl")
   void theRemediesForEncryptedKeysAndUnnamedCertificatesWork() throws Exception {
     Path key = directory.resolve("key");
     Path certificate = directory.resolve("certificate");

@@ -51,6 +51,7 @@ class DiskSpaceIT {
   }
 
   @Test
+  @Tag("operations")
   void alarmLastsUntilSpaceIsFreed() throws IOException {
     ProcessCluster cluster = clusters.start(ClusterSpec.of(1).smallDisks(Set.of(0)));
     assertAlarmLastsUntilSpaceIsFreed(cluster, cluster.member(0).spec().dataDir());

@@ -48,6 +48,7 @@ final class ReadReplicaIT {
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
   @Test
+  @Tag("operations")
   void servesClientsButNeverVotes() throws Exception {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd has no read replicas");
     ProcessCluster cluster =

@@ -38,6 +38,7 @@ import org.springframework.util.FileSystemUtils;
 
 /** All imported prefixes are at one revision, at the start and after each refresh. */
 @Timeout(120)
+@Tag("slow")
 class SeveralImportsTest {
   private static final String IMPORTS = "--spring.config.import=etcd:/a/,etcd:/idle/,etcd:/b/";
   private static final Set<String> BOTH = Set.of("pool.name", "pool.max-size");

@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the orders in which a test can start, stop and close a cluster, and what it starts from.
  */
 @Timeout(120)
+@Tag("slow")
 class ClusterLifecycleTest {
   @TempDir Path directory;
 

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Verifies that closed clusters leak no threads, ports, file descriptors or memory. */
+@Tag("slow")
 class ClusterResourceLeakTest {
   private static final String PUT = "{\"key\":\"YQ==\",\"value\":\"MQ==\"}";
 

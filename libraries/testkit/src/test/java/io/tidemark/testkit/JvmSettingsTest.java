@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A cluster works whatever the JVM's address preference, locale, proxies and temporary directory.
  */
 @Timeout(120)
+@Tag("slow")
 class JvmSettingsTest {
   private static final List<String> OPTIONS =
       List.of(

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -18,6 +19,7 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
 /** Runs test classes in a JUnit session of their own. */
 @Timeout(120)
+@Tag("slow")
 class SuiteClusterTest {
   private static final List<TidemarkCluster> SEEN = new CopyOnWriteArrayList<>();
 

@@ -10,11 +10,13 @@ import io.etcd.jetcd.options.WatchOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A compaction is acknowledged only after the members that keep up have applied it. */
 @Timeout(120)
+@Tag("slow")
 class WatchAfterCompactionTest {
   @Test
   void aDistantFollowerRejectsTheWatchAndAFrozenOneIsNotAwaited() throws Exception {

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that a member can join even if a peer has not applied its addition, or has not started yet.
  */
 @Timeout(120)
+@Tag("slow")
 final class JoinWithStalePeerTest {
   @TempDir Path directory;
 

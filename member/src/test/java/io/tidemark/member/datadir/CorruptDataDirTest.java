@@ -18,6 +18,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that a member with corrupt or missing files fails to start, reports the remedy and modifies
  * nothing, so that it starts again once the files are restored.
  */
+@Tag("slow")
 class CorruptDataDirTest {
   private static final int WRITES_MIN = 40;
   private static final int WRITES_MAX = 2_000;

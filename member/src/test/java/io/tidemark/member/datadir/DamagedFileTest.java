@@ -55,6 +55,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Deletes, empties and halves each file of a killed member in turn. The member must then either
  * have every acknowledged write, or fail to start and report the remedy.
  */
+@Tag("slow")
 final class DamagedFileTest {
   private static final ByteString VALUE = ByteString.copyFromUtf8("v".repeat(1000));
   private static final int WRITES_PER_RUN = 10;

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * acknowledged.
  */
 @Timeout(120)
+@Tag("slow")
 public class TornWriteTest {
   private static final int PAGE = 4096;
   private static final String VALUE = "v".repeat(20_000);

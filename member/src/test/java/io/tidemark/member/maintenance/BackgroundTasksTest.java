@@ -10,12 +10,14 @@ import io.tidemark.statemachine.cluster.ActiveAlarms;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests auto-compaction and the corruption check in a three-member cluster. */
 @Timeout(120)
+@Tag("slow")
 class BackgroundTasksTest {
   @TempDir Path directory;
 

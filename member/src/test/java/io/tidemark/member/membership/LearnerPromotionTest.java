@@ -13,12 +13,14 @@ import io.tidemark.statemachine.cluster.MemberChange;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the leader's handling of members that joined as learners during its term. */
 @Timeout(120)
+@Tag("slow")
 final class LearnerPromotionTest {
   private static final long B = 0xB0;
   private static final long C = 0xC0;

@@ -12,6 +12,7 @@ import io.tidemark.statemachine.cluster.MemberChange;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * initial members have been removed.
  */
 @Timeout(120)
+@Tag("slow")
 final class PeerAddressRecoveryTest {
   private static final Duration READY = Duration.ofSeconds(30);
 

@@ -64,6 +64,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the limits on the resources that non-member clients can consume on a member's peer port.
  */
 @Timeout(60)
+@Tag("slow")
 final class PeerPortLimitsTest {
   private static final int MAX_CONNECTIONS = 128;
   private static final long CALL_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that many concurrent maximum-size commands neither cause a leader change nor exhaust a
  * resource.
  */
+@Tag("slow")
 class LargeProposalsTest {
   private static final int MAX_REQUEST_BYTES = 5 << 19;
 

@@ -14,11 +14,13 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how the queue shares apply time, with simulated times. */
+@Tag("slow")
 class ProposalQueueTest {
   private static final long CHEAP_NANOS = 8_000;
   private static final long COSTLY_NANOS = 100_000_000;

@@ -47,6 +47,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests checkpoints, log purging, snapshot transfers and restarts on real members. */
+@Tag("slow")
 public class ClusterSnapshotTest {
   public static final RaftLimits SMALL_LIMITS =
       new RaftLimits(16 << 10, 4 << 10, 1, 64 << 10, 0, 0, 1 << 20, 8, 8 << 20);

@@ -16,6 +16,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests crash recovery during a snapshot install. The data directory is put into each intermediate
  * state, and a real member must start from it and catch up.
  */
+@Tag("slow")
 class InterruptedSnapshotInstallTest {
   /** The steps of an install, in order. Each state includes the earlier steps. */
   private enum Step {

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests which real members {@code --force-new-cluster} stops, and that they stay stopped. */
 @Timeout(120)
+@Tag("slow")
 final class FenceTest {
   private static final Duration READY = Duration.ofSeconds(30);
 

@@ -36,6 +36,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that real members of two clusters with the same flags never exchange entries. */
 @Timeout(120)
+@Tag("slow")
 final class TimelineTest {
   private static final Duration READY = Duration.ofSeconds(30);
 

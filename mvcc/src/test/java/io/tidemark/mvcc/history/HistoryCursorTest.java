@@ -18,12 +18,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a replay skips the rows outside its filter's span. */
+@Tag("slow")
 class HistoryCursorTest {
   /**
    * Adjacent keys, bytes above 0x7f, and keys that differ only after the row prefix that the cursor

@@ -9,6 +9,7 @@ import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,6 +22,7 @@ import org.rocksdb.TableProperties;
 import org.rocksdb.WriteOptions;
 
 /** Tests that RocksDB's memory follows the store's limits with large values and with long keys. */
+@Tag("slow")
 final class NativeMemoryTest {
   private static final int CACHE_BYTES = 4 << 20;
 

@@ -12,12 +12,14 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.ratis.metrics.MetricRegistries;
 import org.apache.ratis.metrics.MetricRegistryInfo;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the nodes in one JVM do not share Ratis's metrics or leave them behind. */
 @Timeout(120)
+@Tag("slow")
 final class TidemarkMetricRegistriesTest {
   private static final Duration NO_ELECTION = Duration.ofSeconds(50);
 

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the contract of the replicated log with a toy state machine, on real sockets and disks. */
 @Timeout(120)
 @SuppressWarnings("NullAway.Init")
+@Tag("slow")
 final class ReplicatedLogTest {
   /** Long enough that a slow machine does not cause an election. */
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);

@@ -8,12 +8,14 @@ import io.tidemark.raftcore.testing.ToyCluster;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a follower needs no connection of its own to the leader. */
 @Timeout(120)
+@Tag("slow")
 final class ReverseStreamTest {
   @TempDir Path directory;
 

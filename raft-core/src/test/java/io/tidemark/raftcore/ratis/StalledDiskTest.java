@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /** Tests that nothing which handles a stalled disk waits for that disk. */
 @Timeout(120)
+@Tag("slow")
 final class StalledDiskTest {
   @TempDir Path directory;
 

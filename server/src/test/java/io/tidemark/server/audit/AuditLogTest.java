@@ -61,12 +61,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the audit log of a running member. */
 @Timeout(60)
+@Tag("slow")
 final class AuditLogTest {
   private static final String SECRET = "s3cr3t";
 

@@ -40,11 +40,13 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the backend quota, alarms and other Maintenance RPCs over gRPC. */
+@Tag("slow")
 final class BackendQuotaTest {
   private static final String NO_SPACE = "etcdserver: mvcc: database space exceeded";
 

@@ -43,10 +43,12 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the memory quotas of a heap of 3 MiB, in front of a real member. */
+@Tag("slow")
 final class MemoryQuotaTest {
   private MemoryBudget.Heap heap = new MemoryBudget.Heap(3 << 20, new ThreadCounts(2));
   private SingleMemberCluster server;

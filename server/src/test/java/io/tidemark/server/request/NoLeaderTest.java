@@ -42,12 +42,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests which requests a member serves and which it rejects after losing quorum. */
 @Timeout(60)
+@Tag("slow")
 final class NoLeaderTest {
   private static Member member;
   private static ManagedChannel channel;

@@ -39,6 +39,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(60)
 @ParameterizedClass
 @EnumSource
+@Tag("slow")
 final class GrpcTransportTest {
   private final Wire wire;
   private TestTransportServer server;

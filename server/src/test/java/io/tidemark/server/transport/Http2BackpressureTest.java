@@ -50,6 +50,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,6 +58,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that a client's backlog stays in the client, with a pool that is far smaller. */
 @Timeout(60)
+@Tag("slow")
 final class Http2BackpressureTest {
   private static final int POOL_BYTES = 8 << 20;
 

@@ -40,6 +40,7 @@ import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -50,6 +51,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * its connection.
  */
 @Timeout(60)
+@Tag("slow")
 final class RequestRoutingTest {
   private static final String RANGE = "/etcdserverpb.KV/Range";
   private static final String GRPC = "application/grpc";

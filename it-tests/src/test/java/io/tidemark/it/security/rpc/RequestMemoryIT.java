@@ -108,6 +108,7 @@ final class RequestMemoryIT {
 
   @Test
   @Timeout(600)
+  @Tag("security")
   void memberSurvivesTheKnownAttacks() throws Exception {
     String administrator = login("unpermitted");
     cluster.kill(1);

@@ -47,6 +47,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the cache while members fail. */
+@Tag("slow")
 class ListWatchCacheFaultTest {
   private static final ByteSequence PREFIX = bytes("/p/");
   private static final int WRITERS = 3;

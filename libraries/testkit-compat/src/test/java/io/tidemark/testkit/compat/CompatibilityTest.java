@@ -21,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -38,6 +39,7 @@ import org.testcontainers.utility.MountableFile;
 /** Uses the classes as tests for jetcd-test and Testcontainers do. */
 @Testcontainers
 @Timeout(120)
+@Tag("slow")
 class CompatibilityTest {
   private static final ByteSequence KEY = ByteSequence.from("k", UTF_8);
 

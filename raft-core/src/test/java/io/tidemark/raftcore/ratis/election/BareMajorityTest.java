@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Scenarios in which an election needs every member that is left. */
 @Timeout(120)
+@Tag("slow")
 final class BareMajorityTest {
   @TempDir Path directory;
 

@@ -23,6 +23,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests changes to a configuration of three voters, of which member 0 leads term 2. */
 @Timeout(120)
 @SuppressWarnings("NullAway.Init")
+@Tag("slow")
 final class ConfigurationChangeTest {
   private ToyCluster cluster;
   private ToyNetwork network;

@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests leadership transfers among three voters, of which member 0 leads term 2. */
 @Timeout(120)
 @SuppressWarnings("NullAway.Init")
+@Tag("slow")
 final class LeadershipTransferTest {
   private ToyCluster cluster;
   private ToyNetwork network;

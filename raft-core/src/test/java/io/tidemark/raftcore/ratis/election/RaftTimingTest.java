@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests that the election timeout and the heartbeat interval have the same meaning as in etcd. */
 @Timeout(120)
 @SuppressWarnings("NullAway.Init")
+@Tag("slow")
 final class RaftTimingTest {
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
 

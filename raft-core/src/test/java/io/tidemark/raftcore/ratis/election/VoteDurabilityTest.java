@@ -15,6 +15,7 @@ import jdk.jfr.Event;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordedEvent;
 import jdk.jfr.consumer.RecordingFile;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * observes the order of the fsyncs with JFR.
  */
 @Timeout(120)
+@Tag("slow")
 final class VoteDurabilityTest {
   private static final String FSYNC_EVENT = "jdk.FileForce";
   private static final String FILE = "raft-meta.tmp";

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionException;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.util.CodeInjectionForTesting;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests how one real member responds to candidates. */
 @Timeout(120)
+@Tag("slow")
 final class VoteRulesTest {
   private static final Duration SHORT_TIMEOUT = Duration.ofMillis(400);
   private static final long LONG_LOG = 1L << 40;

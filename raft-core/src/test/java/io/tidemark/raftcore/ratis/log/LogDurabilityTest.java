@@ -12,6 +12,7 @@ import java.util.List;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordedEvent;
 import jdk.jfr.consumer.RecordingFile;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Observes with JFR the fsyncs of the log and the snapshots that Ratis itself omits. */
 @Timeout(120)
+@Tag("slow")
 final class LogDurabilityTest {
   private static final Duration NO_ELECTION = Duration.ofSeconds(50);
 

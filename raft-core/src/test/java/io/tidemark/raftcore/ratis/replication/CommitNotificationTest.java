@@ -6,10 +6,12 @@ import io.tidemark.raftcore.testing.ToyCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that followers receive the commit index quickly and with few extra messages. */
+@Tag("slow")
 class CommitNotificationTest {
   private static final int PROPOSALS = 60;
 

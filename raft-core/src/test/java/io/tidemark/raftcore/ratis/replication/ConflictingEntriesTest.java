@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.util.CodeInjectionForTesting;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * never count toward an acknowledgement or a commit.
  */
 @Timeout(120)
+@Tag("slow")
 final class ConflictingEntriesTest {
   private static final String LOG_WORKER = "SegmentedRaftLogWorker.runWorker";
   private static final Duration NO_ELECTION = Duration.ofSeconds(50);

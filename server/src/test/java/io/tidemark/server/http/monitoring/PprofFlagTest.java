@@ -8,6 +8,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * {@code --log-level=debug}.
  */
 @Timeout(60)
+@Tag("slow")
 class PprofFlagTest {
   @ParameterizedTest
   @CsvSource({"--enable-pprof, 200", "--log-level=debug, 200", "--enable-pprof=false, 404"})

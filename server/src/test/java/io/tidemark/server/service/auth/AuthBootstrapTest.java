@@ -15,12 +15,14 @@ import io.tidemark.server.testing.SingleMemberCluster;
 import io.tidemark.server.testing.TestPortAllocator;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code --root-password}, and that automatic membership changes work with it. */
 @Timeout(60)
+@Tag("slow")
 final class AuthBootstrapTest {
   private static final PutRequest PUT =
       PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();

@@ -42,6 +42,7 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests JWT and client certificate authentication through a member's client port. */
+@Tag("slow")
 final class JwtAndCertificateAuthTest {
   @TempDir Path data;
 

@@ -28,11 +28,13 @@ import java.time.ZoneOffset;
 import java.util.Base64;
 import java.util.Date;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("slow")
 final class JwtTokenProviderTest {
   private static final AuthenticationResult INVALID =
       AuthenticationResult.rejected(EtcdError.INVALID_AUTH_TOKEN);

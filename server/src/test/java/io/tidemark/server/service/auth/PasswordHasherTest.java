@@ -13,8 +13,10 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 final class PasswordHasherTest {
   private final PasswordHasher passwordHasher = new PasswordHasher("test", 4);
 
