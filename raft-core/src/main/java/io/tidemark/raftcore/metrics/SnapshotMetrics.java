@@ -29,15 +29,6 @@ public final class SnapshotMetrics {
     gauge("etcd_server_snapshot_apply_in_progress_total", installing::get);
   }
 
-  /** Registers the Raft log gauges, which query {@code logStats} on every scrape. */
-  public void registerLogGauges(LogStats logStats) {
-    gauge("tidemark_raft_log_bytes", logStats::bytes);
-    gauge("etcd_disk_wal_write_bytes_total", logStats::writtenBytes);
-    gauge("tidemark_raft_log_start_index", logStats::startIndex);
-    gauge("tidemark_raft_replayed_entries", logStats::replayedEntries);
-    gauge("tidemark_snapshot_index", logStats::snapshotIndex);
-  }
-
   /** Registers the gauge for the store's off-heap memory. */
   public void registerStoreGauges(LongSupplier memoryBytes) {
     gauge("tidemark_store_memory_bytes", memoryBytes);
@@ -64,26 +55,9 @@ public final class SnapshotMetrics {
     installs.inc();
   }
 
-  private void gauge(String name, LongSupplier value) {
+  /** Registers a gauge, which queries its value on every scrape. */
+  public void gauge(String name, LongSupplier value) {
     Gauge<Long> gauge = value::getAsLong;
     registry.gauge(name, () -> gauge);
-  }
-
-  /** Statistics of a member's Raft log. Thread-safe. */
-  public interface LogStats {
-    /** Returns the size of the log files on disk, in bytes. */
-    long bytes();
-
-    /** Returns the bytes appended since startup, excluding preallocation. */
-    long writtenBytes();
-
-    /** Returns the first index in the log. */
-    long startIndex();
-
-    /** Returns the number of entries replayed at startup. */
-    long replayedEntries();
-
-    /** Returns the index of the latest snapshot, or -1 if there is none. */
-    long snapshotIndex();
   }
 }

@@ -5,15 +5,14 @@ import io.tidemark.common.io.DurableFiles;
 import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.ratis.log.TornWriteRepair;
-import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
 import org.apache.ratis.server.raftlog.segmented.LogSegment;
@@ -112,9 +111,7 @@ public final class OfflineLog implements AutoCloseable {
     for (LogSegmentPath segment : segments) {
       Files.delete(segment.getPath());
     }
-    String peerId = RatisNode.peerId(memberId);
-    RaftPeer peer =
-        RaftPeer.newBuilder().setId(peerId).setAddress(PeerAddressBook.target(peerId)).build();
+    RaftPeer peer = RatisGroup.peer(memberId, RaftPeerRole.FOLLOWER);
     // Ratis only logs a failure of this write, so the result is read back below.
     storage.writeRaftConfiguration(
         LogEntryProto.newBuilder()
@@ -126,7 +123,7 @@ public final class OfflineLog implements AutoCloseable {
     RaftConfiguration written = storage.readRaftConfiguration();
     if (written == null
         || written.getLogEntryIndex() != position.index()
-        || written.getPeer(RaftPeerId.valueOf(peerId)) == null) {
+        || written.getPeer(peer.getId()) == null) {
       throw new IOException("failed to write the Raft configuration in " + storage);
     }
     // Upcast, because RaftStorageImpl.getStorageDir() returns a non-public type.

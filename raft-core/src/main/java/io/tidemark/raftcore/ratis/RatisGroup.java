@@ -3,10 +3,10 @@ package io.tidemark.raftcore.ratis;
 import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.ReplicationGroup;
 import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
+import io.tidemark.raftcore.ratis.replication.InlineLogAppender;
 import io.tidemark.raftcore.ratis.replication.LogAppenderRegistry;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -104,18 +104,18 @@ final class RatisGroup implements ReplicationGroup {
             });
   }
 
-  private static List<RaftPeer> peers(Set<Long> ids, RaftPeerRole role) {
-    List<RaftPeer> peers = new ArrayList<>();
-    for (long id : ids) {
-      String peerId = RatisNode.peerId(id);
-      peers.add(
-          RaftPeer.newBuilder()
-              .setId(peerId)
-              .setAddress(PeerAddressBook.target(peerId))
-              .setStartupRole(role)
-              .build());
-    }
-    return peers;
+  static List<RaftPeer> peers(Collection<Long> ids, RaftPeerRole role) {
+    return ids.stream().map(id -> peer(id, role)).toList();
+  }
+
+  /** Returns a member as the Raft configuration names it. */
+  static RaftPeer peer(long id, RaftPeerRole role) {
+    String peerId = RatisNode.peerId(id);
+    return RaftPeer.newBuilder()
+        .setId(peerId)
+        .setAddress(PeerAddressBook.target(peerId))
+        .setStartupRole(role)
+        .build();
   }
 
   @Override
@@ -124,10 +124,8 @@ final class RatisGroup implements ReplicationGroup {
         candidates.stream()
             .filter(this::isRecentlyActive)
             .map(id -> appenders.get(RatisNode.peerId(id)))
-            .max(
-                Comparator.comparingLong(
-                    tracked -> tracked.appender().getFollower().getMatchIndex()))
-            .map(LogAppenderRegistry.TrackedAppender::id);
+            .max(Comparator.comparingLong(InlineLogAppender::matchIndex))
+            .map(InlineLogAppender::id);
     if (transferee.isEmpty()) {
       return CompletableFuture.completedFuture(false);
     }
@@ -138,16 +136,16 @@ final class RatisGroup implements ReplicationGroup {
 
   @Override
   public boolean isRecentlyActive(long id) {
-    LogAppenderRegistry.TrackedAppender tracked = appenderOf(id);
-    return tracked != null && tracked.respondedWithin(electionTimeout, System.nanoTime());
+    InlineLogAppender appender = appenderOf(id);
+    return appender != null && appender.respondedWithin(electionTimeout);
   }
 
   @Override
   public boolean isConnected(long id) {
     // Do not use appenderOf, which ignores members outside the configuration: a new member is
     // already connected while it catches up.
-    LogAppenderRegistry.TrackedAppender tracked = appenders.get(RatisNode.peerId(id));
-    return tracked != null && tracked.isConnected();
+    InlineLogAppender appender = appenders.get(RatisNode.peerId(id));
+    return appender != null && appender.isConnected();
   }
 
   /** Applies the rule of etcd's {@code isLearnerReady}. */
@@ -163,15 +161,15 @@ final class RatisGroup implements ReplicationGroup {
 
   @Override
   public boolean hasReplicated(long id, long index) {
-    LogAppenderRegistry.TrackedAppender tracked = appenderOf(id);
-    return tracked != null && tracked.appender().getFollower().getMatchIndex() >= index;
+    InlineLogAppender appender = appenderOf(id);
+    return appender != null && appender.matchIndex() >= index;
   }
 
   /**
    * Returns a member's appender, or null if the member is not in the configuration. The registry
    * may still hold the appender of a removed member.
    */
-  private LogAppenderRegistry.@Nullable TrackedAppender appenderOf(long id) {
+  private @Nullable InlineLogAppender appenderOf(long id) {
     return confState().contains(id) ? appenders.get(RatisNode.peerId(id)) : null;
   }
 }

@@ -3,7 +3,6 @@ package io.tidemark.raftcore.ratis;
 import com.google.common.base.Suppliers;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
-import io.grpc.Server;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.tidemark.common.concurrent.DaemonThreads;
@@ -14,6 +13,7 @@ import io.tidemark.raftcore.RaftEventListener;
 import io.tidemark.raftcore.ReplicatedStateMachine;
 import io.tidemark.raftcore.ReplicationGroup;
 import io.tidemark.raftcore.WrongClusterException;
+import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftNodeConfig;
 import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
@@ -52,7 +52,6 @@ import io.tidemark.raftcore.ratis.workaround.SegmentFileChannel;
 import io.tidemark.raftcore.ratis.workaround.TruncationFlushIndexGuard;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.raftcore.readindex.ReadIndexCoordinator;
-import io.tidemark.raftcore.snapshot.SnapshotPins;
 import io.tidemark.raftcore.snapshot.SnapshotReceiver;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import io.tidemark.raftcore.snapshot.Snapshotter;
@@ -60,7 +59,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -70,16 +68,18 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.ratis.conf.Parameters;
-import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.server.DivisionInfo;
@@ -182,7 +182,7 @@ public final class RatisNode {
     this.division = division(RaftGroupId.valueOf(group));
 
     this.log = new DivisionLog(division, snapshots, groupDirectory);
-    snapshotMetrics.registerLogGauges(log);
+    log.registerGauges(snapshotMetrics);
     this.durableIndexFile = new DurableIndexFile(logDirectory());
     this.leadership = new DivisionLeadership(division, appenders);
     this.requests = new LocalRequestFactory(RaftPeerId.valueOf(id), RaftGroupId.valueOf(group));
@@ -322,18 +322,15 @@ public final class RatisNode {
 
   private RaftServer buildServer() throws IOException {
     Parameters parameters = new Parameters();
-    parameters.put(TidemarkRpcFactory.APPENDERS_KEY, appenders, LogAppenderRegistry.class);
-    parameters.put(TidemarkRpcFactory.SNAPSHOT_PINS_KEY, snapshots.pins(), SnapshotPins.class);
     parameters.put(
-        TidemarkRpcFactory.HEARTBEAT_INTERVAL_KEY, config.heartbeatInterval(), Duration.class);
-    parameters.put(
-        TidemarkRpcFactory.CHANNELS_KEY, this::openChannel, RaftTransport.ChannelFactory.class);
-    parameters.put(TidemarkRpcFactory.SERVER_KEY, peerServer.grpcServer(), Server.class);
-    GrpcConfigKeys.Server.setServicesCustomizer(parameters, peerServer);
+        TidemarkRpcFactory.KEY,
+        new TidemarkRpcFactory(
+            peerServer, this::openChannel, appenders, snapshots.pins(), config.heartbeatInterval()),
+        TidemarkRpcFactory.class);
     try {
       return RaftServer.newBuilder()
           .setServerId(RaftPeerId.valueOf(id))
-          .setGroup(RaftGroup.valueOf(RaftGroupId.valueOf(group), InitialRaftGroup.peers(config)))
+          .setGroup(RaftGroup.valueOf(RaftGroupId.valueOf(group), initialPeers()))
           .setStateMachine(stateMachine)
           .setProperties(RatisProperties.of(config, storageDirectory(config.directory())))
           .setParameters(parameters)
@@ -344,6 +341,17 @@ public final class RatisNode {
       peerServer.close();
       throw e;
     }
+  }
+
+  /**
+   * Returns the configuration that this member has until it reads one from its log. It is empty for
+   * a joining member, which therefore does not campaign.
+   */
+  private List<RaftPeer> initialPeers() {
+    List<Long> ids = config.initialMembers().stream().map(PeerInfo::id).toList();
+    return ids.contains(config.memberId())
+        ? RatisGroup.peers(ids, RaftPeerRole.FOLLOWER)
+        : List.of();
   }
 
   private RaftServer.Division division(RaftGroupId groupId) throws IOException {
@@ -534,29 +542,29 @@ public final class RatisNode {
    */
   public CompletableFuture<SubmitResult> submit(ByteString entry) {
     long callId = requests.nextCallId();
-    AppendAttempt attempt = stateMachine.registerAttempt(callId);
+    AtomicBoolean appended = stateMachine.registerAttempt(callId);
     RaftClientRequest request = requests.newWriteRequest(callId, entry);
     try {
       // Call the group's server (Ratis's "division") directly: RaftServer's method would switch to
       // a thread pool and block there.
       return ((RaftClientAsynchronousProtocol) division)
           .submitClientRequestAsync(request)
-          .handle((reply, failure) -> toSubmitResult(callId, attempt, reply, failure));
+          .handle((reply, failure) -> toSubmitResult(callId, appended, reply, failure));
     } catch (IOException | RuntimeException e) {
-      return CompletableFuture.completedFuture(toSubmitResult(callId, attempt, null, e));
+      return CompletableFuture.completedFuture(toSubmitResult(callId, appended, null, e));
     }
   }
 
   private SubmitResult toSubmitResult(
       long callId,
-      AppendAttempt attempt,
+      AtomicBoolean appended,
       @Nullable RaftClientReply reply,
       @Nullable Throwable failure) {
     stateMachine.unregisterAttempt(callId);
     if (reply != null && failure == null && reply.isSuccess()) {
       return SubmitResult.APPLIED;
     }
-    return attempt.isAppended() ? SubmitResult.UNKNOWN : SubmitResult.REJECTED;
+    return appended.get() ? SubmitResult.UNKNOWN : SubmitResult.REJECTED;
   }
 
   /**

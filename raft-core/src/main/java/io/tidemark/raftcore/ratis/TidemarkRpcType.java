@@ -19,6 +19,6 @@ public final class TidemarkRpcType implements RpcType {
 
   @Override
   public RpcFactory newFactory(Parameters parameters) {
-    return new TidemarkRpcFactory(parameters);
+    return parameters.getNonNull(TidemarkRpcFactory.KEY, TidemarkRpcFactory.class);
   }
 }

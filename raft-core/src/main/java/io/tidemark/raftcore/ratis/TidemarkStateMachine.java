@@ -7,6 +7,7 @@ import io.tidemark.raftcore.CheckpointSource;
 import io.tidemark.raftcore.RaftEventListener;
 import io.tidemark.raftcore.ReplicatedStateMachine;
 import io.tidemark.raftcore.ratis.log.LogRecovery;
+import io.tidemark.raftcore.snapshot.SnapshotFiles;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import io.tidemark.raftcore.snapshot.Snapshotter;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongConsumer;
@@ -70,7 +72,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
   private final Path stagingDir;
   private final Snapshotter snapshotter;
   private final long retainedLogBytes;
-  private final Map<Long, AppendAttempt> appendAttempts = new ConcurrentHashMap<>();
+  private final Map<Long, AtomicBoolean> appendAttempts = new ConcurrentHashMap<>();
   private final AtomicInteger pauseCount = new AtomicInteger();
   private volatile boolean stopping = true;
 
@@ -124,11 +126,14 @@ final class TidemarkStateMachine extends BaseStateMachine {
     return Objects.requireNonNull(application).events();
   }
 
-  /** Starts tracking whether the entry that will be submitted under this call ID gets appended. */
-  AppendAttempt registerAttempt(long callId) {
-    AppendAttempt attempt = new AppendAttempt();
-    appendAttempts.put(callId, attempt);
-    return attempt;
+  /**
+   * Returns a flag that is set just before the entry that will be submitted under this call ID is
+   * appended. A failure before that is a definite rejection; afterwards, the outcome is unknown.
+   */
+  AtomicBoolean registerAttempt(long callId) {
+    AtomicBoolean appended = new AtomicBoolean();
+    appendAttempts.put(callId, appended);
+    return appended;
   }
 
   void unregisterAttempt(long callId) {
@@ -186,7 +191,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Attaches the request's {@link AppendAttempt}, if any, to the transaction. Called on the
+   * Attaches the flag of {@link #registerAttempt}, if any, to the transaction. Called on the
    * submitting thread.
    */
   @Override
@@ -219,8 +224,8 @@ final class TidemarkStateMachine extends BaseStateMachine {
    */
   @Override
   public TransactionContext preAppendTransaction(TransactionContext transaction) {
-    if (transaction.getStateMachineContext() instanceof AppendAttempt attempt) {
-      attempt.markAppended();
+    if (transaction.getStateMachineContext() instanceof AtomicBoolean appended) {
+      appended.set(true);
       Failpoint.BEFORE_LEADER_APPEND.hit();
     }
     return transaction;
@@ -326,8 +331,8 @@ final class TidemarkStateMachine extends BaseStateMachine {
   public void reinitialize() throws IOException {
     try {
       Failpoint.BEFORE_OPEN_SNAPSHOT.hit();
-      SnapshotStorage.InstalledSnapshot snapshot = storage.loadInstalled();
-      stateMachine().restore(snapshot.directory(), snapshot.index());
+      SnapshotFiles.SnapshotDir snapshot = storage.loadInstalled();
+      stateMachine().restore(snapshot.directory(), snapshot.position().index());
       AppliedPosition position = store.applied();
       setLastAppliedTermIndex(TermIndex.valueOf(position.term(), position.index()));
 

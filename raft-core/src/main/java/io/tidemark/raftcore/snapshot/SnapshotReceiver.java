@@ -200,8 +200,7 @@ public final class SnapshotReceiver {
   private static void fsync(List<Path> files) {
     for (Path file : files) {
       // The file is missing if the chunk was rejected, or if the snapshot was fsynced and moved
-      // into
-      // place.
+      // into place.
       if (Files.exists(file)) {
         try {
           DurableFiles.fsyncFile(file);

@@ -120,14 +120,11 @@ public final class SnapshotStorage implements StateMachineStorage {
     }
   }
 
-  /** The directory of an installed snapshot, and the index in its name. */
-  public record InstalledSnapshot(Path directory, long index) {}
-
   /** Makes the snapshot that Ratis has just installed the latest one, and returns it. */
-  public synchronized InstalledSnapshot loadInstalled() throws IOException {
+  public synchronized SnapshotFiles.SnapshotDir loadInstalled() throws IOException {
     SnapshotFiles.SnapshotDir newest = SnapshotFiles.list(directory()).get(0);
     latest = toSnapshotInfo(newest);
-    return new InstalledSnapshot(newest.directory(), newest.position().index());
+    return newest;
   }
 
   /**

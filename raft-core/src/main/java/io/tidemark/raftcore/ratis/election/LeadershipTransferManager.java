@@ -3,6 +3,7 @@ package io.tidemark.raftcore.ratis.election;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
+import io.tidemark.raftcore.ratis.replication.InlineLogAppender;
 import io.tidemark.raftcore.ratis.replication.LogAppenderRegistry;
 import io.tidemark.raftcore.ratis.rpc.LocalRequestFactory;
 import io.tidemark.raftcore.ratis.workaround.PendingTransferFix;
@@ -156,20 +157,18 @@ public final class LeadershipTransferManager {
   }
 
   private long matchIndex(String peer) {
-    LogAppenderRegistry.TrackedAppender tracked = appenders.get(peer);
-    return tracked == null
-        ? RaftLog.INVALID_LOG_INDEX
-        : tracked.appender().getFollower().getMatchIndex();
+    InlineLogAppender appender = appenders.get(peer);
+    return appender == null ? RaftLog.INVALID_LOG_INDEX : appender.matchIndex();
   }
 
   private boolean isReachable(String peer) {
-    LogAppenderRegistry.TrackedAppender tracked = appenders.get(peer);
-    return tracked != null && tracked.isConnected() && respondedWithin(peer, electionTimeout);
+    InlineLogAppender appender = appenders.get(peer);
+    return appender != null && appender.isConnected() && respondedWithin(peer, electionTimeout);
   }
 
   private boolean respondedWithin(String peer, Duration timeout) {
-    LogAppenderRegistry.TrackedAppender tracked = appenders.get(peer);
-    return tracked != null && tracked.respondedWithin(timeout, System.nanoTime());
+    InlineLogAppender appender = appenders.get(peer);
+    return appender != null && appender.respondedWithin(timeout);
   }
 
   /**

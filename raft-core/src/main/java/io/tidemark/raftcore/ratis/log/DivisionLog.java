@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * Reports statistics of this member's Raft log: size, start index and entries replayed at startup.
  * Thread-safe.
  */
-public final class DivisionLog implements SnapshotMetrics.LogStats {
+public final class DivisionLog {
   private static final Logger LOG = LoggerFactory.getLogger(DivisionLog.class);
 
   /** The file in which Ratis stores the term and the vote. */
@@ -86,28 +86,24 @@ public final class DivisionLog implements SnapshotMetrics.LogStats {
     writtenBytes.add(bytes);
   }
 
-  @Override
-  public long writtenBytes() {
-    return writtenBytes.sum();
+  /** Registers the gauges of the log. The written bytes exclude preallocation. */
+  public void registerGauges(SnapshotMetrics metrics) {
+    metrics.gauge("tidemark_raft_log_bytes", this::bytes);
+    metrics.gauge("etcd_disk_wal_write_bytes_total", writtenBytes::sum);
+    metrics.gauge("tidemark_raft_log_start_index", this::startIndex);
+    metrics.gauge("tidemark_raft_replayed_entries", () -> entriesToReplay);
+    metrics.gauge("tidemark_snapshot_index", this::snapshotIndex);
   }
 
-  @Override
-  public long bytes() {
+  private long bytes() {
     return SnapshotStorage.directorySize(logDir);
   }
 
-  @Override
-  public long startIndex() {
+  private long startIndex() {
     return division.getRaftLog().getStartIndex();
   }
 
-  @Override
-  public long replayedEntries() {
-    return entriesToReplay;
-  }
-
-  @Override
-  public long snapshotIndex() {
+  private long snapshotIndex() {
     SnapshotInfo latest = snapshots.getLatestSnapshot();
     return latest == null ? -1 : latest.getIndex();
   }

@@ -101,10 +101,8 @@ public final class LogRecovery {
   static List<Long> closedSegmentEndsUpTo(RaftStorage storage, long index) throws IOException {
     try (Stream<Path> files = Files.list(storage.getStorageDir().getCurrentDir().toPath())) {
       return files
-          .map(file -> CLOSED_SEGMENT.matcher(file.getFileName().toString()))
-          .filter(Matcher::matches)
-          .map(name -> Long.parseLong(name.group(2)))
-          .filter(end -> end <= index)
+          .map(LogRecovery::lastIndexByName)
+          .filter(end -> end >= 0 && end <= index)
           .sorted()
           .toList();
     }
@@ -189,8 +187,8 @@ public final class LogRecovery {
   }
 
   private static boolean isFullyApplied(Path segment, long appliedIndex) {
-    Matcher closed = CLOSED_SEGMENT.matcher(segment.getFileName().toString());
-    return closed.matches() && Long.parseLong(closed.group(2)) <= appliedIndex;
+    long last = lastIndexByName(segment);
+    return last >= 0 && last <= appliedIndex;
   }
 
   /** Deletes segments durably. {@link SegmentGapRepair} completes an interrupted deletion. */

@@ -52,8 +52,7 @@ final class AppendEntriesRequestFactory {
     this.self = RaftPeerProto.newBuilder().setId(header.getRequestorId()).build();
     this.term = template.getLeaderTerm();
     this.headerWithHistory =
-        RaftRpcHeaders.withExtension(
-            header, RaftRpcHeaders.LEADER_HISTORY, history.recordLeadership(term));
+        RaftRpcHeaders.withLeaderHistory(header, history.recordLeadership(term));
   }
 
   /**

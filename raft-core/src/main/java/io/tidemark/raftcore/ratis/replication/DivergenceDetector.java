@@ -65,8 +65,7 @@ public final class DivergenceDetector {
     if (request.getLeaderTerm() < local.getInfo().getCurrentTerm()) {
       return null; // a deposed leader may lack committed entries, and Ratis rejects it
     }
-    ByteString leaders =
-        RaftRpcHeaders.extension(request.getServerRequest(), RaftRpcHeaders.LEADER_HISTORY);
+    ByteString leaders = RaftRpcHeaders.leaderHistory(request.getServerRequest());
     OptionalLong term = leaders == null ? OptionalLong.empty() : history.merge(leaders);
     if (term.isPresent()) {
       return "term " + term.getAsLong() + " had two leaders";

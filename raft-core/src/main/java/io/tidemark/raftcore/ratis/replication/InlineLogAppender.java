@@ -8,6 +8,7 @@ import io.tidemark.raftcore.ratis.transport.RaftTransport;
 import io.tidemark.raftcore.ratis.transport.RaftTransport.Channels;
 import io.tidemark.raftcore.ratis.workaround.FollowerProgressFix;
 import io.tidemark.raftcore.ratis.workaround.InlineCommitAdvancer;
+import io.tidemark.raftcore.readindex.HeartbeatTarget;
 import io.tidemark.raftcore.snapshot.SnapshotPins;
 import io.tidemark.raftcore.snapshot.SnapshotRetryPolicy;
 import io.tidemark.raftcore.snapshot.SnapshotSender;
@@ -15,6 +16,8 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.UUID;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -44,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * appender thread handles only slow or periodic work: connecting, heartbeats, older entries and
  * snapshots. It also does all sending to a read replica, which must not delay a commit.
  */
-public final class InlineLogAppender extends LogAppenderBase {
+public final class InlineLogAppender extends LogAppenderBase implements HeartbeatTarget {
   private static final Logger LOGGER = LoggerFactory.getLogger(InlineLogAppender.class);
 
   /**
@@ -57,13 +60,20 @@ public final class InlineLogAppender extends LogAppenderBase {
 
   private final Channels channels;
   private final GrpcServerMetrics grpcMetrics;
-  private final StickySignal signal;
   private final LogAppenderRegistry appenders;
   private final FollowerProgressFix progressFix;
   private final SnapshotPins snapshotPins;
   private final long heartbeatNanos;
   private final ReplicationBackoff replicationBackoff = new ReplicationBackoff();
   private final AtomicLong callIds = new AtomicLong();
+  private final String id;
+  private final long createdNanos = System.nanoTime();
+
+  /**
+   * Keeps a wake-up until the appender thread takes it. Ratis's {@code AwaitForSignal} loses one
+   * that arrives after the thread has checked for work and before it starts to wait.
+   */
+  private final BlockingQueue<Boolean> wakeUps = new ArrayBlockingQueue<>(1);
 
   /** Replaced only by the appender thread, after the previous stream has closed. */
   private volatile @Nullable ReplicationStream stream;
@@ -91,9 +101,9 @@ public final class InlineLogAppender extends LogAppenderBase {
       SnapshotPins snapshotPins,
       Duration heartbeatInterval) {
     super(division, leader, follower);
+    this.id = follower.getId().toString();
     this.channels = RaftTransport.channels(division.getRaftServer(), follower.getId());
     this.grpcMetrics = new GrpcServerMetrics(division.getMemberId().toString());
-    this.signal = new StickySignal(follower.getName());
     this.appenders = appenders;
     this.progressFix = progressFix;
     this.snapshotPins = snapshotPins;
@@ -105,8 +115,7 @@ public final class InlineLogAppender extends LogAppenderBase {
     AppendEntriesRequestFactory requests =
         new AppendEntriesRequestFactory(this, progressFix, appenders.leaderHistory());
     AppendEntriesMetrics metrics =
-        AppendEntriesMetrics.of(
-            getFollowerId().toString(), grpcMetrics.getRegistry(), appenders.peerMetrics());
+        AppendEntriesMetrics.of(id, grpcMetrics.getRegistry(), appenders.peerMetrics());
     ReplicationStream current = new ReplicationStream(this, requests, metrics);
     try {
       while (isRunning()) {
@@ -120,7 +129,7 @@ public final class InlineLogAppender extends LogAppenderBase {
           current = new ReplicationStream(this, requests, metrics);
           connect(current);
         }
-        signal.await(
+        wakeUps.poll(
             current.isOpen() ? runOnce(current) : replicationBackoff.remainingNanos(),
             TimeUnit.NANOSECONDS);
       }
@@ -138,7 +147,7 @@ public final class InlineLogAppender extends LogAppenderBase {
   }
 
   boolean isReadReplica() {
-    return appenders.isReadReplica(getFollowerId().toString());
+    return appenders.isReadReplica(id);
   }
 
   RaftServerProtocolServiceStub stub(ManagedChannel channel, boolean compressed) {
@@ -222,12 +231,11 @@ public final class InlineLogAppender extends LogAppenderBase {
         .addKeyValue("log-start-index", getRaftLog().getStartIndex())
         .log("sending database snapshot");
     snapshotPins.pin(
-        getFollowerId().toString(),
+        id,
         snapshot,
         new SnapshotRecipient(getFollower(), !isReadReplica()),
         Timestamp.currentTime());
-    SnapshotTransferMetrics metrics =
-        appenders.peerMetrics().peer(getFollowerId().toString()).snapshotsSent();
+    SnapshotTransferMetrics metrics = appenders.peerMetrics().peer(id).snapshotsSent();
     metrics.recordStarted();
     long startNanos = System.nanoTime();
     boolean sent = false;
@@ -291,14 +299,14 @@ public final class InlineLogAppender extends LogAppenderBase {
       return;
     }
     if (openStream.isToReadReplica()) {
-      signal.signal();
+      wakeUps.offer(true);
       return;
     }
     try {
       openStream.sendCommitNotification();
       while (hasAppendEntries() && openStream.hasCapacity()) {
         if (!isFollowerUpToDate() || !openStream.sendEntries()) {
-          signal.signal();
+          wakeUps.offer(true);
           return;
         }
       }
@@ -341,7 +349,7 @@ public final class InlineLogAppender extends LogAppenderBase {
 
   private void fail(Throwable cause) {
     failure = cause;
-    signal.signal();
+    wakeUps.offer(true);
   }
 
   /** Handles an AppendEntries response. Called on a network thread without a lock. */
@@ -397,21 +405,39 @@ public final class InlineLogAppender extends LogAppenderBase {
           .addKeyValue("error", cause.toString())
           .log("lost TCP streaming connection with remote peer");
     }
-    signal.signal();
+    wakeUps.offer(true);
   }
 
   /** Returns false from a stream failure until the follower's next response. Thread-safe. */
-  boolean isConnected() {
+  public boolean isConnected() {
     return !disconnected;
   }
 
   /**
-   * Returns how many milliseconds to add to the follower's response timeout for the bytes in flight
-   * to it.
+   * Returns whether the follower responded, or this appender was created, within the timeout. The
+   * timeout is extended in proportion to the bytes in flight to the follower.
    */
-  long extraTimeoutMillis() {
+  public boolean respondedWithin(Duration timeout) {
+    long ageMillis = (System.nanoTime() - createdNanos) / 1_000_000;
+    long sinceResponseMillis = getFollower().getLastRpcResponseTime().elapsedTimeMs();
     ReplicationStream openStream = stream;
-    return openStream == null || openStream.isToReadReplica() ? 0 : openStream.extraTimeoutMillis();
+    long extraMillis =
+        openStream == null || openStream.isToReadReplica() ? 0 : openStream.extraTimeoutMillis();
+    return Math.min(ageMillis, sinceResponseMillis) <= timeout.toMillis() + extraMillis;
+  }
+
+  public long matchIndex() {
+    return getFollower().getMatchIndex();
+  }
+
+  @Override
+  public String id() {
+    return id;
+  }
+
+  @Override
+  public long nextCallId() {
+    return callIds.get();
   }
 
   /** Allocates the call ID for a request that is about to be sent. */

@@ -10,7 +10,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
-import org.apache.ratis.server.leader.LogAppender;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe; called on gRPC threads and under Ratis's server lock.
  */
 public final class LogAppenderRegistry {
-  private final Map<String, TrackedAppender> byFollower = new ConcurrentHashMap<>();
+  private final Map<String, InlineLogAppender> byFollower = new ConcurrentHashMap<>();
   private final PeerMetrics peerMetrics;
   private final LeaderHistory leaderHistory;
   private volatile @Nullable ReadIndexCoordinator readIndexCoordinator;
@@ -45,10 +44,9 @@ public final class LogAppenderRegistry {
    * the timer thread.
    */
   public void recordUnresponsiveFollowers(Duration timeout) {
-    long now = System.nanoTime();
-    for (TrackedAppender tracked : byFollower.values()) {
-      if (tracked.appender().isRunning() && !tracked.respondedWithin(timeout, now)) {
-        peerMetrics.peer(tracked.id()).recordSendFailure();
+    for (InlineLogAppender appender : byFollower.values()) {
+      if (appender.isRunning() && !appender.respondedWithin(timeout)) {
+        peerMetrics.peer(appender.id()).recordSendFailure();
       }
     }
   }
@@ -68,26 +66,22 @@ public final class LogAppenderRegistry {
   }
 
   public void add(InlineLogAppender appender) {
-    TrackedAppender tracked = new TrackedAppender(appender, System.nanoTime());
-    byFollower.put(tracked.id(), tracked);
+    byFollower.put(appender.id(), appender);
     ReadIndexCoordinator current = readIndexCoordinator;
     if (current != null) {
-      current.onFollowerAdded(tracked);
+      current.onFollowerAdded(appender);
     }
   }
 
-  void onReply(LogAppender appender, AppendEntriesReplyProto reply) {
-    String followerId = appender.getFollowerId().toString();
-
-    TrackedAppender tracked = byFollower.get(followerId);
-    if (tracked == null || tracked.appender() != appender) {
+  void onReply(InlineLogAppender appender, AppendEntriesReplyProto reply) {
+    if (byFollower.get(appender.id()) != appender) {
       return;
     }
 
     ReadIndexCoordinator current = readIndexCoordinator;
     if (current != null) {
       current.onReply(
-          tracked,
+          appender,
           reply.getServerReply().getSuccess(),
           reply.getTerm(),
           reply.getServerReply().getCallId());
@@ -100,66 +94,15 @@ public final class LogAppenderRegistry {
 
   public Map<String, Long> matchIndexes() {
     return byFollower.values().stream()
-        .filter(tracked -> tracked.appender().isRunning())
-        .collect(
-            Collectors.toMap(
-                TrackedAppender::id,
-                tracked -> tracked.appender().getFollower().getMatchIndex(),
-                Math::max));
+        .filter(InlineLogAppender::isRunning)
+        .collect(Collectors.toMap(InlineLogAppender::id, InlineLogAppender::matchIndex, Math::max));
   }
 
   List<HeartbeatTarget> followers() {
     return List.copyOf(byFollower.values());
   }
 
-  public @Nullable TrackedAppender get(String followerId) {
+  public @Nullable InlineLogAppender get(String followerId) {
     return byFollower.get(followerId);
-  }
-
-  /** A registered appender, compared by identity. */
-  public static final class TrackedAppender implements HeartbeatTarget {
-    private final InlineLogAppender appender;
-    private final String id;
-    private final long createdNanos;
-
-    TrackedAppender(InlineLogAppender appender, long createdNanos) {
-      this.appender = appender;
-      this.id = appender.getFollowerId().toString();
-      this.createdNanos = createdNanos;
-    }
-
-    public LogAppender appender() {
-      return appender;
-    }
-
-    /**
-     * Returns whether the follower responded, or this appender was created, within the timeout. The
-     * timeout is extended in proportion to the bytes in flight to the follower.
-     */
-    public boolean respondedWithin(Duration timeout, long nowNanos) {
-      long ageMillis = (nowNanos - createdNanos) / 1_000_000;
-      long sinceResponseMillis = appender.getFollower().getLastRpcResponseTime().elapsedTimeMs();
-      return Math.min(ageMillis, sinceResponseMillis)
-          <= timeout.toMillis() + appender.extraTimeoutMillis();
-    }
-
-    public boolean isConnected() {
-      return appender.isConnected();
-    }
-
-    @Override
-    public String id() {
-      return id;
-    }
-
-    @Override
-    public long nextCallId() {
-      return appender.getCallId();
-    }
-
-    @Override
-    public void triggerHeartbeat() {
-      appender.triggerHeartbeat();
-    }
   }
 }

@@ -8,11 +8,6 @@ import org.apache.ratis.util.Timestamp;
 record SnapshotRecipient(FollowerInfo follower, boolean pinsLog)
     implements SnapshotPins.FollowerProgress {
   @Override
-  public boolean pinsLog() {
-    return pinsLog;
-  }
-
-  @Override
   public long matchIndex() {
     return follower.getMatchIndex();
   }

@@ -10,26 +10,27 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.jspecify.annotations.Nullable;
 
-/** Reads and writes additional fields in the header of Ratis's server-to-server requests. */
+/** Reads and writes the leader history in the header of Ratis's server-to-server requests. */
 public final class RaftRpcHeaders {
 
   /** The number of the additional header field with a leader's {@code LeaderHistory}. */
-  public static final int LEADER_HISTORY = 1001;
+  private static final int LEADER_HISTORY = 1001;
 
   private RaftRpcHeaders() {}
 
-  /** Returns an additional field of a header, or null if it is absent. */
-  public static @Nullable ByteString extension(RaftRpcRequestProto header, int field) {
-    List<ByteString> values = header.getUnknownFields().getField(field).getLengthDelimitedList();
+  /** Returns the leader history of a header, or null if it is absent. */
+  public static @Nullable ByteString leaderHistory(RaftRpcRequestProto header) {
+    List<ByteString> values =
+        header.getUnknownFields().getField(LEADER_HISTORY).getLengthDelimitedList();
     return values.isEmpty() ? null : values.get(0);
   }
 
-  /** Returns a copy of a header with an additional field, which Ratis ignores. */
-  public static RaftRpcRequestProto withExtension(
-      RaftRpcRequestProto header, int field, ByteString value) {
+  /** Returns a copy of a header with a leader history, which Ratis ignores. */
+  public static RaftRpcRequestProto withLeaderHistory(
+      RaftRpcRequestProto header, ByteString value) {
     return header.toBuilder()
         .mergeUnknownFields(
-            UnknownFieldSet.newBuilder().mergeLengthDelimitedField(field, value).build())
+            UnknownFieldSet.newBuilder().mergeLengthDelimitedField(LEADER_HISTORY, value).build())
         .build();
   }
 
@@ -42,8 +43,7 @@ public final class RaftRpcHeaders {
     input.pushLimit(input.readRawVarint32());
     return skipTo(LEADER_HISTORY, input)
         ? request.toBuilder()
-            .setServerRequest(
-                withExtension(request.getServerRequest(), LEADER_HISTORY, input.readBytes()))
+            .setServerRequest(withLeaderHistory(request.getServerRequest(), input.readBytes()))
             .build()
         : request;
   }

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -38,7 +39,7 @@ public final class RaftTransport implements GrpcServices {
 
   private final Server server;
   private final GrpcServicesImpl ratisServices;
-  private final ChannelFactory channelFactory;
+  private final Function<String, ManagedChannel> channelFactory;
   private final Map<RaftPeerId, Channels> peers = new ConcurrentHashMap<>();
 
   /**
@@ -53,19 +54,17 @@ public final class RaftTransport implements GrpcServices {
     }
   }
 
-  /** Opens the channels to peers, and is responsible for closing them. */
-  public interface ChannelFactory {
-    ManagedChannel open(String peerId);
-  }
-
   /**
    * Wraps the server of the peer port.
    *
    * @param ratisServices provides the Raft service to that server; closed with it, but never
    *     started
+   * @param channelFactory opens a channel to a peer ID, and is responsible for closing it
    */
   public RaftTransport(
-      Server server, GrpcServicesImpl ratisServices, ChannelFactory channelFactory) {
+      Server server,
+      GrpcServicesImpl ratisServices,
+      Function<String, ManagedChannel> channelFactory) {
     this.server = server;
     this.ratisServices = ratisServices;
     this.channelFactory = channelFactory;
@@ -79,7 +78,8 @@ public final class RaftTransport implements GrpcServices {
   private Channels channels(RaftPeerId peer) {
     return peers.computeIfAbsent(
         peer,
-        id -> new Channels(channelFactory.open(id.toString()), channelFactory.open(id.toString())));
+        id ->
+            new Channels(channelFactory.apply(id.toString()), channelFactory.apply(id.toString())));
   }
 
   private RaftServerProtocolServiceBlockingStub stub(RaftRpcRequestProto header) {

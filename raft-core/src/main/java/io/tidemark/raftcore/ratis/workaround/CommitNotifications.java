@@ -11,8 +11,7 @@ import org.apache.ratis.server.protocol.TermIndex;
  * <p>Ratis sends the commit index only with the next entries or heartbeat, so a follower would
  * apply the last write of a burst up to one heartbeat interval late. Tidemark's leader therefore
  * sends a notification: a heartbeat that names the committed entry and needs no response. It is
- * handled here, and not passed to Ratis. A member of an older version responds to it like any other
- * heartbeat.
+ * handled here, and not passed to Ratis.
  *
  * <p>A notification is valid regardless of its sender and age: a log that contains an entry with
  * the same term and index is identical to the sender's up to that entry (Log Matching, Raft paper

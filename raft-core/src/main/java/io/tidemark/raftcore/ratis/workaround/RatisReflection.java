@@ -7,7 +7,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives reflective access to private methods and fields of Ratis . An instance represents one
+ * Gives reflective access to private methods and fields of Ratis. An instance represents one
  * method. The server checks the {@link RatisVersion} before it starts a member, so the methods and
  * fields exist. Thread-safe.
  */

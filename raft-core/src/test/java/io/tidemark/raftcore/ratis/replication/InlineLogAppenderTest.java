@@ -155,8 +155,7 @@ final class InlineLogAppenderTest {
 
   private static InlineLogAppender appender(ToyCluster cluster, int leader, int follower) {
     var registry = (LogAppenderRegistry) RatisInternals.field(cluster.node(leader), "appenders");
-    return (InlineLogAppender)
-        Objects.requireNonNull(registry.get(cluster.peerId(follower))).appender();
+    return Objects.requireNonNull(registry.get(cluster.peerId(follower)));
   }
 
   private static void onSend(Consumer<AppendEntriesRequestProto> hook) {

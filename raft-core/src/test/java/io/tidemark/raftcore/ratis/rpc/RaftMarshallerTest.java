@@ -49,8 +49,7 @@ class RaftMarshallerTest {
     RaftRpcRequestProto header =
         RaftRpcRequestProto.newBuilder().setRequestorId(bytes).setUnknownFields(unknown).build();
     return AppendEntriesRequestProto.newBuilder()
-        .setServerRequest(
-            RaftRpcHeaders.withExtension(header, RaftRpcHeaders.LEADER_HISTORY, bytes))
+        .setServerRequest(RaftRpcHeaders.withLeaderHistory(header, bytes))
         .setLeaderTerm(7)
         .build();
   }
