@@ -101,6 +101,7 @@ nav:
       - internals/request-cost.md
       - internals/ratis.md
       - internals/ratis-bug-reports.md
+      - internals/library-internals.md
       - Contributing: CONTRIBUTING.md
       - Testing:
           - Tiers and layers: TESTING.md

@@ -1,5 +1,7 @@
 package io.tidemark.common.net;
 
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
@@ -26,6 +28,16 @@ public final class EventLoops {
   /** Creates an unbound TCP listener for the loops of {@link #create}. */
   public static ServerChannel newTcpListener() {
     return Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
+  }
+
+  /**
+   * Closes a connection, on its event loop. Bypasses the pipeline, where the handlers of TLS and
+   * HTTP/2 would wait for the client.
+   */
+  public static void closeNow(Channel connection) {
+    // A context passes the request only to the handlers before its own.
+    ChannelHandlerContext first = connection.pipeline().firstContext();
+    var unused = first == null ? connection.close() : first.close();
   }
 
   /** Shuts event loops down in the background, once the calls on them have finished. */

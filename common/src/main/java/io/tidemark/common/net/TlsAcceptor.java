@@ -209,7 +209,7 @@ public final class TlsAcceptor {
     /** Closes the socket directly, because the handlers would wait for the client. */
     void evict() {
       evicted = true;
-      channel.eventLoop().execute(() -> channel.unsafe().close(channel.voidPromise()));
+      channel.eventLoop().execute(() -> EventLoops.closeNow(channel));
     }
   }
 

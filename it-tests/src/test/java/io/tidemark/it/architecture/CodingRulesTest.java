@@ -4,6 +4,7 @@ import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.properties.CanBeAnnotated.Predicates.annotatedWith;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
@@ -31,6 +32,10 @@ import org.jspecify.annotations.NullMarked;
 @AnalyzeClasses(packages = "io.tidemark", importOptions = MainClassesImportOption.class)
 final class CodingRulesTest {
   private static final String RATIS = "org.apache.ratis..";
+  private static final String HTTP2 = "io.tidemark.server.transport.http2";
+  private static final String WORKAROUND = "io.tidemark.raftcore.ratis.workaround";
+  private static final String TOOLS = "io.tidemark.tools..";
+  private static final String LISTED = "docs/internals/library-internals.md must list each use";
 
   @ArchTest
   static final ArchRule PACKAGES_ARE_NULL_MARKED =
@@ -57,7 +62,7 @@ final class CodingRulesTest {
   static final ArchRule ONLY_MAIN_EXITS_THE_JVM =
       noClasses()
           .that()
-          .resideOutsideOfPackages("io.tidemark.ctl..", "io.tidemark.tools..")
+          .resideOutsideOfPackages("io.tidemark.ctl..", TOOLS)
           .and()
           .doNotHaveFullyQualifiedName("io.tidemark.server.Main")
           .should()
@@ -156,13 +161,61 @@ final class CodingRulesTest {
           .that()
           .resideInAPackage("io.tidemark.[raftcore|member]..")
           .and()
-          .resideOutsideOfPackage("io.tidemark.raftcore.ratis.workaround")
+          .resideOutsideOfPackage(WORKAROUND)
           .should()
           .dependOnClassesThat(
               resideInAnyPackage("java.lang.reflect", "sun.misc")
                   .or(name("java.lang.invoke.MethodHandles"))
                   .or(nameMatching(".*\\.grpc\\.InternalConfigurator.*")))
           .because("an upgrade of Ratis must find all access to its internals in one package");
+
+  @ArchTest
+  static final ArchRule GRPC_AND_NETTY_INTERNALS_ARE_IN_ONE_PACKAGE_PER_MODULE =
+      noClasses()
+          .that()
+          .resideOutsideOfPackages(HTTP2, WORKAROUND, TOOLS)
+          .should()
+          .dependOnClassesThat(
+              resideInAnyPackage("io.grpc..internal..", "io.netty..internal..")
+                  .or(annotatedWith("io.grpc.Internal")))
+          .orShould()
+          .callMethodWhere(target(annotatedWith("io.grpc.Internal")))
+          .orShould()
+          .dependOnClassesThat(assignableTo("io.netty.handler.codec.http2.Http2ConnectionHandler"))
+          .because(LISTED);
+
+  @ArchTest
+  static final ArchRule NETTYS_TRANSPORT_INTERFACE_HAS_FEW_USERS =
+      noClasses()
+          .that()
+          .haveNameNotMatching(".*[.]limits[.](ClientConnection|ConnectionLimiter)")
+          .should()
+          .callMethodWhere(
+              target(name("unsafe")).and(target(owner(resideInAPackage("io.netty..")))))
+          .because(LISTED);
+
+  @ArchTest
+  static final ArchRule SERIALIZED_WRITE_BATCHES_STAY_IN_ONE_PACKAGE =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("io.tidemark.mvcc.rocksdb")
+          .should()
+          .dependOnClassesThat(name("org.rocksdb.WriteBatch"))
+          .because(LISTED);
+
+  @ArchTest
+  static final ArchRule REFLECTION_IS_LISTED =
+      noClasses()
+          .that(MainClassesImportOption.HANDWRITTEN)
+          .and()
+          .resideOutsideOfPackages(HTTP2, WORKAROUND, TOOLS)
+          .and()
+          .haveNameNotMatching(
+              ".*[.](server[.]Main|TopCommand|BeanAccessors|BeanPatcher|BindingRecorder"
+                  + "|CreateCommandRecorder)([$].*)?")
+          .should()
+          .dependOnClassesThat(resideInAnyPackage("java.lang.reflect", "sun.."))
+          .because(LISTED);
 
   private static ArchCondition<JavaClass> resideInANullMarkedPackage() {
     return new ArchCondition<>("reside in a package whose package-info is @NullMarked") {

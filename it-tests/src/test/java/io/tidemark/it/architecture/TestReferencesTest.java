@@ -20,8 +20,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks that every test referenced by {@code docs/internals/known-bugs-tests.md}, {@code
- * docs/internals/promises.md}, {@code docs/internals/ratis.md}, {@code
- * docs/reference/compatibility.md} or a mutant patch exists.
+ * docs/internals/library-internals.md}, {@code docs/internals/promises.md}, {@code
+ * docs/internals/ratis.md}, {@code docs/reference/compatibility.md} or a mutant patch exists.
  */
 final class TestReferencesTest {
   private static final Path ROOT = Product.repositoryRoot();
@@ -62,6 +62,7 @@ final class TestReferencesTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
+        "docs/internals/library-internals.md",
         "docs/internals/promises.md",
         "docs/internals/ratis.md",
         "docs/reference/compatibility.md"

@@ -8,8 +8,8 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.LastHttpContent;
+import io.tidemark.common.net.EventLoops;
 import io.tidemark.server.http.StreamingBody;
-import io.tidemark.server.transport.limits.ConnectionLimiter;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -56,7 +56,7 @@ final class StreamingBodySink implements StreamingBody.Sink {
 
   @Override
   public void abort() {
-    ConnectionLimiter.closeNow(ctx.channel()); // over HTTP/2, this is the channel of one stream
+    EventLoops.closeNow(ctx.channel()); // over HTTP/2, this is the channel of one stream
   }
 
   @Override

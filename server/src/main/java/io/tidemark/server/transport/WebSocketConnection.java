@@ -23,9 +23,9 @@ import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import io.tidemark.common.flow.Limit;
+import io.tidemark.common.net.EventLoops;
 import io.tidemark.server.http.WebSocket;
 import io.tidemark.server.rpc.Budget;
-import io.tidemark.server.transport.limits.ConnectionLimiter;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -230,7 +230,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
   @Override
   public void abort() {
     if (!closed) {
-      ConnectionLimiter.closeNow(ctx.channel());
+      EventLoops.closeNow(ctx.channel());
     }
   }
 

@@ -206,6 +206,9 @@ final class CallAndConnectionLimitsTest {
               .get("grpc-message")
               .toString());
       awaitCallBytes(0);
+      server.streams.take().cancelled.get(10, TimeUnit.SECONDS);
+      client.ping(1);
+      assertTrue(client.read(Http2FrameClient.PING).isPingAck());
     }
   }
 

@@ -58,6 +58,8 @@ final class TestTransportServer implements AutoCloseable {
 
   static final MethodDescriptor<BytesValue, BytesValue> ECHO =
       method("Echo", MethodType.UNARY, BytesValue.getDefaultInstance());
+  static final MethodDescriptor<BytesValue, BytesValue> ECHO_IN_PARTS =
+      method("EchoInParts", MethodType.UNARY, BytesValue.getDefaultInstance());
   static final MethodDescriptor<StringValue, BytesValue> FAIL =
       method("Fail", MethodType.UNARY, StringValue.getDefaultInstance());
   static final MethodDescriptor<Int64Value, BytesValue> BIG =
@@ -163,6 +165,7 @@ final class TestTransportServer implements AutoCloseable {
             .add(
                 BIG,
                 (request, responder) -> responder.sendAndClose(CompositeMessage.of(zeros(request))))
+            .addWithLargeResponse(ECHO_IN_PARTS, TestTransportServer::echoInParts)
             .add(NEVER, (request, responder) -> pendingReplies.add(responder))
             .addClientStreaming(ECHO_STREAM, (call, headers) -> openStream(call))
             .addClientStreaming(WATCH, (call, headers) -> openStream(call))
@@ -318,6 +321,16 @@ final class TestTransportServer implements AutoCloseable {
         request.path().equals("/hello")
             ? ServerHttpResponse.text(200, "hello " + request.parameters("name"))
             : ServerHttpResponse.notFound());
+  }
+
+  private static void echoInParts(BytesValue request, Responder responder) {
+    responder.beginMessage(request.getSerializedSize(), request.toByteString());
+    responder.setOnReadyHandler(
+        () -> {
+          if (responder.isReady()) {
+            responder.complete();
+          }
+        });
   }
 
   private static ByteString zeros(Int64Value size) {

@@ -16,6 +16,7 @@ import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.AsciiString;
 import io.tidemark.common.net.ConnectionQuota;
+import io.tidemark.common.net.EventLoops;
 import io.tidemark.common.net.TlsAcceptor;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -261,12 +262,8 @@ public final class PeerConnectionLimiter {
       }
     }
 
-    /**
-     * Closes the socket directly, bypassing the pipeline, where HTTP/2 and TLS would wait for the
-     * client.
-     */
     void close() {
-      var unused = channel.pipeline().firstContext().close();
+      EventLoops.closeNow(channel);
       release();
     }
 

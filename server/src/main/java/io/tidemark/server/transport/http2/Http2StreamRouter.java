@@ -15,6 +15,7 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
+import io.tidemark.common.net.EventLoops;
 import io.tidemark.server.transport.limits.ConnectionLimiter;
 import java.util.function.Consumer;
 
@@ -79,7 +80,7 @@ final class Http2StreamRouter extends Http2FrameListenerDecorator {
     } else if (!mode.isGrpc(headers)) {
       startHttpRequest(ctx, stream, headers, endOfStream);
     } else if (ConnectionLimiter.isOverflow(ctx.channel())) {
-      ConnectionLimiter.closeNow(ctx.channel());
+      EventLoops.closeNow(ctx.channel());
     } else {
       super.onHeadersRead(
           ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream);

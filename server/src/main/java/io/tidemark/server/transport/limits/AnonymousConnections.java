@@ -6,6 +6,7 @@ import io.netty.channel.Channel;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.Limit;
 import io.tidemark.common.flow.Priority;
+import io.tidemark.common.net.EventLoops;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -62,7 +63,7 @@ final class AnonymousConnections {
         oldest = oldestFirst.keySet().iterator().next();
         anonymous = Objects.requireNonNull(oldestFirst.remove(oldest));
       }
-      oldest.eventLoop().execute(() -> ConnectionLimiter.closeNow(oldest));
+      oldest.eventLoop().execute(() -> EventLoops.closeNow(oldest));
       anonymous.recordRejection(Limit.CLIENT_MEMORY);
     }
     return true;

@@ -21,6 +21,7 @@ import io.tidemark.common.flow.ClientOptions;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Limit;
 import io.tidemark.common.flow.Priority;
+import io.tidemark.common.net.EventLoops;
 import io.tidemark.server.rpc.Budget;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.MethodRegistry;
@@ -168,7 +169,7 @@ public final class ClientConnection extends ChannelDuplexHandler {
       limiters.anonymousConnections().evict((bytes + HEAP_BYTES - 1) / HEAP_BYTES);
     } else if (grown && isOverdrawn()) {
       client.recordRejection(Limit.CLIENT_MEMORY);
-      channel.eventLoop().execute(() -> ConnectionLimiter.closeNow(channel));
+      channel.eventLoop().execute(() -> EventLoops.closeNow(channel));
     }
   }
 
@@ -467,6 +468,6 @@ public final class ClientConnection extends ChannelDuplexHandler {
 
   private void closeStalled() {
     client.recordRejection(Limit.STALLED_CLIENT);
-    ConnectionLimiter.closeNow(channel);
+    EventLoops.closeNow(channel);
   }
 }

@@ -6,6 +6,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.AttributeKey;
 import io.tidemark.common.net.ConnectionQuota;
+import io.tidemark.common.net.EventLoops;
 import java.net.SocketAddress;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -141,18 +142,8 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
 
   private static void close(Channel connection, boolean evenIfServed) {
     if (evenIfServed || !connection.attr(SERVED).get()) {
-      closeNow(connection);
+      EventLoops.closeNow(connection);
     }
-  }
-
-  /**
-   * Closes a connection, on its event loop. Bypasses the pipeline, because the HTTP/2 handler would
-   * wait for open streams to finish.
-   */
-  public static void closeNow(Channel connection) {
-    // A context passes the request only to the handlers before its own.
-    ChannelHandlerContext first = connection.pipeline().firstContext();
-    var unused = first == null ? connection.close() : first.close();
   }
 
   private static void closeAfter(Channel connection, long seconds, boolean evenIfServed) {

@@ -8,6 +8,7 @@ import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.util.ReferenceCountUtil;
+import io.tidemark.common.net.EventLoops;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -90,7 +91,7 @@ public final class IncompleteFrameBuffer extends ChannelInboundHandlerAdapter {
       in.release();
     }
     if (heldBytes() > MAX_BYTES) {
-      ConnectionLimiter.closeNow(ctx.channel());
+      EventLoops.closeNow(ctx.channel());
     } else if (tls && passThrough && !ctx.isRemoved()) {
       ctx.pipeline().remove(this);
     }
