@@ -5,6 +5,7 @@ import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;
 import java.security.PublicKey;
 import java.security.cert.CertPathValidator;
+import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.PKIXParameters;
@@ -23,15 +24,26 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies certificate chains by the rules of Go's {@code x509.Certificate.Verify}, so that
- * Tidemark accepts the same certificates as etcd.
+ * Accepts a certificate chain only if the JDK's PKIX validator accepts a path from its leaf to a
+ * root, and Go's {@code x509.Certificate.Verify} would not reject that path. The checks in this
+ * class can only reject a path. They cover what the validator lets pass and etcd does not:
  *
- * <p>The JDK's trust manager cannot be configured to do that. It treats a root as a bare key and
- * ignores its validity, usages and constraints; it accepts SHA-1; it rejects a leaf because of its
- * key usage and a host name because of an underscore; and its rules depend on the JDK version.
- * Signatures and certificate policies are still checked by the JDK. Thread-safe; never blocks.
+ * <ul>
+ *   <li>The validator treats a root as a name and a key, and ignores its validity, usages, critical
+ *       extensions, path length and name constraints.
+ *   <li>It ignores extended key usages, and accepts SHA-1, DSA and negative serial numbers.
+ *   <li>It exempts self-issued CAs from path lengths and name constraints, and accepts a wildcard
+ *       that covers an excluded name.
+ * </ul>
+ *
+ * <p>A rule that the root needs is applied to the whole path, so that the error has Go's wording.
+ * The JDK's trust manager and path builder are not used: they return one path, although a check
+ * here may reject it and pass another, and they have no limit on signature checks. The trust
+ * manager also rejects a leaf because of its key usage, and a host name because of an underscore.
+ * Thread-safe; never blocks.
  */
 final class CertificateVerifier {
   /** The extended key usage that a chain must allow. */
@@ -149,18 +161,43 @@ final class CertificateVerifier {
           checkIssuer(next, isRoot, path);
         }
         if (isRoot) {
-          checkPolicies(path, next);
-          return true;
+          return isValidPkixPath(path, next);
         }
         checkSignatureAlgorithm(next);
       } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
-        reason = e.getMessage() + " (subject \"" + next.getSubjectX500Principal() + "\")";
-        return false;
+        return reject(e.getMessage(), next);
       }
       return roots.stream().anyMatch(ca -> hasSigned(ca, next) && extend(longer, ca, true))
           || intermediates.stream()
               .anyMatch(
                   ca -> !longer.contains(ca) && hasSigned(ca, next) && extend(longer, ca, false));
+    }
+
+    /**
+     * The only place that accepts a path. The search gets here only along valid signatures of a
+     * root, so a client without a certificate from that root cannot make the validator work. The
+     * path is empty if the leaf is itself a root, which the JDK's trust manager accepts as well.
+     */
+    private boolean isValidPkixPath(List<X509Certificate> path, X509Certificate root) {
+      try {
+        PKIXParameters parameters = new PKIXParameters(Set.of(trustAnchor(path, root)));
+        // As in etcd, the trust manager checks the configured CRL, and no other is fetched.
+        parameters.setRevocationEnabled(false);
+        parameters.setPolicyQualifiersRejected(false);
+        CertPathValidator.getInstance("PKIX")
+            .validate(CertificateFactory.getInstance("X.509").generateCertPath(path), parameters);
+        return true;
+      } catch (GeneralSecurityException | RuntimeException e) {
+        // The validator throws unchecked exceptions for name constraints that it cannot compare.
+        int index = e instanceof CertPathValidatorException invalid ? invalid.getIndex() : -1;
+        return reject(
+            "PKIX path validation failed: " + e.getMessage(), index < 0 ? root : path.get(index));
+      }
+    }
+
+    private boolean reject(@Nullable String problem, X509Certificate certificate) {
+      reason = problem + " (subject \"" + certificate.getSubjectX500Principal() + "\")";
+      return false;
     }
 
     private boolean hasSigned(X509Certificate issuer, X509Certificate certificate) {
@@ -248,18 +285,14 @@ final class CertificateVerifier {
   }
 
   /**
-   * Validates certificate policies. They can invalidate a path only if a certificate has policy
-   * constraints (RFC 5280, 6.1).
+   * Returns the root as a name and a key. Given its certificate, the validator also compares the
+   * authority key identifier, which Go does not and which a renewed root can fail. Only paths with
+   * policy constraints are held to that, as in earlier releases.
    */
-  private static void checkPolicies(List<X509Certificate> path, X509Certificate root)
-      throws GeneralSecurityException {
-    if (path.stream().anyMatch(each -> each.getExtensionValue(POLICY_CONSTRAINTS_OID) != null)) {
-      PKIXParameters parameters = new PKIXParameters(Set.of(new TrustAnchor(root, null)));
-      parameters.setRevocationEnabled(false);
-      parameters.setPolicyQualifiersRejected(false);
-      CertPathValidator.getInstance("PKIX")
-          .validate(CertificateFactory.getInstance("X.509").generateCertPath(path), parameters);
-    }
+  private static TrustAnchor trustAnchor(List<X509Certificate> path, X509Certificate root) {
+    return path.stream().anyMatch(each -> each.getExtensionValue(POLICY_CONSTRAINTS_OID) != null)
+        ? new TrustAnchor(root, null)
+        : new TrustAnchor(root.getSubjectX500Principal(), root.getPublicKey(), null);
   }
 
   private static void checkSignatureAlgorithm(X509Certificate certificate)

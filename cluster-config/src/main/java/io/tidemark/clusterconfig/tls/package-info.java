@@ -3,8 +3,7 @@
  * files, and selects the TLS versions and cipher suites.
  *
  * <p>The client port in {@code server} and the peer port in {@code raft-core} both use this
- * package. It must not depend on Netty or gRPC, because those modules use different copies of them.
- * Reading files blocks; the managers are called on event loops and never block.
+ * package. Reading files blocks; the managers are called on event loops and never block.
  */
 @NullMarked
 package io.tidemark.clusterconfig.tls;

@@ -3,6 +3,7 @@ package io.tidemark.it.security.tls;
 import static io.tidemark.it.security.tls.Expected.ACCEPTED;
 import static io.tidemark.it.security.tls.Expected.REJECTED;
 import static io.tidemark.it.security.tls.Expected.REJECTED_BY_ETCD_PEER_PORT_ONLY;
+import static io.tidemark.it.security.tls.Expected.REJECTED_BY_PKIX_ONLY;
 import static io.tidemark.it.security.tls.TestCertificate.ca;
 import static io.tidemark.it.security.tls.TestCertificate.dns;
 import static io.tidemark.it.security.tls.TestCertificate.generateKeys;
@@ -16,15 +17,21 @@ import io.tidemark.it.security.tls.TestCertificate.Builder;
 import java.math.BigInteger;
 import java.security.KeyPair;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.bouncycastle.asn1.ASN1ObjectIdentifier;
 import org.bouncycastle.asn1.DERNull;
 import org.bouncycastle.asn1.misc.MiscObjectIdentifiers;
 import org.bouncycastle.asn1.misc.NetscapeCertType;
+import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
 import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.CRLDistPoint;
 import org.bouncycastle.asn1.x509.CertificatePolicies;
+import org.bouncycastle.asn1.x509.DistributionPoint;
+import org.bouncycastle.asn1.x509.DistributionPointName;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.KeyUsage;
 import org.bouncycastle.asn1.x509.NameConstraints;
 import org.bouncycastle.asn1.x509.PolicyConstraints;
@@ -42,6 +49,8 @@ final class CertificateTable {
   record PeerRow(String name, Expected expected, String host, TlsEndpoint server) {}
 
   private static final ASN1ObjectIdentifier UNKNOWN_OID = new ASN1ObjectIdentifier("1.2.3.4");
+  private static final GeneralName DIRECTORY =
+      new GeneralName(GeneralName.directoryName, "O=other");
   private static final int ENCIPHERMENT = KeyUsage.keyEncipherment | KeyUsage.dataEncipherment;
 
   final List<TestCertificate> bundle = new ArrayList<>();
@@ -54,6 +63,7 @@ final class CertificateTable {
 
   CertificateTable() {
     addPaths();
+    addCrossSigning();
     addValidity();
     addSignatureAlgorithms();
     addKeys();
@@ -102,6 +112,40 @@ final class CertificateTable {
         "address of another host",
         REJECTED_BY_ETCD_PEER_PORT_ONLY,
         leaf().onlyNames(ip("10.0.0.1")));
+  }
+
+  private void addCrossSigning() {
+    TestCertificate untrusted = ca().selfSigned();
+    TestCertificate leaf = leaf().issuedBy(untrusted);
+    TestCertificate cross = ca().sameAs(untrusted).issuedBy(root);
+    row("cross-signed root", ACCEPTED, leaf, untrusted, cross);
+    TestCertificate viaExpired = ca().sameAs(untrusted).issuedBy(trusted(ca().expired()));
+    row("cross-signed by an expired root", REJECTED, leaf, viaExpired);
+    row("cross-signed by an expired and a valid root", ACCEPTED, leaf, viaExpired, cross);
+    TestCertificate constrained = withDirectoryConstraint(ca().sameAs(untrusted)).issuedBy(root);
+    row("second path after one that only PKIX rejects", ACCEPTED, leaf, constrained, cross);
+    TestCertificate limited = trusted(ca().pathLength(0));
+    TestCertificate rekeyed = ca().subject(limited.subject().toString()).issuedBy(limited);
+    row("self-issued CA below path length 0", REJECTED, leaf().issuedBy(rekeyed), rekeyed);
+    AuthorityKeyIdentifier formerRoot =
+        new AuthorityKeyIdentifier(
+            new GeneralNames(new GeneralName(root.subject())), BigInteger.valueOf(Long.MAX_VALUE));
+    row(
+        "serial number of the root before its renewal",
+        ACCEPTED,
+        leaf().extension(Extension.authorityKeyIdentifier, false, formerRoot));
+    TestCertificate policyCa =
+        ca().extension(Extension.authorityKeyIdentifier, false, formerRoot)
+            .critical(Extension.policyConstraints, new PolicyConstraints(BigInteger.TEN, null))
+            .issuedBy(root);
+    row(
+        "serial number of the root before its renewal, with policy constraints",
+        REJECTED_BY_PKIX_ONLY,
+        leaf().issuedBy(policyCa),
+        policyCa);
+    TestCertificate[] clique = new TestCertificate[8];
+    Arrays.setAll(clique, i -> i == 0 ? leaf : ca().sameAs(untrusted).selfSigned());
+    row("seven CAs that all sign each other", REJECTED, clique);
   }
 
   private void addValidity() {
@@ -196,9 +240,24 @@ final class CertificateTable {
         "permits the name", ACCEPTED, permits, leaf().names(dns("a.test"), dns("x.A.test")));
     underEachCa(
         "permits one of two names", REJECTED, permits, leaf().names(dns("a.test"), dns("b.test")));
-    underRoot("permits a suffix of the label", REJECTED, permits, leaf().names(dns("xa.test")));
-    underRoot("does not constrain the CN", ACCEPTED, permits, leaf().subject("CN=b.test"));
-    underRoot("permits the wildcard", ACCEPTED, permits, leaf().names(dns("*.a.test")));
+    underEachCa("permits a suffix of the label", REJECTED, permits, leaf().names(dns("xa.test")));
+    underGoRulesOnly("does not constrain the CN", permits, leaf().subject("CN=b.test"));
+    underGoRulesOnly("does not constrain a user name", permits, leaf().subject("CN=alice"));
+    underEachCa(
+        "permits the name of a user",
+        ACCEPTED,
+        permits,
+        leaf().subject("CN=alice").names(dns("a.test")));
+    underEachCa(
+        "permits a name with an underscore", ACCEPTED, permits, leaf().names(dns("etcd_1.a.test")));
+    TestCertificate listed = ca().permits(dns("a.test")).issuedBy(root);
+    bundle.add(listed);
+    row(
+        "user of a constrained intermediate in the bundle",
+        ACCEPTED,
+        leaf().subject("CN=alice").issuedBy(listed),
+        listed);
+    underEachCa("permits the wildcard", ACCEPTED, permits, leaf().names(dns("*.a.test")));
     TestCertificate named = ca().names(dns("b.test")).issuedBy(trusted(permits));
     row("intermediate's own name not permitted", REJECTED, leaf().issuedBy(named), named);
     TestCertificate wider = ca().permits(dns("b.test")).issuedBy(trusted(permits));
@@ -208,13 +267,13 @@ final class CertificateTable {
         leaf().names(dns("b.test")).issuedBy(wider),
         wider);
     Builder dotted = ca().permits(dns(".a.test"));
-    underRoot("permits subdomains", ACCEPTED, dotted, leaf().names(dns("x.a.test")));
-    underRoot("permits subdomains only", REJECTED, dotted, leaf().names(dns("a.test")));
+    underEachCa("permits subdomains", ACCEPTED, dotted, leaf().names(dns("x.a.test")));
+    underEachCa("permits subdomains only", REJECTED, dotted, leaf().names(dns("a.test")));
     Builder excludes = ca().excludes(dns("x.a.test"));
     underEachCa("excludes the name", REJECTED, excludes, leaf().names(dns("y.X.a.test")));
-    underRoot("excludes another name", ACCEPTED, excludes, leaf().names(dns("y.a.test")));
-    underRoot("excludes part of the wildcard", REJECTED, excludes, leaf().names(dns("*.a.test")));
-    underRoot(
+    underEachCa("excludes another name", ACCEPTED, excludes, leaf().names(dns("y.a.test")));
+    underEachCa("excludes part of the wildcard", REJECTED, excludes, leaf().names(dns("*.a.test")));
+    underEachCa(
         "excludes the name without its dot", REJECTED, excludes, leaf().names(dns("x.a.test.")));
   }
 
@@ -222,45 +281,53 @@ final class CertificateTable {
     Builder loopback = ca().permits(ip("127.0.0.0/8"));
     underEachCa("permits the address", ACCEPTED, loopback, leaf());
     underEachCa("permits another network", REJECTED, loopback, leaf().names(ip("10.0.0.1")));
-    underRoot("permits IPv4 only", REJECTED, loopback, leaf().names(ip("::1")));
-    underRoot("excludes the address", REJECTED, ca().excludes(ip("127.0.0.0/30")), leaf());
-    underRoot("excludes another address", ACCEPTED, ca().excludes(ip("192.168.0.0/16")), leaf());
-    underRoot(
+    underEachCa("permits IPv4 only", REJECTED, loopback, leaf().names(ip("::1")));
+    underEachCa("excludes the address", REJECTED, ca().excludes(ip("127.0.0.0/30")), leaf());
+    underEachCa("excludes another address", ACCEPTED, ca().excludes(ip("192.168.0.0/16")), leaf());
+    underEachCa(
         "excludes IPv6 addresses", ACCEPTED, ca().excludes(ip("fd00:0:0:0:0:0:0:0/8")), leaf());
-    underRoot(
+    underEachCa(
         "permits the mail domain",
         ACCEPTED,
         ca().permits(email("a.test")),
         leaf().names(email("u@a.test")));
-    underRoot(
+    underEachCa(
         "excludes another mail domain",
         ACCEPTED,
         ca().excludes(email("b.test")),
         leaf().names(email("u@a.test")));
-    underRoot(
+    underEachCa(
         "excludes another URI",
         ACCEPTED,
         ca().excludes(uri("b.test")),
         leaf().names(uri("spiffe://a.test/x")));
     Builder mailbox = ca().permits(email("u@a.test"));
-    underRoot("permits the mailbox", ACCEPTED, mailbox, leaf().names(email("u@A.test")));
-    underRoot("permits another mailbox", REJECTED, mailbox, leaf().names(email("U@a.test")));
+    underEachCa("permits the mailbox", ACCEPTED, mailbox, leaf().names(email("u@A.test")));
+    underEachCa("permits another mailbox", REJECTED, mailbox, leaf().names(email("U@a.test")));
     Builder domain = ca().permits(uri("a.test"));
-    underRoot("permits the URI", ACCEPTED, domain, leaf().names(uri("spiffe://a.test:1/x")));
-    underRoot("permits another URI", REJECTED, domain, leaf().names(uri("spiffe://b.test/a.test")));
-    underRoot(
+    underEachCa("permits the URI", ACCEPTED, domain, leaf().names(uri("spiffe://a.test:1/x")));
+    underEachCa(
+        "permits another URI", REJECTED, domain, leaf().names(uri("spiffe://b.test/a.test")));
+    underEachCa(
         "cannot match a URI with an address",
         REJECTED,
         ca().excludes(uri("a.test")),
         leaf().names(uri("https://10.0.0.1/")));
-    GeneralName directory = new GeneralName(GeneralName.directoryName, "O=other");
-    underEachCa("with a critical directory constraint", REJECTED, ca().excludes(directory), leaf());
-    NameConstraints other = new NameConstraints(Builder.subtree(directory), null);
-    underEachCa(
-        "with a non-critical directory constraint",
-        ACCEPTED,
-        ca().extension(Extension.nameConstraints, false, other),
-        leaf());
+    underEachCa("with a critical directory constraint", REJECTED, ca().excludes(DIRECTORY), leaf());
+    underGoRulesOnly(
+        "with a non-critical directory constraint", withDirectoryConstraint(ca()), leaf());
+    underGoRulesOnly(
+        "permits a parent of the URI's host", domain, leaf().names(uri("spiffe://x.a.test/x")));
+    underGoRulesOnly(
+        "permits a parent of the mail domain",
+        ca().permits(email("a.test")),
+        leaf().names(email("u@x.a.test")));
+  }
+
+  /** Permits only subjects that no certificate of this table has. */
+  private static Builder withDirectoryConstraint(Builder ca) {
+    return ca.extension(
+        Extension.nameConstraints, false, new NameConstraints(Builder.subtree(DIRECTORY), null));
   }
 
   private void addExtensions() {
@@ -268,6 +335,17 @@ final class CertificateTable {
     row("unknown critical extension", REJECTED, leaf().critical(UNKNOWN_OID, DERNull.INSTANCE));
     Builder unknown = ca().critical(UNKNOWN_OID, DERNull.INSTANCE);
     underEachCa("with an unknown critical extension", REJECTED, unknown, leaf());
+    DistributionPointName url = new DistributionPointName(new GeneralNames(uri("http://a.test/")));
+    CRLDistPoint crl =
+        new CRLDistPoint(new DistributionPoint[] {new DistributionPoint(url, null, null)});
+    row(
+        "CRL distribution point",
+        ACCEPTED,
+        leaf().extension(Extension.cRLDistributionPoints, false, crl));
+    row(
+        "critical CRL distribution point",
+        REJECTED_BY_PKIX_ONLY,
+        leaf().critical(Extension.cRLDistributionPoints, crl));
     CertificatePolicies policy = new CertificatePolicies(new PolicyInformation(UNKNOWN_OID));
     Builder withPolicy = leaf().critical(Extension.certificatePolicies, policy);
     row("critical policy", ACCEPTED, withPolicy);
@@ -327,6 +405,12 @@ final class CertificateTable {
   private void underEachCa(String property, Expected expected, Builder ca, Builder leaf) {
     underRoot(property, expected, ca, leaf);
     underIntermediate(property, expected, ca, leaf);
+  }
+
+  /** Name constraints that the leaf meets by Go's rules only. PKIX ignores those of a root. */
+  private void underGoRulesOnly(String property, Builder ca, Builder leaf) {
+    underRoot(property, ACCEPTED, ca, leaf);
+    underIntermediate(property, REJECTED_BY_PKIX_ONLY, ca, leaf);
   }
 
   private void underRoot(String property, Expected expected, Builder ca, Builder leaf) {

@@ -3,12 +3,14 @@ package io.tidemark.it.security.tls;
 import io.tidemark.tools.process.Product;
 
 /**
- * The expected result of a test case. The last two values are known differences from etcd, which
+ * The expected result of a test case. The last three values are known differences from etcd, which
  * {@code docs/reference/compatibility.md} lists.
  */
 enum Expected {
   ACCEPTED,
   REJECTED,
+  /** Go accepts the chain, but the JDK's PKIX validator, and therefore Tidemark, does not. */
+  REJECTED_BY_PKIX_ONLY,
   /** etcd's peer port compares the client's address with its certificate. */
   REJECTED_BY_ETCD_PEER_PORT_ONLY,
   /** Tidemark's client port honors a CA file together with auto TLS. */
@@ -18,6 +20,7 @@ enum Expected {
     return switch (this) {
       case ACCEPTED -> true;
       case REJECTED -> false;
+      case REJECTED_BY_PKIX_ONLY -> product == Product.ETCD;
       case REJECTED_BY_ETCD_PEER_PORT_ONLY -> !(product == Product.ETCD && peerPort);
       case REJECTED_BY_TIDEMARK_CLIENT_PORT_ONLY -> !(product == Product.TIDEMARK && !peerPort);
     };
