@@ -11,6 +11,7 @@ import java.util.Iterator;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.LoaderOptions;
@@ -25,29 +26,18 @@ import org.yaml.snakeyaml.nodes.Tag;
  * {@code --peer-cert-file}. A duration given as a plain number is in nanoseconds.
  */
 final class ConfigFileParser {
-  private static final String CLIENT_BLOCK = "client-transport-security";
-  private static final String PEER_BLOCK = "peer-transport-security";
-
   /**
-   * Flag names for the keys under {@code client-transport-security} that are not named like their
-   * flag.
+   * The keys of a transport security block whose flag has another name, without the flag's {@code
+   * client-} or {@code peer-} prefix.
    */
-  private static final Map<String, String> CLIENT_KEYS =
+  private static final Map<String, String> RENAMED_SECURITY_KEYS =
       Map.of(
-          "allowed-cn", "client-cert-allowed-cn",
-          "allowed-hostname", "client-cert-allowed-hostname",
-          "allowed-cns", "client-cert-allowed-cn",
-          "allowed-hostnames", "client-cert-allowed-hostname",
-          "crl-file", "client-crl-file",
-          "skip-client-san-verification", "client-skip-client-san-verification");
-
-  private static final Map<String, String> PEER_KEYS =
-      Map.of(
-          "allowed-cn", "peer-cert-allowed-cn",
-          "allowed-hostname", "peer-cert-allowed-hostname",
-          "allowed-cns", "peer-cert-allowed-cn",
-          "allowed-hostnames", "peer-cert-allowed-hostname",
-          "client-cert-auth", "peer-client-cert-auth");
+          "allowed-cn", "cert-allowed-cn",
+          "allowed-hostname", "cert-allowed-hostname",
+          "allowed-cns", "cert-allowed-cn",
+          "allowed-hostnames", "cert-allowed-hostname",
+          "crl-file", "crl-file",
+          "skip-client-san-verification", "skip-client-san-verification");
 
   private static final Set<String> DISCOVERY_SECTIONS =
       Set.of(
@@ -88,15 +78,15 @@ final class ConfigFileParser {
   }
 
   /** Normalizes a key, because Go matches keys case-insensitively. */
-  private static String lowerCase(Object key) {
+  static String lowerCase(Object key) {
     return String.valueOf(key).toLowerCase(Locale.ROOT);
   }
 
   private void parseTopLevelKey(String key, @Nullable Object value) {
-    if (key.equals(CLIENT_BLOCK)) {
-      parseSecurityBlock(key, value, "", CLIENT_KEYS);
-    } else if (key.equals(PEER_BLOCK)) {
-      parseSecurityBlock(key, value, "peer-", PEER_KEYS);
+    if (key.equals("client-transport-security")) {
+      parseSecurityBlock(key, value, "", "client-");
+    } else if (key.equals("peer-transport-security")) {
+      parseSecurityBlock(key, value, "peer-", "peer-");
     } else if (key.equals("discovery-config")) {
       parseDiscovery(key, value);
     } else if (!key.equals("initial-cluster")
@@ -113,27 +103,32 @@ final class ConfigFileParser {
       // unrecognized key.
       String name = path.endsWith(".auth.token") ? path : "discovery-" + key;
       assign(path, key.startsWith("discovery-") ? key : name, value);
-    } else if (value instanceof Map<?, ?> entries) {
-      entries.forEach((key, setting) -> parseDiscovery(path + "." + lowerCase(key), setting));
-    } else if (value != null) {
-      flags.addError(path + " in " + file + ": not a mapping");
+    } else {
+      forEachKey(path, value, (key, setting) -> parseDiscovery(path + "." + key, setting));
     }
   }
 
+  /**
+   * Maps a key to {@code side} and its flag's name if it is renamed, or else adds {@code prefix}.
+   */
   private void parseSecurityBlock(
-      String block, @Nullable Object value, String prefix, Map<String, String> names) {
-    if (value == null) {
-      return;
-    }
-    if (!(value instanceof Map<?, ?> entries)) {
-      flags.addError(block + " in " + file + ": not a mapping");
-      return;
-    }
-    entries.forEach(
-        (inner, setting) -> {
-          String key = lowerCase(inner);
-          assign(block + "." + key, names.getOrDefault(key, prefix + key), setting);
+      String block, @Nullable Object value, String prefix, String side) {
+    forEachKey(
+        block,
+        value,
+        (key, setting) -> {
+          String renamed = RENAMED_SECURITY_KEYS.get(key);
+          assign(block + "." + key, renamed == null ? prefix + key : side + renamed, setting);
         });
+  }
+
+  private void forEachKey(
+      String path, @Nullable Object section, BiConsumer<String, @Nullable Object> action) {
+    if (section instanceof Map<?, ?> entries) {
+      entries.forEach((key, value) -> action.accept(lowerCase(key), value));
+    } else if (section != null) {
+      flags.addError(path + " in " + file + ": not a mapping");
+    }
   }
 
   private void assign(String displayKey, String name, @Nullable Object value) {

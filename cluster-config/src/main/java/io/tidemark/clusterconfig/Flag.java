@@ -16,17 +16,15 @@ record Flag(String name, Kind kind, String defaultValue, Support support, String
   private static final Set<String> EMPTY_IS_DEFAULT =
       Set.of("auto-compaction-retention", "log-format", "log-level", "metrics", "tls-min-version");
 
-  /** The type of a flag's value. */
+  /**
+   * The types whose syntax differs on the command line or in the configuration file. The accessor
+   * of {@link FlagValues} that reads a flag decides how its text is parsed.
+   */
   enum Kind {
-    STRING,
+    /** A string, a number or a comma-separated list. */
+    TEXT,
     BOOL,
-    /** A non-negative integer. */
-    UINT,
-    /** A signed integer. */
-    INT,
     DURATION,
-    /** A comma-separated list of strings. */
-    LIST,
     URLS
   }
 

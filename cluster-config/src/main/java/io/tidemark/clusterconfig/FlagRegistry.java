@@ -45,6 +45,23 @@ final class FlagRegistry {
           "v",
           "vv");
 
+  private static final String USAGE =
+      """
+      Usage:
+
+        tidemark [flags]
+          Start a member.
+
+        tidemark --version
+          Show the version.
+
+      Each flag can also be set by an environment variable: ETCD_SOME_FLAG for --some-flag.
+      Flags override environment variables. With --config-file, only the file is used.
+      A duration is a number with a unit (ns, us, ms, s, m, h), such as 500ms or 1h30m.
+
+      Flags (default values in quotes):
+      """;
+
   private static final String EXPERIMENTAL_PREFIX = "experimental-";
 
   private final Map<String, Flag> flags = new LinkedHashMap<>();
@@ -77,20 +94,33 @@ final class FlagRegistry {
     return flag;
   }
 
+  /** Returns the output of {@code --help}. */
+  String helpText() {
+    StringBuilder text = new StringBuilder(USAGE);
+    for (Flag flag : flags.values()) {
+      text.append("  --").append(flag.name());
+      if (!flag.defaultValue().isEmpty()) {
+        text.append(" '").append(flag.defaultValue()).append('\'');
+      }
+      text.append("\n    ").append(flag.usage()).append('\n');
+    }
+    return text.toString();
+  }
+
   private void addMemberFlags() {
-    stringFlag(
+    textFlag(
         "name",
         "default",
         "Human-readable name of this member; must match an entry of --initial-cluster.");
-    stringFlag(
+    textFlag(
         "data-dir",
         "",
         "Path to the data directory (default: NAME.etcd, where NAME is the value of --name).");
-    stringFlag(
+    textFlag(
         "wal-dir",
         "",
         "Path to a dedicated directory for the Raft log (default: inside the data directory).");
-    stringFlag(
+    textFlag(
         "config-file",
         "",
         "Path to a YAML configuration file. If set, all other flags and environment"
@@ -98,51 +128,45 @@ final class FlagRegistry {
   }
 
   private void addUrlFlags() {
-    supported(
+    urlsFlag(
         "listen-client-urls",
-        Kind.URLS,
         "http://localhost:2379",
         "Comma-separated URLs to listen on for client gRPC and HTTP traffic.");
-    supported(
+    urlsFlag(
         "listen-client-http-urls",
-        Kind.URLS,
         "",
         "Comma-separated URLs to listen on for client HTTP traffic only. If set,"
             + " --listen-client-urls serves only gRPC.");
-    supported(
+    urlsFlag(
         "advertise-client-urls",
-        Kind.URLS,
         "http://localhost:2379",
         "Comma-separated client URLs of this member to advertise to clients and peers."
             + " Required if --listen-client-urls is set.");
-    supported(
+    urlsFlag(
         "listen-peer-urls",
-        Kind.URLS,
         "http://localhost:2380",
         "Comma-separated URLs to listen on for peer traffic.");
-    supported(
+    urlsFlag(
         "initial-advertise-peer-urls",
-        Kind.URLS,
         "http://localhost:2380",
         "Comma-separated peer URLs of this member to advertise to the rest of the cluster.");
-    supported(
+    urlsFlag(
         "listen-metrics-urls",
-        Kind.URLS,
         "",
         "Comma-separated additional URLs to listen on for /metrics and the health endpoints.");
   }
 
   private void addBootstrapFlags() {
-    stringFlag(
+    textFlag(
         "initial-cluster",
         "",
         "Initial cluster members for bootstrapping, as NAME=PEER_URL,NAME=PEER_URL (default:"
             + " only this member).");
-    stringFlag(
+    textFlag(
         "initial-cluster-state",
         "new",
         "Initial cluster state: 'new' to bootstrap a cluster, 'existing' to join a running one.");
-    stringFlag(
+    textFlag(
         "initial-cluster-token",
         "etcd-cluster",
         "Token from which the cluster and member IDs are derived at bootstrap. Use a unique"
@@ -163,7 +187,7 @@ final class FlagRegistry {
         "read-replica",
         false,
         "With --autopilot, join the cluster as a read replica, which never votes. Not an etcd flag.");
-    stringFlag(
+    textFlag(
         "instance-id",
         "",
         "With --autopilot, identifies the pod that runs this member. If the member was removed while"
@@ -175,17 +199,17 @@ final class FlagRegistry {
   }
 
   private void addDiscoveryFlags() {
-    stringFlag("discovery-srv", "", "DNS domain whose SRV records list the initial cluster.");
-    stringFlag(
+    textFlag("discovery-srv", "", "DNS domain whose SRV records list the initial cluster.");
+    textFlag(
         "discovery-srv-name",
         "",
         "Suffix of the DNS SRV service name queried for --discovery-srv.");
-    stringFlag(
+    textFlag(
         "discovery-token",
         "",
         "Token that identifies the new cluster in the discovery service; replaces"
             + " --initial-cluster-token.");
-    listFlag(
+    textFlag(
         "discovery-endpoints",
         "",
         "Comma-separated client endpoints of the v3 discovery service; replaces"
@@ -217,39 +241,39 @@ final class FlagRegistry {
         false,
         "Skip verification of the discovery service's TLS certificate. Insecure; for testing"
             + " only.");
-    stringFlag(
+    textFlag(
         "discovery-cert",
         "",
         "Path to the TLS client certificate presented to the discovery service.");
-    stringFlag("discovery-key", "", "Path to the private key for --discovery-cert.");
-    stringFlag(
+    textFlag("discovery-key", "", "Path to the private key for --discovery-cert.");
+    textFlag(
         "discovery-cacert",
         "",
         "Path to the CA bundle used to verify the discovery service's TLS certificate.");
-    stringFlag("discovery-user", "", "User name for authenticating to the discovery service.");
-    stringFlag(
+    textFlag("discovery-user", "", "User name for authenticating to the discovery service.");
+    textFlag(
         "discovery-password",
         "",
         "Password of --discovery-user for authenticating to the discovery service.");
-    ignored("discovery-fallback", Kind.STRING, "exit");
+    ignored("discovery-fallback", Kind.TEXT, "exit");
   }
 
   private void addRaftAndStorageFlags() {
-    uintFlag(
+    textFlag(
         "heartbeat-interval", "100", "Interval in milliseconds between the leader's heartbeats.");
-    uintFlag(
+    textFlag(
         "election-timeout",
         "1000",
         "Time in milliseconds without a heartbeat before a follower may start an election."
             + " At least 5 times --heartbeat-interval, at most 50000.");
     ignored("initial-election-tick-advance", Kind.BOOL, "true");
     ignored("pre-vote", Kind.BOOL, "true");
-    uintFlag(
+    textFlag(
         "snapshot-count",
         "10000",
         "Number of applied Raft entries that triggers a snapshot. With 10000 or more, only"
             + " the size of the Raft log triggers snapshots.");
-    uintFlag(
+    textFlag(
         "snapshot-catchup-entries",
         "0",
         "Minimum number of Raft entries that a snapshot leaves in the log for slow followers."
@@ -258,17 +282,17 @@ final class FlagRegistry {
         "unsafe-no-fsync",
         false,
         "Disable fsync of the Raft log. Unsafe: a power failure can lose acknowledged writes.");
-    stringFlag(
+    textFlag(
         "auto-compaction-mode",
         "periodic",
         "How --auto-compaction-retention is interpreted: 'periodic' (time) or 'revision' (number of revisions).");
-    stringFlag(
+    textFlag(
         "auto-compaction-retention",
         "0",
         "History retained by auto-compaction: hours or a duration such as 30m in"
             + " periodic mode, a number of revisions in revision mode. 0 disables"
             + " auto-compaction.");
-    uintFlag(
+    textFlag(
         "compaction-batch-limit",
         "500",
         "Maximum number of key versions in each batch of a history compaction.");
@@ -276,52 +300,47 @@ final class FlagRegistry {
         "compaction-sleep-interval",
         "0s",
         "Time (duration) to sleep between the batches of a history compaction.");
-    ignored("max-wals", Kind.UINT, "5");
-    ignored("max-snapshots", Kind.UINT, "5");
+    ignored("max-wals", Kind.TEXT, "5");
+    ignored("max-snapshots", Kind.TEXT, "5");
     ignored("backend-batch-interval", Kind.DURATION, "0s");
-    ignored("backend-batch-limit", Kind.INT, "0");
-    ignored("backend-bbolt-freelist-type", Kind.STRING, "map");
-    ignored("bootstrap-defrag-threshold-megabytes", Kind.UINT, "0");
+    ignored("backend-batch-limit", Kind.TEXT, "0");
+    ignored("backend-bbolt-freelist-type", Kind.TEXT, "map");
+    ignored("bootstrap-defrag-threshold-megabytes", Kind.TEXT, "0");
     ignored("memory-mlock", Kind.BOOL, "false");
-    ignored("logger", Kind.STRING, "zap");
-    ignored("v2-deprecation", Kind.STRING, "write-only");
+    ignored("logger", Kind.TEXT, "zap");
+    ignored("v2-deprecation", Kind.TEXT, "write-only");
   }
 
   private void addLimitFlags() {
-    supported(
+    textFlag(
         "quota-backend-bytes",
-        Kind.INT,
         "0",
         "Storage quota in bytes; exceeding it raises the NOSPACE alarm. 0 selects 2 GiB; a"
             + " negative value disables the quota.");
-    uintFlag(
+    textFlag(
         "memory-bytes",
         "0",
         "Memory budget in bytes of the whole process; at least 268435456 (256 MiB). 0"
             + " selects the memory of the container or machine. Not an etcd flag.");
-    uintFlag(
+    textFlag(
         "store-memory-bytes",
         "0",
         "Memory in bytes for the RocksDB block cache and memtables; at least 16777216"
             + " (16 MiB). 0 selects their share of the memory budget. Not an etcd flag.");
-    uintFlag(
+    textFlag(
         "max-txn-ops",
         "128",
-        "Maximum number of operations in each list (compare, success, failure) of a"
-            + " transaction.");
-    uintFlag(
+        "Maximum number of operations in each list (compare, success, failure) of a transaction.");
+    textFlag(
         "max-request-bytes",
         Integer.toString(MemberLimits.DEFAULT_MAX_REQUEST_BYTES),
         "Maximum size in bytes of a client request; lowered to 16 MiB, and to what the memory allows.");
-    uintFlag(
+    textFlag(
         "max-concurrent-streams",
         "4294967295",
         "Maximum number of concurrent HTTP/2 streams on each client connection.");
-    supported(
-        "max-learners",
-        Kind.INT,
-        "1",
-        "Maximum number of learners (non-voting members) in the cluster.");
+    textFlag(
+        "max-learners", "1", "Maximum number of learners (non-voting members) in the cluster.");
     durationFlag(
         "grpc-keepalive-min-time",
         "5s",
@@ -344,16 +363,16 @@ final class FlagRegistry {
   }
 
   private void addClientSecurityFlags() {
-    stringFlag("cert-file", "", "Path to the TLS server certificate presented to clients.");
-    stringFlag("key-file", "", "Path to the private key for --cert-file.");
+    textFlag("cert-file", "", "Path to the TLS server certificate presented to clients.");
+    textFlag("key-file", "", "Path to the private key for --cert-file.");
     // These two flags are unused because a member never connects to its own client port.
-    ignored("client-cert-file", Kind.STRING, "");
-    ignored("client-key-file", Kind.STRING, "");
+    ignored("client-cert-file", Kind.TEXT, "");
+    ignored("client-key-file", Kind.TEXT, "");
     boolFlag(
         "client-cert-auth",
         false,
         "Require clients to present a TLS certificate signed by a trusted CA.");
-    stringFlag(
+    textFlag(
         "trusted-ca-file",
         "",
         "Path to the CA bundle used to verify client certificates. If set, clients must"
@@ -362,69 +381,69 @@ final class FlagRegistry {
         "auto-tls",
         false,
         "Use a generated self-signed certificate for client TLS, unless --cert-file is set.");
-    stringFlag(
+    textFlag(
         "client-crl-file",
         "",
         "Path to the certificate revocation list (CRL) for client certificates.");
-    listFlag(
+    textFlag(
         "client-cert-allowed-hostname",
         "",
         "Comma-separated host names, one of which must match a subject alternative name of a"
             + " client's certificate (default: any).");
-    listFlag(
+    textFlag(
         "client-cert-allowed-cn",
         "",
         "Comma-separated common names (CN) allowed in client certificates (default: any).");
     ignored("client-skip-client-san-verification", Kind.BOOL, "false");
-    listFlag(
+    textFlag(
         "cipher-suites",
         "",
         "Comma-separated TLS 1.2 cipher suites for client and peer connections (default:"
             + " Go's default suites, as in etcd).");
-    stringFlag(
+    textFlag(
         "tls-min-version",
         "TLS1.2",
         "Minimum TLS version for client and peer connections: 'TLS1.2' or 'TLS1.3'.");
-    stringFlag(
+    textFlag(
         "tls-max-version",
         "",
         "Maximum TLS version for client and peer connections: 'TLS1.2' or 'TLS1.3' (default:"
             + " the highest supported).");
-    uintFlag(
+    textFlag(
         "self-signed-cert-validity",
         "1",
         "Validity in years of the certificates generated by --auto-tls and --peer-auto-tls.");
-    stringFlag(
+    textFlag(
         "auth-token",
         "simple",
         "Type of authentication token: 'simple', or 'jwt,sign-method=ALG,pub-key=FILE,priv-key=FILE,ttl=DURATION'.");
-    uintFlag("auth-token-ttl", "300", "Lifetime in seconds of a simple authentication token.");
-    uintFlag("bcrypt-cost", "10", "Cost factor for hashing passwords with bcrypt, from 4 to 31.");
-    stringFlag(
+    textFlag("auth-token-ttl", "300", "Lifetime in seconds of a simple authentication token.");
+    textFlag("bcrypt-cost", "10", "Cost factor for hashing passwords with bcrypt, from 4 to 31.");
+    textFlag(
         "root-password",
         "",
         "If authentication is disabled, give the user root this password and enable"
             + " authentication before serving clients. Not an etcd flag.");
-    stringFlag(
+    textFlag(
         "root-password-file",
         "",
         "Path to a file that contains the value of --root-password. Not an etcd flag.");
   }
 
   private void addPeerSecurityFlags() {
-    stringFlag("peer-cert-file", "", "Path to the TLS certificate presented to peers.");
-    stringFlag("peer-key-file", "", "Path to the private key for --peer-cert-file.");
-    stringFlag(
+    textFlag("peer-cert-file", "", "Path to the TLS certificate presented to peers.");
+    textFlag("peer-key-file", "", "Path to the private key for --peer-cert-file.");
+    textFlag(
         "peer-client-cert-file",
         "",
         "Path to the TLS client certificate for outgoing peer connections (default:"
             + " --peer-cert-file).");
-    stringFlag("peer-client-key-file", "", "Path to the private key for --peer-client-cert-file.");
+    textFlag("peer-client-key-file", "", "Path to the private key for --peer-client-cert-file.");
     boolFlag(
         "peer-client-cert-auth",
         false,
         "Require connecting peers to present a TLS certificate signed by a trusted CA.");
-    stringFlag(
+    textFlag(
         "peer-trusted-ca-file",
         "",
         "Path to the CA bundle used to verify peer certificates. If set, connecting peers"
@@ -434,15 +453,15 @@ final class FlagRegistry {
         false,
         "Use a generated self-signed certificate for peer TLS, unless --peer-cert-file is"
             + " set. Peer certificates are then not verified.");
-    stringFlag(
+    textFlag(
         "peer-crl-file",
         "",
         "Path to the certificate revocation list (CRL) for peer certificates.");
-    listFlag(
+    textFlag(
         "peer-cert-allowed-cn",
         "",
         "Comma-separated common names (CN) allowed in peer certificates (default: any).");
-    listFlag(
+    textFlag(
         "peer-cert-allowed-hostname",
         "",
         "Comma-separated host names, one of which must match a subject alternative name of a"
@@ -451,11 +470,11 @@ final class FlagRegistry {
   }
 
   private void addHttpAndLoggingFlags() {
-    listFlag(
+    textFlag(
         "cors",
         "*",
         "Comma-separated origins allowed for cross-origin (CORS) HTTP requests; '*' allows all.");
-    listFlag(
+    textFlag(
         "host-whitelist",
         "*",
         "Comma-separated host names accepted in the Host header of client HTTP requests"
@@ -469,42 +488,41 @@ final class FlagRegistry {
         false,
         "Enable the thread, heap and profiling endpoints under /debug/pprof/. They"
             + " require no authentication.");
-    stringFlag(
+    textFlag(
         "metrics",
         "basic",
         "Level of detail of exported metrics: 'basic', or 'extensive' to add gRPC latency"
             + " histograms.");
-    stringFlag(
+    textFlag(
         "log-level",
         "info",
         "Minimum log level: 'debug', 'info', 'warn', 'error', 'panic' or 'fatal'.");
-    stringFlag("log-format", "json", "Log format: 'json' or 'console' (plain text).");
-    listFlag(
+    textFlag("log-format", "json", "Log format: 'json' or 'console' (plain text).");
+    textFlag(
         "log-outputs",
         "default",
-        "Comma-separated log destinations: 'stdout', 'stderr' or file paths. 'default' is"
-            + " stderr.");
+        "Comma-separated log destinations: 'stdout', 'stderr' or file paths. 'default' is stderr.");
     boolFlag(
         "enable-log-rotation",
         false,
         "Enable rotation of the log file. --log-outputs must contain exactly one file path.");
-    stringFlag(
+    textFlag(
         "log-rotation-config-json",
         "{\"maxsize\": 100, \"maxage\": 0, \"maxbackups\": 0, \"localtime\": false,"
             + " \"compress\": false}",
         "Log rotation settings as JSON: maxsize (MiB per file), maxage (days to keep rotated"
             + " files), maxbackups (number of rotated files to keep), localtime (local time in"
             + " file names), compress. A maxage or maxbackups of 0 means no limit.");
-    stringFlag(
+    textFlag(
         "audit-log-path",
         "",
         "Write an audit log to this file, or to 'stdout' or 'stderr'. Not an etcd flag.");
-    stringFlag(
+    textFlag(
         "audit-log-level",
         "writes",
         "What the audit log records: 'writes' (changes, logins, snapshots and denied "
             + "requests), or 'all' to add reads and watch creations. Not an etcd flag.");
-    stringFlag(
+    textFlag(
         "audit-log-rotation-config-json",
         "{\"maxsize\": 100, \"maxbackups\": 10}",
         "Rotation settings of the audit log file, in the format of "
@@ -547,7 +565,7 @@ final class FlagRegistry {
         "Interval (duration) at which the leader checks for a new compaction and, if there"
             + " is one, compares the members' KV hashes.");
     ignored("downgrade-check-time", Kind.DURATION, "5s");
-    listFlag(
+    textFlag(
         "feature-gates",
         "",
         "Comma-separated NAME=BOOL feature gates. InitialCorruptCheck and"
@@ -555,11 +573,11 @@ final class FlagRegistry {
   }
 
   private void addBackupFlags() {
-    stringFlag(
+    textFlag(
         "backup-url",
         "",
         "Back up continuously to this directory or s3://BUCKET/PREFIX. Set it on all members. Not an etcd flag.");
-    stringFlag(
+    textFlag(
         "backup-key-file",
         "",
         "Path to a file with the key that encrypts the backup. Not an etcd flag.");
@@ -575,25 +593,23 @@ final class FlagRegistry {
         "backup-retention",
         "24h",
         "How far back (duration) the backup stays restorable. Not an etcd flag.");
-    stringFlag(
+    textFlag(
         "restore-url",
         "",
         "Start a new cluster from the backup in this directory or s3://BUCKET/PREFIX. Ignored if the member has data or joins a cluster. Not an etcd flag.");
-    stringFlag(
+    textFlag(
         "restore-timeline",
         "",
         "Timeline in --restore-url to restore; required if there are several. Not an etcd flag.");
-    supported(
+    textFlag(
         "restore-to-revision",
-        Kind.INT,
         "0",
         "Revision to restore from --restore-url, or 0 for the latest state. Not an etcd flag.");
-    supported(
+    textFlag(
         "restore-bump-revision",
-        Kind.INT,
         "1000000000",
         "Start at least this far above every revision in --restore-url, and mark the earlier revisions as compacted. 0 keeps the revision and the history. Not an etcd flag.");
-    stringFlag(
+    textFlag(
         "restore-key-file",
         "",
         "Path to a file with the keys that decrypt --restore-url. Not an etcd flag.");
@@ -601,40 +617,36 @@ final class FlagRegistry {
 
   private void addTracingFlags() {
     boolFlag("enable-distributed-tracing", false, "Enable OpenTelemetry distributed tracing.");
-    stringFlag(
+    textFlag(
         "distributed-tracing-address",
         "localhost:4317",
         "Address (HOST:PORT) of the OpenTelemetry collector for distributed tracing.");
-    stringFlag(
+    textFlag(
         "distributed-tracing-service-name", "etcd", "Service name reported in distributed traces.");
-    stringFlag(
+    textFlag(
         "distributed-tracing-instance-id",
         "",
         "Instance ID that identifies this member in distributed traces.");
-    uintFlag(
+    textFlag(
         "distributed-tracing-sampling-rate",
         "0",
         "Number of requests per million that are traced, besides those whose caller traces them.");
   }
 
-  private void stringFlag(String name, String defaultValue, String help) {
-    supported(name, Kind.STRING, defaultValue, help);
+  private void textFlag(String name, String defaultValue, String help) {
+    supported(name, Kind.TEXT, defaultValue, help);
   }
 
   private void boolFlag(String name, boolean defaultValue, String help) {
     supported(name, Kind.BOOL, Boolean.toString(defaultValue), help);
   }
 
-  private void uintFlag(String name, String defaultValue, String help) {
-    supported(name, Kind.UINT, defaultValue, help);
-  }
-
   private void durationFlag(String name, String defaultValue, String help) {
     supported(name, Kind.DURATION, defaultValue, help);
   }
 
-  private void listFlag(String name, String defaultValue, String help) {
-    supported(name, Kind.LIST, defaultValue, help);
+  private void urlsFlag(String name, String defaultValue, String help) {
+    supported(name, Kind.URLS, defaultValue, help);
   }
 
   private void supported(String name, Kind kind, String defaultValue, String help) {

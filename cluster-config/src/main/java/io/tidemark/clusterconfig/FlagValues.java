@@ -98,10 +98,10 @@ final class FlagValues {
     return assignments.containsKey(name);
   }
 
-  /** Returns the source of a flag's value, or "default" if the flag is not set. */
+  /** Returns the source of a flag's value, or the flag itself if it is not set. */
   String source(String name) {
     Assignment assignment = assignments.get(name);
-    return assignment == null ? "default" : assignment.source();
+    return assignment == null ? "flag -" + name : assignment.source();
   }
 
   boolean differsFromDefault(String name) {
@@ -143,7 +143,11 @@ final class FlagValues {
   }
 
   long longInRange(String name, long min, long max) {
-    BigInteger value = integer(name);
+    BigInteger value = parseInteger(string(name)).orElse(null);
+    if (value == null) {
+      addInvalidValue(name, "parse error; give a whole number without a unit");
+      value = new BigInteger(defaultOf(name));
+    }
     if (value.bitLength() < Long.SIZE && value.longValue() >= min && value.longValue() <= max) {
       return value.longValue();
     }
@@ -161,14 +165,6 @@ final class FlagValues {
   long cappedOrDefault(String name, long max) {
     long value = cappedAt(name, max);
     return value == 0 ? Long.parseLong(defaultOf(name)) : value;
-  }
-
-  private BigInteger integer(String name) {
-    Optional<BigInteger> value = parseInteger(string(name));
-    if (value.isEmpty()) {
-      addInvalidValue(name, "parse error; give a whole number without a unit");
-    }
-    return value.orElseGet(() -> new BigInteger(defaultOf(name)));
   }
 
   private static Optional<BigInteger> parseInteger(String text) {
@@ -236,15 +232,13 @@ final class FlagValues {
    * flag's value.
    */
   <E extends Enum<E>> E enumValue(String name, String text, Class<E> type) {
-    for (E constant : type.getEnumConstants()) {
-      if (constant.name().toLowerCase(Locale.ROOT).equals(text)) {
-        return constant;
-      }
-    }
     List<String> known =
         Arrays.stream(type.getEnumConstants())
             .map(constant -> constant.name().toLowerCase(Locale.ROOT))
             .toList();
+    if (known.contains(text)) {
+      return type.getEnumConstants()[known.indexOf(text)];
+    }
     addInvalidValue(name, "must be one of " + String.join(", ", known));
     return Enum.valueOf(type, defaultOf(name).toUpperCase(Locale.ROOT));
   }
@@ -255,10 +249,8 @@ final class FlagValues {
 
   /** Formats the error message for an invalid value, including the value's source. */
   String invalidValueMessage(String name, String reason) {
-    Assignment assignment = assignments.get(name);
-    String source = assignment == null ? "flag -" + name : assignment.source();
     String value = name.endsWith("-password") ? "" : "\"" + string(name) + "\" ";
-    return "invalid value " + value + "for " + source + ": " + reason;
+    return "invalid value " + value + "for " + source(name) + ": " + reason;
   }
 
   private static String defaultOf(String name) {

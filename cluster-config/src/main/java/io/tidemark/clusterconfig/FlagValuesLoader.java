@@ -87,7 +87,7 @@ final class FlagValuesLoader {
                 flags.addWarning("--" + typedName + " is obsolete and has no effect");
                 return;
               }
-              if (flags.isSet(flag.name()) && flags.source(flag.name()).equals(flag.envVarName())) {
+              if (flags.source(flag.name()).equals(flag.envVarName())) {
                 flags.addWarning(
                     "recognized environment variable "
                         + flag.envVarName()

@@ -1,7 +1,6 @@
 package io.tidemark.clusterconfig;
 
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -70,7 +69,7 @@ public record LogRotationConfig(
       throw new IllegalArgumentException(json + " is not an object");
     }
     Map<String, Object> fields = new TreeMap<>();
-    object.forEach((name, value) -> fields.put(lowerCase(name), value));
+    object.forEach((name, value) -> fields.put(ConfigFileParser.lowerCase(name), value));
     Set<String> unknown = new TreeSet<>(fields.keySet());
     unknown.removeAll(KNOWN_KEYS);
     if (!unknown.isEmpty()) {
@@ -83,11 +82,6 @@ public record LogRotationConfig(
         intField(fields, "maxbackups", Integer.MAX_VALUE, ignored),
         boolField(fields, "localtime"),
         boolField(fields, "compress"));
-  }
-
-  /** Normalizes a key, because Go matches JSON keys case-insensitively. */
-  private static String lowerCase(Object name) {
-    return String.valueOf(name).toLowerCase(Locale.ROOT);
   }
 
   private static int intField(

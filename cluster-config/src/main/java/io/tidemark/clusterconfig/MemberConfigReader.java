@@ -32,7 +32,7 @@ public final class MemberConfigReader {
     }
     ParsedArgs parsedArgs = ParsedArgs.parse(args);
     if (parsedArgs.helpRequested()) {
-      return new ConfigResult.Help(HelpText.render(FlagRegistry.INSTANCE));
+      return new ConfigResult.Help(FlagRegistry.INSTANCE.helpText());
     }
     if (parsedArgs.versionRequested()) {
       return new ConfigResult.Version();

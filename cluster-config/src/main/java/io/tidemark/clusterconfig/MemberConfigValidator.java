@@ -78,19 +78,13 @@ final class MemberConfigValidator {
     }
     if (5L * heartbeat > election) {
       flags.addError(
-          "--election-timeout["
-              + election
-              + "ms] should be at least as 5 times as --heartbeat-interval["
-              + heartbeat
-              + "ms]");
+          "--election-timeout[%sms] should be at least as 5 times as --heartbeat-interval[%sms]"
+              .formatted(election, heartbeat));
     }
     if (election > MAX_ELECTION_MILLIS) {
       flags.addError(
-          "--election-timeout["
-              + election
-              + "ms] is too long, and should be set less than "
-              + MAX_ELECTION_MILLIS
-              + "ms");
+          "--election-timeout[%sms] is too long, and should be set less than %sms"
+              .formatted(election, MAX_ELECTION_MILLIS));
     }
   }
 
@@ -148,10 +142,8 @@ final class MemberConfigValidator {
       for (URI url : urls) {
         if (!seen.add(url)) {
           report.accept(
-              "initial cluster "
-                  + config.bootstrap().initialClusterFlag()
-                  + " has duplicate url "
-                  + url);
+              "initial cluster %s has duplicate url %s"
+                  .formatted(config.bootstrap().initialClusterFlag(), url));
         }
       }
     }
@@ -203,10 +195,8 @@ final class MemberConfigValidator {
     unlisted.removeAll(listed);
     if (!unlisted.isEmpty()) {
       report.accept(
-          "--initial-advertise-peer-urls has "
-              + joinUrls(unlisted)
-              + " but missing from --initial-cluster="
-              + config.bootstrap().initialClusterFlag());
+          "--initial-advertise-peer-urls has %s but missing from --initial-cluster=%s"
+              .formatted(joinUrls(unlisted), config.bootstrap().initialClusterFlag()));
     }
   }
 
@@ -256,12 +246,9 @@ final class MemberConfigValidator {
             .anyMatch(Urls::isTls);
     checkTlsFiles("", security.client(), clientTls);
     checkTlsFiles("peer-", security.peer(), security.peer().enabled());
-    checkSchemes(
-        "client", "--cert-file, --key-file", security.client(), config.urls().listenClient());
-    checkSchemes(
-        "peer", "--peer-cert-file, --peer-key-file", security.peer(), config.urls().listenPeer());
-    if (!security.client().enabled()
-        && config.urls().listenMetrics().stream().anyMatch(Urls::isTls)) {
+    checkSchemes("client", "--cert-file, --key-file", security.client(), urls.listenClient());
+    checkSchemes("peer", "--peer-cert-file, --peer-key-file", security.peer(), urls.listenPeer());
+    if (!security.client().enabled() && urls.listenMetrics().stream().anyMatch(Urls::isTls)) {
       flags.addError(
           "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url");
     }
@@ -270,11 +257,8 @@ final class MemberConfigValidator {
       checkTlsVersion("tls-max-version", security.tlsMaxVersion());
       if (security.tlsMinVersion().compareTo(security.tlsMaxVersion()) > 0) {
         flags.addError(
-            "min version ("
-                + security.tlsMinVersion()
-                + ") is greater than max version ("
-                + security.tlsMaxVersion()
-                + ")");
+            "min version (%s) is greater than max version (%s)"
+                .formatted(security.tlsMinVersion(), security.tlsMaxVersion()));
       }
     }
   }
@@ -289,11 +273,10 @@ final class MemberConfigValidator {
     Consumer<String> report =
         used ? flags::addError : error -> flags.addWarning("ignored, as no URL uses TLS: " + error);
     if ((tls.certFile() == null) != (tls.keyFile() == null)) {
-      report.accept(missingCertOrKeyMessage(prefix + "cert-file", prefix + "key-file"));
+      report.accept(missingCertOrKeyMessage(prefix));
     }
     if ((tls.clientCertFile() == null) != (tls.clientKeyFile() == null)) {
-      report.accept(
-          missingCertOrKeyMessage(prefix + "client-cert-file", prefix + "client-key-file"));
+      report.accept(missingCertOrKeyMessage(prefix + "client-"));
     }
     if (tls.clientCertAuth() && tls.trustedCaFile() == null) {
       flags.addWarning(
@@ -302,37 +285,22 @@ final class MemberConfigValidator {
     }
     if (!tls.allowedCommonNames().isEmpty() && !tls.allowedHostnames().isEmpty()) {
       flags.addError(
-          "AllowedCN and AllowedHostname are mutually exclusive (cn="
-              + tls.allowedCommonNames()
-              + ", hostname="
-              + tls.allowedHostnames()
-              + ")");
+          "AllowedCN and AllowedHostname are mutually exclusive (cn=%s, hostname=%s)"
+              .formatted(tls.allowedCommonNames(), tls.allowedHostnames()));
     }
   }
 
-  private String missingCertOrKeyMessage(String cert, String key) {
-    return "--"
-        + cert
-        + " and --"
-        + key
-        + " must both be present[key: "
-        + flags.string(key)
-        + ", cert: "
-        + flags.string(cert)
-        + "]";
+  private String missingCertOrKeyMessage(String prefix) {
+    return "--%1$scert-file and --%1$skey-file must both be present[key: %2$s, cert: %3$s]"
+        .formatted(prefix, flags.string(prefix + "key-file"), flags.string(prefix + "cert-file"));
   }
 
   private void checkSchemes(String side, String flagNames, TlsInfo tls, List<URI> urls) {
     for (URI url : urls) {
       if (Urls.isTls(url) && !tls.enabled()) {
         flags.addError(
-            "TLS key/cert ("
-                + flagNames
-                + ") must be provided for "
-                + side
-                + " url "
-                + url
-                + " with HTTPS scheme");
+            "TLS key/cert (%s) must be provided for %s url %s with HTTPS scheme"
+                .formatted(flagNames, side, url));
       }
       if (!Urls.isTls(url) && tls.enabled()) {
         flags.addWarning(
