@@ -1,12 +1,13 @@
 package io.tidemark.server.rpc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.common.concurrent.OnDemandTimer;
+import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
@@ -29,17 +30,14 @@ public final class StallDetector {
   private static final int SLOW_CHECKS = 30;
   private static final int SLOW_BYTES_PER_CHECK = 256 * 1024;
 
-  private final ScheduledExecutorService eventLoop;
+  private final OnDemandTimer timer;
   private final Runnable closeConnection;
 
   @GuardedBy("this")
   private final Set<Transfer> transfers = new LinkedHashSet<>();
 
-  @GuardedBy("this")
-  private boolean checkScheduled;
-
   public StallDetector(ScheduledExecutorService eventLoop, Runnable closeConnection) {
-    this.eventLoop = eventLoop;
+    this.timer = new OnDemandTimer(eventLoop, Duration.ofSeconds(1), this::check);
     this.closeConnection = closeConnection;
   }
 
@@ -59,21 +57,17 @@ public final class StallDetector {
     return transfer;
   }
 
-  private synchronized void scheduleCheck() {
-    if (!checkScheduled) {
-      checkScheduled = true;
-      try {
-        var unused = eventLoop.schedule(this::check, 1, TimeUnit.SECONDS);
-      } catch (RejectedExecutionException stopping) {
-        // The event loop is shutting down and has closed its connections.
-      }
+  private void scheduleCheck() {
+    try {
+      timer.arm();
+    } catch (RejectedExecutionException stopping) {
+      // The event loop is shutting down and has closed its connections.
     }
   }
 
   private void check() {
     List<Transfer> current;
     synchronized (this) {
-      checkScheduled = false;
       current = List.copyOf(transfers);
     }
     long bytes = current.stream().mapToLong(transfer -> transfer.bytes).sum();

@@ -11,10 +11,8 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
-import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.util.concurrent.GlobalEventExecutor;
@@ -346,13 +344,10 @@ public final class TransportServer implements AutoCloseable {
   }
 
   private static ServerChannel newChannel(boolean unix) {
-    if (Epoll.isAvailable()) {
-      return unix ? new EpollServerDomainSocketChannel() : new EpollServerSocketChannel();
-    }
-    if (unix) {
+    if (unix && !Epoll.isAvailable()) {
       throw new UnsupportedOperationException("unix sockets need epoll");
     }
-    return new NioServerSocketChannel();
+    return unix ? new EpollServerDomainSocketChannel() : EventLoops.newTcpListener();
   }
 
   /** Returns the size above which gRPC rejects a message without reading it. */
