@@ -47,7 +47,7 @@ class KeyCountTest {
   @Test
   void countsMatchASortedSet() throws Exception {
     rangesPerRevision = 2;
-    checkRandomHistory(20, 4);
+    checkRandomHistory(40, 4);
   }
 
   @Tag("slow")
