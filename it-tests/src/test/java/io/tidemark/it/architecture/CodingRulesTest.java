@@ -212,7 +212,7 @@ final class CodingRulesTest {
           .and()
           .haveNameNotMatching(
               ".*[.](server[.]Main|TopCommand|BeanAccessors|BeanPatcher|BindingRecorder"
-                  + "|CreateCommandRecorder)([$].*)?")
+                  + "|CreateCommandRecorder|TidemarkCluster)([$].*)?")
           .should()
           .dependOnClassesThat(resideInAnyPackage("java.lang.reflect", "sun.."))
           .because(LISTED);

@@ -97,7 +97,15 @@ public final class RaftService {
       BiFunction<ServerCall<Q, R>, Metadata, RaftCall<Q, R>> newCall) {
     ServerCallHandler<Q, R> service =
         (ServerCallHandler<Q, R>)
-            ratis.getMethod(method.getFullMethodName()).getServerCallHandler();
+            ratis.getMethods().stream()
+                .filter(
+                    m ->
+                        m.getMethodDescriptor()
+                            .getFullMethodName()
+                            .equals(method.getFullMethodName()))
+                .findAny()
+                .orElseThrow()
+                .getServerCallHandler();
     return ServerMethodDefinition.create(
         RaftMarshaller.applyTo(method),
         (call, metadata) -> newCall.apply(call, metadata).start(service));
