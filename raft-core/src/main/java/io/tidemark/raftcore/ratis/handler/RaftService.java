@@ -95,14 +95,11 @@ public final class RaftService {
       ServerServiceDefinition ratis,
       MethodDescriptor<Q, R> method,
       BiFunction<ServerCall<Q, R>, Metadata, RaftCall<Q, R>> newCall) {
+    String name = method.getFullMethodName();
     ServerCallHandler<Q, R> service =
         (ServerCallHandler<Q, R>)
             ratis.getMethods().stream()
-                .filter(
-                    m ->
-                        m.getMethodDescriptor()
-                            .getFullMethodName()
-                            .equals(method.getFullMethodName()))
+                .filter(m -> m.getMethodDescriptor().getFullMethodName().equals(name))
                 .findAny()
                 .orElseThrow()
                 .getServerCallHandler();
