@@ -72,6 +72,14 @@ record CertificateName(GeneralName value) {
     return List.of(EMAIL, DNS_NAME, URI_NAME, IP_ADDRESS).contains(value.getTagNo());
   }
 
+  boolean isDnsName() {
+    return value.getTagNo() == DNS_NAME;
+  }
+
+  boolean isHost() {
+    return isDnsName() || value.getTagNo() == IP_ADDRESS;
+  }
+
   boolean hasSameType(CertificateName other) {
     return value.getTagNo() == other.value.getTagNo();
   }
@@ -85,7 +93,7 @@ record CertificateName(GeneralName value) {
    * label.
    */
   boolean matchesDnsName(String host) {
-    if (value.getTagNo() != DNS_NAME) {
+    if (!isDnsName()) {
       return false;
     }
     String pattern = text();

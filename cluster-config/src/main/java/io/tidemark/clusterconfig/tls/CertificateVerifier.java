@@ -9,6 +9,7 @@ import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.PKIXParameters;
+import java.security.cert.PKIXReason;
 import java.security.cert.TrustAnchor;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPublicKey;
@@ -189,7 +190,14 @@ final class CertificateVerifier {
         return true;
       } catch (GeneralSecurityException | RuntimeException e) {
         // The validator throws unchecked exceptions for name constraints that it cannot compare.
-        int index = e instanceof CertPathValidatorException invalid ? invalid.getIndex() : -1;
+        int index = -1;
+        if (e instanceof CertPathValidatorException invalid) {
+          index = invalid.getIndex();
+          // The validator works from the root down, so it has accepted every CA of this path.
+          if (index == 0 && invalid.getReason() == PKIXReason.INVALID_NAME && namesAUser(path)) {
+            return isValidPkixPath(path.subList(0, 1), path.get(1));
+          }
+        }
         return reject(
             "PKIX path validation failed: " + e.getMessage(), index < 0 ? root : path.get(index));
       }
@@ -249,9 +257,7 @@ final class CertificateVerifier {
     return switch (oid) {
       case SUBJECT_ALT_NAME_OID -> !CertificateName.subjectAltNames(certificate).isEmpty();
       case NAME_CONSTRAINTS_OID ->
-          Stream.of(true, false)
-              .flatMap(permitted -> CertificateName.subtrees(certificate, permitted).stream())
-              .allMatch(CertificateName::isSupported);
+          nameConstraints(certificate).allMatch(CertificateName::isSupported);
       default -> UNDERSTOOD_EXTENSIONS.contains(oid);
     };
   }
@@ -285,12 +291,36 @@ final class CertificateVerifier {
   }
 
   /**
+   * Returns whether the leaf has no DNS name, and its intermediate CAs constrain only hosts. The
+   * validator then reads a common name such as {@code alice} as a host name, which Go does not.
+   * Such a leaf is validated against its issuer instead.
+   */
+  private static boolean namesAUser(List<X509Certificate> path) {
+    return path.size() > 1
+        && CertificateName.subjectAltNames(path.get(0)).stream()
+            .noneMatch(CertificateName::isDnsName)
+        && !hasPolicyConstraints(path)
+        && path.stream()
+            .flatMap(CertificateVerifier::nameConstraints)
+            .allMatch(CertificateName::isHost);
+  }
+
+  private static Stream<CertificateName> nameConstraints(X509Certificate ca) {
+    return Stream.of(true, false)
+        .flatMap(permitted -> CertificateName.subtrees(ca, permitted).stream());
+  }
+
+  private static boolean hasPolicyConstraints(List<X509Certificate> path) {
+    return path.stream().anyMatch(each -> each.getExtensionValue(POLICY_CONSTRAINTS_OID) != null);
+  }
+
+  /**
    * Returns the root as a name and a key. Given its certificate, the validator also compares the
    * authority key identifier, which Go does not and which a renewed root can fail. Only paths with
    * policy constraints are held to that, as in earlier releases.
    */
   private static TrustAnchor trustAnchor(List<X509Certificate> path, X509Certificate root) {
-    return path.stream().anyMatch(each -> each.getExtensionValue(POLICY_CONSTRAINTS_OID) != null)
+    return hasPolicyConstraints(path)
         ? new TrustAnchor(root, null)
         : new TrustAnchor(root.getSubjectX500Principal(), root.getPublicKey(), null);
   }

@@ -241,8 +241,21 @@ final class CertificateTable {
     underEachCa(
         "permits one of two names", REJECTED, permits, leaf().names(dns("a.test"), dns("b.test")));
     underEachCa("permits a suffix of the label", REJECTED, permits, leaf().names(dns("xa.test")));
-    underGoRulesOnly("does not constrain the CN", permits, leaf().subject("CN=b.test"));
-    underGoRulesOnly("does not constrain a user name", permits, leaf().subject("CN=alice"));
+    underEachCa("does not constrain the CN", ACCEPTED, permits, leaf().subject("CN=b.test"));
+    underEachCa("does not constrain a user name", ACCEPTED, permits, leaf().subject("CN=alice"));
+    underEachCa(
+        "constrains the address of a user",
+        REJECTED,
+        ca().critical(
+                Extension.nameConstraints,
+                new NameConstraints(
+                    Builder.subtree(dns("a.test")), Builder.subtree(ip("127.0.0.0/30")))),
+        leaf().subject("CN=alice"));
+    underEachCa(
+        "is constrained, and its user has expired",
+        REJECTED,
+        permits,
+        leaf().subject("CN=alice").expired());
     underEachCa(
         "permits the name of a user",
         ACCEPTED,
