@@ -85,42 +85,38 @@
     <!-- Set by JaCoCo in the profile "coverage". -->
     <coverage.agent />
 
-    <archunit.version>1.4.1</archunit.version>
-    <aws-sdk.version>2.59.7</aws-sdk.version>
+    <archunit.version>1.5.1</archunit.version>
+    <aws-sdk.version>2.61.7</aws-sdk.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <error-prone.version>2.42.0</error-prone.version>
     <google-java-format.version>1.28.0</google-java-format.version>
-    <grpc.version>1.85.1</grpc.version>
-    <!-- The version protobuf-java-util is built against. -->
-    <gson.version>2.8.9</gson.version>
-    <!-- The version gRPC is built against. -->
-    <guava.version>33.6.0-jre</guava.version>
+    <grpc.version>1.86.0</grpc.version>
+    <gson.version>2.15.0</gson.version>
+    <guava.version>33.8.0-jre</guava.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jetcd.version>0.8.7</jetcd.version>
     <!-- The last version that runs on both Netty 4.1 and 4.2, and so with both Spring Boot 3 and 4. -->
     <jetcd.oldest.version>0.8.5</jetcd.oldest.version>
     <jmh.version>1.37</jmh.version>
     <jqwik.version>1.9.3</jqwik.version>
-    <jspecify.version>1.0.0</jspecify.version>
+    <jspecify.version>1.0.1</jspecify.version>
     <testcontainers.version>1.21.4</testcontainers.version>
-    <junit.version>5.14.4</junit.version>
-    <logback.version>1.5.38</logback.version>
-    <metrics.version>4.2.39</metrics.version>
+    <junit.version>5.14.5</junit.version>
+    <logback.version>1.6.10</logback.version>
+    <metrics.version>4.2.40</metrics.version>
     <prometheus.version>1.10.0</prometheus.version>
-    <netty.version>4.2.18.Final</netty.version>
+    <netty.version>4.2.22.Final</netty.version>
     <nullaway.version>0.13.1</nullaway.version>
-    <bouncycastle.version>1.84</bouncycastle.version>
-    <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
+    <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <picocli.version>4.7.7</picocli.version>
     <!-- The version grpc-protobuf is built against; generated code and runtime must not differ. -->
     <protobuf.version>3.25.9</protobuf.version>
-    <!-- The newest one published for Linux; stubs of an older generator run on a newer gRPC. -->
-    <protoc-gen-grpc.version>1.83.1</protoc-gen-grpc.version>
     <ratis.version>3.3.0</ratis.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
-    <slf4j.version>2.0.18</slf4j.version>
-    <snakeyaml.version>2.5</snakeyaml.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
+    <slf4j.version>2.0.20</slf4j.version>
+    <snakeyaml.version>2.7</snakeyaml.version>
     <spring.version>6.2.19</spring.version>
     <spring-boot.version>3.5.16</spring-boot.version>
     <spring-boot-4.version>4.0.10</spring-boot-4.version>
@@ -556,7 +552,7 @@
             <checkStaleness>true</checkStaleness>
             <protocArtifact>com.google.protobuf:protoc:${protobuf.version}:exe:${os.detected.classifier}</protocArtifact>
             <pluginId>grpc-java</pluginId>
-            <pluginArtifact>io.grpc:protoc-gen-grpc-java:${protoc-gen-grpc.version}:exe:${os.detected.classifier}</pluginArtifact>
+            <pluginArtifact>io.grpc:protoc-gen-grpc-java:${grpc.version}:exe:${os.detected.classifier}</pluginArtifact>
             <pluginParameter>@generated=omit</pluginParameter>
           </configuration>
           <executions>
@@ -839,9 +835,9 @@
               <outputFormats>HTML,CSV</outputFormats>
               <parseSurefireConfig>false</parseSurefireConfig>
               <!-- A surviving mutant runs every test that covers it, so tests of sizes and costs are left out. -->
-              <excludedGroups>long,slow</excludedGroups>
+              <excludedGroups>long,large</excludedGroups>
               <excludedTestClasses>*ComplexityTest,*MemoryTest,*AllocationTest,*CollisionTest</excludedTestClasses>
-              <argLine>${test.jvm.args} -Djava.io.tmpdir=${project.build.directory} -Dwatch.seeds=5 -Dreplicas.seeds=1 -Djqwik.tries.default=3 -Djqwik.shrinking.default=OFF</argLine>
+              <argLine>${test.jvm.args} -Djava.io.tmpdir=${project.build.directory} -Dwatch.seeds=5 -Dmembers.seeds=5 -Dreplicas.seeds=1 -Djqwik.tries.default=3 -Djqwik.shrinking.default=OFF</argLine>
             </configuration>
           </plugin>
         </plugins>

@@ -7,11 +7,13 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Fails if an upgrade of gRPC ignores the experimental system properties that {@code main} sets.
  */
+@Tag("slow")
 final class FrozenEndpointTest {
   private static final int TIMEOUT_MILLIS = 30_000;
 

@@ -22,6 +22,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -85,6 +86,7 @@ class ThreeMemberClusterTest {
 
   /** Writes are blocked while a leadership transfer is in progress. */
   @Test
+  @Tag("slow")
   void transferToDeadMemberBarelyDelaysWrites() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
       int leader = cluster.awaitLeader(-1);
@@ -105,6 +107,7 @@ class ThreeMemberClusterTest {
 
   /** Transfers often fail immediately when the target has just crashed. */
   @Test
+  @Tag("slow")
   void writesSucceedAfterTransferFailsImmediately() throws Exception {
     RaftLimits limits = RaftLimits.defaults(1 << 20);
     Duration election = Duration.ofSeconds(4); // the crashed member is a valid target for this long
@@ -157,6 +160,7 @@ class ThreeMemberClusterTest {
   }
 
   @Test
+  @Tag("slow")
   void statusReportsLeaderAndCommitAge() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
       int leader = cluster.awaitLeader(-1);
@@ -182,6 +186,7 @@ class ThreeMemberClusterTest {
   }
 
   @Test
+  @Tag("slow")
   void withoutAMajorityNothingIsAcknowledged() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
       int leader = cluster.awaitLeader(-1);

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that a checkpoint holds the flushed writes and is consistent despite concurrent flushes and
  * compactions.
  */
+@Tag("slow")
 class CheckpointFilesTest {
   private static final int KEYS = 50;
 

@@ -6,11 +6,13 @@ import io.tidemark.mvcc.compaction.CompactionListener;
 import io.tidemark.mvcc.model.MvccLimits;
 import java.nio.file.Path;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that the store reports its compaction backlog. */
+@Tag("slow")
 class CompactionPressureTest {
   @Test
   @Timeout(60)

@@ -20,7 +20,7 @@ class ConcurrentFlushTest {
    * The flush after a put includes column families that the next flush does not, and their memtable
    * IDs are lower.
    */
-  @Tag("slow")
+  @Tag("large")
   @Test
   void aCheckpointHasTheNewestEntry() {
     try (MvccStore store = MvccStore.open(directory.resolve("db"), MvccLimits.defaults())) {

@@ -27,10 +27,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that the counted work does not depend on the physical state of a store. */
+@Tag("slow")
 final class CountedWorkTest {
   private static final int KEYS = 300;
   private static final int REVISIONS = 60;

@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A store that defers deletions must be indistinguishable from one that never does. */
+@Tag("slow")
 class DeferredDeletionTest {
   private static final int KEYS = 30;
 

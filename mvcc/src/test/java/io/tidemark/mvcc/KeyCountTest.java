@@ -50,7 +50,7 @@ class KeyCountTest {
     checkRandomHistory(40, 4);
   }
 
-  @Tag("slow")
+  @Tag("large")
   @Test
   void countsMatchASortedSetOverALongHistory() throws Exception {
     checkRandomHistory(40, 40);
@@ -91,7 +91,7 @@ class KeyCountTest {
   /**
    * One revision creates, and another deletes, more keys than the rollup builder holds in memory.
    */
-  @Tag("slow")
+  @Tag("large")
   @Test
   void aRevisionMayHoldVeryManyKeys() throws Exception {
     open();
@@ -124,6 +124,7 @@ class KeyCountTest {
 
   /** Closing interrupts the rollup being built, and a partial rollup must never be used. */
   @Test
+  @Tag("slow")
   void closesSafelyWhileRollupsAreBuilt() throws Exception {
     open();
     for (int round = 0; round < 6; round++) {

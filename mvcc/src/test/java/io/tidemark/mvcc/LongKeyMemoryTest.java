@@ -8,11 +8,13 @@ import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
 import java.nio.file.Path;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("slow")
 final class LongKeyMemoryTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k".repeat(65_000));
 

@@ -42,13 +42,14 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests opening, closing, flushing and checkpoints, and views concurrent with a writer. */
+@Tag("slow")
 class MvccLifecycleTest {
   private static final int SLOW_PUTS = 8;
   private static final int MIB = 1 << 20;
 
   @TempDir Path directory;
 
-  @Tag("slow")
+  @Tag("large")
   @Test
   void repeatedOpenAndCloseStopsAllThreads() {
     for (int i = 1; i <= 30; i++) {
@@ -76,7 +77,7 @@ class MvccLifecycleTest {
   /**
    * Any leaked RocksDB object keeps the whole instance alive, which shows as open files or threads.
    */
-  @Tag("slow")
+  @Tag("large")
   @Test
   void reopeningLeaksNoFilesOrThreads() throws IOException {
     assertReopeningDoesNotLeak(20);

@@ -69,7 +69,7 @@ class MvccModelTest {
     }
   }
 
-  @Tag("slow")
+  @Tag("large")
   @Property(seed = "1", tries = 30)
   void matchesReferenceModelOverMoreHistories(
       @ForAll("steps") List<ModelStep> steps, @ForAll("queryLists") List<RangeQuery> queries)

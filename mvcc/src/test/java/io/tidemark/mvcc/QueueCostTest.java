@@ -33,6 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.rocksdb.Snapshot;
 
 /** Checks that reading a queue of keys does not get slower as its deleted keys accumulate. */
+@Tag("slow")
 class QueueCostTest {
   private static final KeyRange QUEUE = new KeyRange(utf8("queue/"), utf8("queue0"));
   private static final int READS = 50;

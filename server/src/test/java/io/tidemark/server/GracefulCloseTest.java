@@ -16,12 +16,14 @@ import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.server.testing.SingleMemberCluster;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a closing member completes the requests that it has accepted. */
 @Timeout(60)
+@Tag("slow")
 final class GracefulCloseTest {
   @Test
   void acceptedKeepAliveSucceeds(@TempDir Path data) throws Exception {

@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that this build applies the {@link ApplyCorpus} of each level as it was recorded. */
+@Tag("slow")
 final class ApplyCorpusTest {
   private static final SupportedLevels BUILD = SupportedLevels.IMPLEMENTED;
   private static final int RAISE_KIND = new Command.RaiseFeatureLevel(0, "").encode().byteAt(0);
@@ -78,7 +79,7 @@ final class ApplyCorpusTest {
 
   @ParameterizedTest(name = "level {0}, {1}")
   @MethodSource("gateSections")
-  @Tag("slow")
+  @Tag("large")
   void entriesHaveTheRecordedOutcomes(int level, String section) throws IOException {
     ApplyCorpus.replay(BUILD.find(level).orElseThrow(), section, BUILD, false);
   }
@@ -160,7 +161,7 @@ final class ApplyCorpusTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"max-scanned-keys", "max-stored-result-bytes", "leases"})
-  @Tag("slow")
+  @Tag("large")
   void aLimitThatIsOffByOneFailsTheReplay(String section) {
     assertDetectsOffByOne(section);
   }

@@ -47,9 +47,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Applies each expensive shape of command under a lowered limit, on two different members. */
+@Tag("slow")
 final class ApplyWorkLimitTest {
   private static final int LIMIT = 20_000;
   private static final int KEYS = 1_000;

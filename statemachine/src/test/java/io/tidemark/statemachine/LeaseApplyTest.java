@@ -297,7 +297,7 @@ final class LeaseApplyTest {
   }
 
   /** Uses more keys than an entry deletes inline, so that most deletions are deferred. */
-  @Tag("slow")
+  @Tag("large")
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void largeLeaseEndsInOneRevision(boolean byExpiry) {

@@ -34,12 +34,14 @@ import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the time and user of revisions. */
+@Tag("slow")
 final class RevisionStampTest {
   private static final long MINUTE = 60_000;
   private static final long NOW = 1_000_000 * MINUTE;

@@ -30,12 +30,14 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Applies commands that touch many keys on a member that responds and on one that does not. */
+@Tag("slow")
 final class ScanApplyTest {
   private static final BatchId ID = new BatchId(9, 1, 1);
   private static final Command PUT = new Command.Put(put("p", "v"));

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Simulates three members with real stores that apply one log at different speeds, with snapshot
  * installs and restarts. Some watches resume on other members while other streams stay connected.
  * The simulation is single-threaded, and the seed determines every step. {@code -Dwatch.seed=n}
- * runs one seed, and {@code -Dwatch.seeds=n} runs n seeds.
+ * runs one seed, and {@code -Dmembers.seeds=n} runs n seeds.
  */
 final class MultiMemberWatchSimulationTest {
   private static final int MEMBERS = 3;
@@ -35,7 +35,7 @@ final class MultiMemberWatchSimulationTest {
   @Test
   @Tag("simulation")
   void watchesResumeOnAnyMember() {
-    simulate(Integer.getInteger("watch.seeds", 15));
+    simulate(Integer.getInteger("members.seeds", 15));
   }
 
   @Test

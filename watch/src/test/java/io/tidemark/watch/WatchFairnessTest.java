@@ -12,11 +12,13 @@ import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchSpec;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests, in counted work, that clients and priorities share the dispatcher, catch-up and memory.
  */
+@Tag("slow")
 final class WatchFairnessTest {
   private static final KeyRange A = WatchTestHarness.key("a");
   private static final WatchLimits LIMITS =

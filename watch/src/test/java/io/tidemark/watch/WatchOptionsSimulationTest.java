@@ -39,6 +39,7 @@ final class WatchOptionsSimulationTest {
 
   @Test
   @Tag("simulation")
+  @Tag("slow")
   void coalescingWatchersDoNoWorseThanPlainOnes() {
     Long fixedSeed = Long.getLong("watch.seed");
     long avoidedCompactions = 0;

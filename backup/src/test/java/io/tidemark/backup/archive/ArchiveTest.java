@@ -30,12 +30,14 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the format of log segments, and how the catalog joins them. */
+@Tag("slow")
 final class ArchiveTest {
   private static final String TIMELINE = "20270115T080000.000Z-abc";
 

@@ -13,6 +13,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.NullMarked;
  * Checks that all packages are {@code @NullMarked} and that production code avoids forbidden APIs.
  */
 @AnalyzeClasses(packages = "io.tidemark", importOptions = MainClassesImportOption.class)
+@ArchTag("slow")
 final class CodingRulesTest {
   private static final String RATIS = "org.apache.ratis..";
   private static final String HTTP2 = "io.tidemark.server.transport.http2";

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Test;
  * is discarded. Such a chain must end in {@code exceptionally}, {@code Futures} or {@code
  * Responder.after}.
  */
+@Tag("slow")
 final class DiscardedFuturesTest {
   /** Matches a {@code var unused = ...} statement, including its continuation lines. */
   private static final Pattern DISCARDED_FUTURE =

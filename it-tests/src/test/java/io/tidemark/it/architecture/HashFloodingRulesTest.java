@@ -11,6 +11,7 @@ import com.tngtech.archunit.core.domain.JavaField;
 import com.tngtech.archunit.core.domain.JavaMethod;
 import com.tngtech.archunit.core.domain.JavaParameterizedType;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.conditions.ArchConditions;
@@ -29,6 +30,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * Map#copyOf} and {@link Set#copyOf} probe linearly for every key type.
  */
 @AnalyzeClasses(packages = "io.tidemark", importOptions = MainClassesImportOption.class)
+@ArchTag("slow")
 final class HashFloodingRulesTest {
   private static final String[] STORAGE_PACKAGES = {
     "io.tidemark.mvcc..", "io.tidemark.statemachine..", "io.tidemark.watch.."

@@ -9,11 +9,13 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
 /** Enforces the module dependency graph in ARCHITECTURE.md. */
 @AnalyzeClasses(packages = "io.tidemark", importOptions = MainClassesImportOption.class)
+@ArchTag("slow")
 final class ModuleDependenciesTest {
   @ArchTest static final ArchRule API_DEPENDENCIES = dependsOnlyOn("api");
 

@@ -21,6 +21,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Checks Tidemark's side of {@code settings.txt}, mostly without starting a member. {@link
  * SettingsDifferentialIT} starts both servers on every row.
  */
+@Tag("slow")
 final class SettingsTableTest {
   private static final Pattern FLAG = Pattern.compile("--[a-z0-9-]+");
   private static final Map<String, String> ANY_PORTS =

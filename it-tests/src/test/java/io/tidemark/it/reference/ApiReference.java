@@ -67,7 +67,7 @@ final class ApiReference {
     Map<String, String> methodByPath = new TreeMap<>();
     Map<?, ?> prefixes = (Map<?, ?>) Reflection.field(GatewayHandler.class, "ROUTES_BY_PREFIX");
     for (Map.Entry<?, ?> prefix : prefixes.entrySet()) {
-      for (Map.Entry<?, ?> route : ((Map<?, ?>) call(prefix.getValue(), "all")).entrySet()) {
+      for (Map.Entry<?, ?> route : ((Map<?, ?>) prefix.getValue()).entrySet()) {
         methodByPath.put(
             (String) prefix.getKey() + route.getKey(), (String) call(route.getValue(), "method"));
       }

@@ -42,7 +42,7 @@ final class LimitReference {
   }
 
   static String memoryLimits() throws ReflectiveOperationException {
-    long perConnection = constant("server.transport.ClientConnection#HEAP_BYTES");
+    long perConnection = constant("server.transport.limits.ClientConnection#HEAP_BYTES");
     String budgets = BUDGETS.stream().map(LimitReference::bytes).collect(Collectors.joining(" | "));
     return Markdown.row("Memory budget", budgets)
         + "|---".repeat(BUDGETS.size() + 1)

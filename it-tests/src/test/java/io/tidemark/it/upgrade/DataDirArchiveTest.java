@@ -35,6 +35,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -45,6 +46,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * log. From level 2 on, it comes with an encrypted continuous backup of the same changes. {@link
  * DataDirArchiveGenerator} writes the archive of a new level.
  */
+@Tag("slow")
 final class DataDirArchiveTest {
   private static final ByteString ALL_KEYS = ByteString.copyFrom(new byte[] {0});
   private static final String DENIED = "PERMISSION_DENIED etcdserver: permission denied";

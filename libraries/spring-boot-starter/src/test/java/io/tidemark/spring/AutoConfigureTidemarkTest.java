@@ -10,6 +10,7 @@ import io.tidemark.testkit.TidemarkMember;
 import io.tidemark.testkit.spring.AutoConfigureTidemark;
 import java.nio.file.Files;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
@@ -28,6 +29,7 @@ import org.springframework.test.context.TestExecutionListeners;
     })
 @AutoConfigureTidemark(keys = "/config/application/pool/name=a=b")
 @SuppressWarnings("NullAway.Init")
+@Tag("slow")
 class AutoConfigureTidemarkTest {
   @Autowired TidemarkCluster cluster;
   @Autowired TestApplication.Pool pool;

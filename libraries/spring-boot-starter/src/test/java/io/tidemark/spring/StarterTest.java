@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -45,6 +46,7 @@ import org.springframework.context.support.GenericApplicationContext;
 
 /** Runs applications with the starter against a cluster. */
 @Timeout(120)
+@Tag("slow")
 class StarterTest {
   @RegisterExtension
   static final TidemarkClusterExtension extension =

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -48,6 +49,7 @@ class ClusterFaultInjectionTest {
   }
 
   @Test
+  @Tag("slow")
   void restartKeepsDataAndEndpoints() throws Exception {
     List<URI> endpoints = cluster.clientEndpoints();
     try (StringKvClient stringKvClient = StringKvClient.connect(cluster)) {

@@ -8,6 +8,7 @@ import java.lang.reflect.Proxy;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests one extension instance that several test classes share. */
 @Timeout(120)
+@Tag("slow")
 class TidemarkClusterExtensionTest {
   @RegisterExtension
   static final TidemarkClusterExtension extension =

@@ -14,10 +14,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that all members dump identical applied entries, including after a crash. */
+@Tag("slow")
 class AppliedEntryDumperTest {
   private static final Pattern INDEX = Pattern.compile("\\{\"index\":(\\d+)[,}].*");
 

@@ -27,7 +27,7 @@ final class BootstrapSimulationTest {
   @Test
   @Tag("simulation")
   void clustersNeverMix() {
-    simulate(1, GATE_SCHEDULES);
+    simulate(1, Integer.getInteger("bootstrap.seeds", GATE_SCHEDULES));
   }
 
   @Test
@@ -40,6 +40,7 @@ final class BootstrapSimulationTest {
 
   @Test
   @Tag("simulation")
+  @Tag("slow")
   void findsTheFaultsOfIdentityByFlags() {
     assertFalse(finds(SimulatedRaft.MIXED, Set.of(WIPE, CRASH)), "wiping alone was safe");
     assertTrue(finds(SimulatedRaft.MIXED, Set.of(WIPE, EARLIER_VOLUME)));

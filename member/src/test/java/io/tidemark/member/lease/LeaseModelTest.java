@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks the client's guarantees: a lease lives for its TTL from the time its last acknowledged
  * renewal was sent, and expires soon after that while there is a leader.
  */
+@Tag("slow")
 class LeaseModelTest {
   private static final int SEEDS = Integer.getInteger("lease.seeds", 30);
   private static final long FIRST_SEED = Long.getLong("lease.seed", 1);

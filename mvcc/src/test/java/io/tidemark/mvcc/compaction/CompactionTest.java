@@ -50,6 +50,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.CompactRangeOptions;
 
 /** Tests which rows compaction removes and retains, including across restarts. */
+@Tag("slow")
 class CompactionTest {
   @TempDir Path directory;
 
@@ -276,7 +277,7 @@ class CompactionTest {
    * A few copies of the values would exceed the test's heap, so deletion and compaction must buffer
    * only some of them.
    */
-  @Tag("slow")
+  @Tag("large")
   @Test
   void compactsLargeRangeDeleteInBoundedMemory() throws Exception {
     ByteString value = ByteString.copyFrom(new byte[3 * 512 * 1024]);

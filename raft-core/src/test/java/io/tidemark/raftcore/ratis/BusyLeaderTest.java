@@ -9,12 +9,14 @@ import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Ratis checks its quorum only when it has had no event, such as a log flush, for 1.5 T. */
 @Timeout(120)
+@Tag("slow")
 final class BusyLeaderTest {
   /** Keeps the test below the limit of 4,096 pending entries, at which the events would stop. */
   private static final long PROPOSAL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);

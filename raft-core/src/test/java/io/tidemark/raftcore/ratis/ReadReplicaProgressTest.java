@@ -11,12 +11,14 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.util.CodeInjectionForTesting;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the two ways in which a read replica differs from a listener of Ratis. */
 @Timeout(120)
+@Tag("slow")
 final class ReadReplicaProgressTest {
   private static final String LOG_WORKER = "SegmentedRaftLogWorker.runWorker";
 

@@ -15,12 +15,14 @@ import java.util.Map;
 import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.statemachine.TransactionContext;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests what the state machine adapter leaves in Ratis's hands. */
 @Timeout(120)
+@Tag("slow")
 final class TidemarkStateMachineTest {
   private static final Duration NO_ELECTION = Duration.ofSeconds(50);
 

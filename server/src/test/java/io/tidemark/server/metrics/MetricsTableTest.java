@@ -28,12 +28,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks {@code docs/reference/metrics.md} against the {@code /metrics} output of a running member.
  */
+@Tag("slow")
 class MetricsTableTest {
   private static final Path TABLE = Path.of("..", "docs", "reference", "metrics.md");
   private static final Pattern DOCUMENTED_METRIC =

@@ -35,12 +35,14 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the {@code tidemarkpb.Console} RPCs. */
 @Timeout(60)
+@Tag("slow")
 class ConsoleServiceTest {
   @TempDir Path data;
   private SingleMemberCluster server;

@@ -63,6 +63,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the policy RPCs and the classification of calls on a real member. */
 @Timeout(60)
+@Tag("slow")
 final class PolicyServiceTest {
   private static final String INVALID_PRIORITY =
       "etcdserver: invalid value \"urgent\" of tidemark-priority: the valid values are high, normal and low";

@@ -32,6 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Restores or replaces the store below running caches. Each case has only one kind of evidence. */
+@Tag("slow")
 class CacheRollbackTest {
   /** A running cluster of one member. */
   interface Store extends AutoCloseable {

@@ -10,11 +10,13 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a candidate keeps dialing an unreachable peer without a growing backoff. */
+@Tag("slow")
 class CandidateReconnectTest {
   private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(300);
   private static final int ATTEMPTS = 20;

@@ -15,7 +15,6 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests that any majority of the voters commits an entry, whatever has happened before. {@code
  * -Delection.seed=N} repeats the draws of an {@link ElectionSchedule}; its timing varies.
  */
-@Tag("simulation")
 @Timeout(600)
 final class ElectionSimulationTest {
   private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(400);

@@ -22,12 +22,14 @@ import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests which threads replicate an entry, and that the leader ignores outdated responses. */
 @Timeout(120)
+@Tag("slow")
 final class InlineLogAppenderTest {
   private static final String RECEIVE = "RaftServerImpl.appendEntries";
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);

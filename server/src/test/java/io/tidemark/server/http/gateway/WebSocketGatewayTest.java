@@ -28,6 +28,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,6 +40,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * differences in docs/reference/compatibility.md.
  */
 @Timeout(60)
+@Tag("slow")
 final class WebSocketGatewayTest {
   private static final String WATCH = "{\"create_request\":{\"key\":\"YQ==\"}}";
   private static final String CREATED = "{\"result\":{H,\"created\":true}}";
