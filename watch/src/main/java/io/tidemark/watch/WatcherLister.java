@@ -45,6 +45,7 @@ final class WatcherLister {
 
     /** The last element of each array receives the watcher that drops out. */
     private final Watcher[] watchers = new Watcher[MAX_ENTRIES + 1];
+
     private final long[] nextRevisions = new long[MAX_ENTRIES + 1];
     private int count;
 

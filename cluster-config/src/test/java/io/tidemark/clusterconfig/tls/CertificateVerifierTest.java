@@ -40,7 +40,9 @@ final class CertificateVerifierTest {
     String message =
         assertThrows(CertificateException.class, () -> verifier.verify(chain, Usage.CLIENT_AUTH))
             .getMessage();
-    assertTrue(message.matches(".*x509: PKIX path validation failed: .*\"CN=leaf\".*"), message);
+    assertTrue(
+        String.valueOf(message).matches(".*x509: PKIX path validation failed: .*\"CN=leaf\".*"),
+        message);
   }
 
   private static void assertRejected(String reason, X509Certificate... chain) {

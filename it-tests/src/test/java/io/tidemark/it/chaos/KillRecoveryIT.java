@@ -1,6 +1,5 @@
 package io.tidemark.it.chaos;
 
-
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.ResourceIntensive;
 import io.tidemark.tools.client.MemberMetrics;

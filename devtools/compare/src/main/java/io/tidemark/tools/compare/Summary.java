@@ -31,7 +31,7 @@ final class Summary {
   private Summary() {}
 
   /** One number of a row, with the runs of each system. */
-  private record Figure(List<Double> etcd, List<Double> tidemark, boolean higherIsBetter) {
+  private record Metric(List<Double> etcd, List<Double> tidemark, boolean higherIsBetter) {
     /** Formats the median of one system, in bold if it is the better one. */
     String format(boolean ofEtcd) {
       List<Double> own = ofEtcd ? etcd : tidemark;
@@ -109,21 +109,21 @@ final class Summary {
         row(
             "100 puts and 100 gets of 4 KiB per second, a minute after the start: put p50 / p99, ms / CPU of a member, millicores"
                 + steadyFailures(runs),
-            figure(runs, run -> run.steady().window().p50Millis()),
-            figure(runs, run -> run.steady().window().p99Millis()),
-            figure(runs, run -> run.steady().millicores())));
+            metric(runs, run -> run.steady().window().p50Millis()),
+            metric(runs, run -> run.steady().window().p99Millis()),
+            metric(runs, run -> run.steady().millicores())));
     lines.add(
         row(
             "SIGKILL of the leader under that load: no put succeeds for, ms / failed requests / that member serves again after its start, s",
-            figure(runs, run -> run.failover().millis()),
-            figure(runs, run -> run.failover().failures()),
-            figure(runs, run -> run.rejoinMillis() / 1000)));
+            metric(runs, run -> run.failover().millis()),
+            metric(runs, run -> run.failover().failures()),
+            metric(runs, run -> run.rejoinMillis() / 1000)));
     report.cases().forEach(result -> lines.add(throughputRow(result)));
     lines.add(
         row(
             "Resident memory of a member, idle / under 100 puts and 100 gets per second, MiB",
-            figure(runs, run -> run.steady().idleRssBytes() / MEBIBYTE),
-            figure(runs, run -> run.steady().rssBytes() / MEBIBYTE)));
+            metric(runs, run -> run.steady().idleRssBytes() / MEBIBYTE),
+            metric(runs, run -> run.steady().rssBytes() / MEBIBYTE)));
     return String.join("\n", lines) + "\n";
   }
 
@@ -137,13 +137,13 @@ final class Summary {
     List<WatchBenchResult> runs = all.stream().filter(run -> run.row().equals(row)).toList();
     return row(
         title,
-        watchFigure(runs, WatchBenchResult::cost),
-        watchFigure(runs, WatchBenchResult::p99Millis));
+        watchMetric(runs, WatchBenchResult::cost),
+        watchMetric(runs, WatchBenchResult::p99Millis));
   }
 
-  private static Figure watchFigure(
+  private static Metric watchMetric(
       List<WatchBenchResult> runs, Function<WatchBenchResult, Double> value) {
-    return new Figure(
+    return new Metric(
         WatchBenchResult.values(runs, SystemUnderTest.ETCD, value),
         WatchBenchResult.values(runs, SystemUnderTest.TIDEMARK, value),
         false);
@@ -154,26 +154,26 @@ final class Summary {
     String metric = "operations_per_second";
     return row(
         Character.toUpperCase(label.charAt(0)) + label.substring(1) + ": per second",
-        new Figure(
+        new Metric(
             BenchCaseResult.values(result.etcd(), metric),
             BenchCaseResult.values(result.tidemark(), metric),
             true));
   }
 
-  private static Figure figure(List<RecoveryResult> runs, Function<RecoveryResult, Double> value) {
-    return new Figure(
+  private static Metric metric(List<RecoveryResult> runs, Function<RecoveryResult, Double> value) {
+    return new Metric(
         runs.stream().filter(run -> run.system().isEtcd()).map(value).toList(),
         runs.stream().filter(run -> !run.system().isEtcd()).map(value).toList(),
         false);
   }
 
-  private static String row(String title, Figure... figures) {
-    return "| %s | %s | %s |".formatted(title, cell(figures, true), cell(figures, false));
+  private static String row(String title, Metric... metrics) {
+    return "| %s | %s | %s |".formatted(title, cell(metrics, true), cell(metrics, false));
   }
 
-  private static String cell(Figure[] figures, boolean ofEtcd) {
-    return Arrays.stream(figures)
-        .map(figure -> figure.format(ofEtcd))
+  private static String cell(Metric[] metrics, boolean ofEtcd) {
+    return Arrays.stream(metrics)
+        .map(metric -> metric.format(ofEtcd))
         .collect(Collectors.joining(" / "));
   }
 }
