@@ -52,6 +52,8 @@ final class JsonRequestTranscoder {
             text.size() < DECODER_BUFFER_BYTES
                 ? new StringReader(text.toStringUtf8())
                 : new InputStreamReader(text.newInput(), StandardCharsets.UTF_8));
+    // JsonValueSplitter bounds the nesting. Gson's own limit is too low for nested transactions.
+    json.setNestingLimit(Integer.MAX_VALUE);
   }
 
   /** Converts one value of a {@link JsonValueSplitter}, which has bounded its nesting. */
