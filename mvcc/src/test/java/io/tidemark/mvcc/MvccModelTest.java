@@ -4,12 +4,12 @@ import static io.tidemark.mvcc.StoreTestUtils.withCompactionThresholds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.etcdserverpb.RangeRequest.SortOrder;
-import io.tidemark.api.etcdserverpb.RangeRequest.SortTarget;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RevisionBounds;
+import io.tidemark.mvcc.model.SortOrder;
+import io.tidemark.mvcc.model.SortTarget;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -156,13 +156,8 @@ class MvccModelTest {
             ranges(),
             Arbitraries.longs().between(-1, 30),
             Arbitraries.longs().between(-1, 5),
-            Arbitraries.of(SortOrder.NONE, SortOrder.ASCEND, SortOrder.DESCEND),
-            Arbitraries.of(
-                SortTarget.KEY,
-                SortTarget.VERSION,
-                SortTarget.CREATE,
-                SortTarget.MOD,
-                SortTarget.VALUE),
+            Arbitraries.of(SortOrder.class),
+            Arbitraries.of(SortTarget.class),
             Arbitraries.of(true, false),
             Arbitraries.frequency(Tuple.of(1, true), Tuple.of(5, false)),
             bounds)

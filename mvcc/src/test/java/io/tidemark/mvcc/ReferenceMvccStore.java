@@ -1,8 +1,6 @@
 package io.tidemark.mvcc;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.etcdserverpb.RangeRequest.SortOrder;
-import io.tidemark.api.etcdserverpb.RangeRequest.SortTarget;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.Change;
@@ -11,6 +9,8 @@ import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.mvcc.model.RevisionBounds;
+import io.tidemark.mvcc.model.SortOrder;
+import io.tidemark.mvcc.model.SortTarget;
 import io.tidemark.mvcc.txn.RevisionBatchFactory;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -208,7 +208,6 @@ final class ReferenceMvccStore {
       case CREATE -> Comparator.comparingLong(KeyValue::getCreateRevision);
       case MOD -> Comparator.comparingLong(KeyValue::getModRevision);
       case VALUE -> Comparator.comparing(KeyValue::getValue, ORDER);
-      case UNRECOGNIZED -> throw new AssertionError("RangeQuery rejects an unknown sort target");
     };
   }
 }

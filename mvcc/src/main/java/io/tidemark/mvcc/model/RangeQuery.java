@@ -1,9 +1,5 @@
 package io.tidemark.mvcc.model;
 
-import static com.google.common.base.Preconditions.checkArgument;
-
-import io.tidemark.api.etcdserverpb.RangeRequest.SortOrder;
-import io.tidemark.api.etcdserverpb.RangeRequest.SortTarget;
 import java.util.Objects;
 
 /**
@@ -11,8 +7,6 @@ import java.util.Objects;
  *
  * @param revision the revision to read at; 0 or less for the latest
  * @param limit the maximum number of key-values; 0 or less for no limit
- * @param order with {@code NONE}, results are ascending by the sort target
- * @param target the field to sort by; ties are in ascending key order
  * @param keysOnly whether to omit the values
  * @param countOnly whether to return only the count
  */
@@ -25,13 +19,12 @@ public record RangeQuery(
     boolean keysOnly,
     boolean countOnly,
     RevisionBounds bounds) {
+
   public RangeQuery {
     Objects.requireNonNull(range, "range");
     Objects.requireNonNull(order, "order");
     Objects.requireNonNull(target, "target");
     Objects.requireNonNull(bounds, "bounds");
-    checkArgument(order != SortOrder.UNRECOGNIZED, "unknown sort order passed validation");
-    checkArgument(target != SortTarget.UNRECOGNIZED, "unknown sort target passed validation");
   }
 
   /** Returns whether the query may have to read the whole range, regardless of the limit. */

@@ -2,11 +2,11 @@ package io.tidemark.mvcc.read;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.tidemark.api.etcdserverpb.RangeRequest.SortOrder;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
+import io.tidemark.mvcc.model.SortOrder;
 
 /**
  * Executes range queries: applies the sort order, filters and limit, and computes {@code more} and

@@ -1,9 +1,9 @@
 package io.tidemark.mvcc.read;
 
-import io.tidemark.api.etcdserverpb.RangeRequest.SortOrder;
-import io.tidemark.api.etcdserverpb.RangeRequest.SortTarget;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.RangeQuery;
+import io.tidemark.mvcc.model.SortOrder;
+import io.tidemark.mvcc.model.SortTarget;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -68,7 +68,6 @@ final class RangeSorter {
       case CREATE -> Comparator.comparingLong(row -> row.version.createRevision());
       case MOD -> Comparator.comparingLong(row -> row.version.modRevision());
       case VALUE -> RangeSorter::compareValues;
-      case UNRECOGNIZED -> throw new AssertionError("RangeQuery rejects an unknown sort target");
     };
   }
 

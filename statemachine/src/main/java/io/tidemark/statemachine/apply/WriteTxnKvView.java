@@ -1,13 +1,13 @@
 package io.tidemark.statemachine.apply;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.etcdserverpb.RangeRequest.SortOrder;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
+import io.tidemark.mvcc.model.SortOrder;
 import io.tidemark.statemachine.kv.ApplyBudget;
 import io.tidemark.statemachine.kv.KvView;
 import java.util.function.Predicate;

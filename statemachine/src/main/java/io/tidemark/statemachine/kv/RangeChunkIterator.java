@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
 import io.tidemark.api.etcdserverpb.RangeRequest;
-import io.tidemark.api.etcdserverpb.RangeRequest.SortTarget;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.ReadView;
@@ -12,6 +11,7 @@ import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
+import io.tidemark.mvcc.model.SortTarget;
 import java.io.IOException;
 import java.util.NoSuchElementException;
 

@@ -9,6 +9,8 @@ import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RevisionBounds;
 import io.tidemark.mvcc.model.RevisionException;
+import io.tidemark.mvcc.model.SortOrder;
+import io.tidemark.mvcc.model.SortTarget;
 import org.jspecify.annotations.Nullable;
 
 /** Translates range requests into store queries and executes them. */
@@ -31,8 +33,8 @@ public final class RangeEvaluator {
         new KeyRange(request.getKey(), request.getRangeEnd()),
         Math.max(0, request.getRevision()),
         Math.max(0, request.getLimit()),
-        request.getSortOrder(),
-        request.getSortTarget(),
+        toSortOrder(request.getSortOrder()),
+        toSortTarget(request.getSortTarget()),
         request.getKeysOnly(),
         request.getCountOnly(),
         bounds.isUnset() ? RevisionBounds.NONE : bounds);
@@ -72,5 +74,27 @@ public final class RangeEvaluator {
    */
   public static ByteString execute(RangeRequest request, KvView view) {
     return ResponseEncoder.range(view.revision(), view.range(toQuery(request)));
+  }
+
+  private static SortOrder toSortOrder(RangeRequest.SortOrder order) {
+    return switch (order) {
+      case NONE -> SortOrder.NONE;
+      case ASCEND -> SortOrder.ASCEND;
+      case DESCEND -> SortOrder.DESCEND;
+      case UNRECOGNIZED ->
+          throw new IllegalArgumentException("unknown sort order passed validation");
+    };
+  }
+
+  private static SortTarget toSortTarget(RangeRequest.SortTarget target) {
+    return switch (target) {
+      case KEY -> SortTarget.KEY;
+      case VERSION -> SortTarget.VERSION;
+      case CREATE -> SortTarget.CREATE;
+      case MOD -> SortTarget.MOD;
+      case VALUE -> SortTarget.VALUE;
+      case UNRECOGNIZED ->
+          throw new IllegalArgumentException("unknown sort target passed validation");
+    };
   }
 }
