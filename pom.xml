@@ -286,6 +286,13 @@
         <groupId>io.netty</groupId>
         <artifactId>netty-pkitesting</artifactId>
         <version>${netty.version}</version>
+        <exclusions>
+          <!-- Bouncy Castle's jars work only in one version, which bcpkix sets. -->
+          <exclusion>
+            <groupId>org.bouncycastle</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>org.springframework.boot</groupId>
