@@ -164,6 +164,7 @@
                 </transformer>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ApacheNoticeResourceTransformer">
                   <projectName>Tidemark</projectName>
+                  <copyright>Copyright 2026 The Tidemark authors</copyright>
                   <addHeader>false</addHeader>
                 </transformer>
               </transformers>

@@ -80,6 +80,13 @@ record CertificateName(GeneralName value) {
     return isDnsName() || value.getTagNo() == IP_ADDRESS;
   }
 
+  /** Throws for a URI without a host name, which Go rejects below a constraint of any type. */
+  void checkUriHost() {
+    if (value.getTagNo() == URI_NAME) {
+      var unused = domain();
+    }
+  }
+
   boolean hasSameType(CertificateName other) {
     return value.getTagNo() == other.value.getTagNo();
   }

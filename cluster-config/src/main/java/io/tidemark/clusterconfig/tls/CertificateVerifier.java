@@ -193,9 +193,9 @@ final class CertificateVerifier {
         int index = -1;
         if (e instanceof CertPathValidatorException invalid) {
           index = invalid.getIndex();
-          // The validator works from the root down, so it has accepted every CA of this path.
-          if (index == 0 && invalid.getReason() == PKIXReason.INVALID_NAME && namesAUser(path)) {
-            return isValidPkixPath(path.subList(0, 1), path.get(1));
+          // The validator works from the root down, so it has accepted the CAs above that index.
+          if (invalid.getReason() == PKIXReason.INVALID_NAME && namesNoHost(path, index)) {
+            return isValidPkixPath(path.subList(0, index + 1), path.get(index + 1));
           }
         }
         return reject(
@@ -281,6 +281,7 @@ final class CertificateVerifier {
     List<CertificateName> excluded = CertificateName.subtrees(ca, false);
     for (X509Certificate certificate : path) {
       for (CertificateName name : CertificateName.subjectAltNames(certificate)) {
+        name.checkUriHost();
         List<CertificateName> applicable = permitted.stream().filter(name::hasSameType).toList();
         require(
             (applicable.isEmpty() || applicable.stream().anyMatch(name::isWithin))
@@ -291,13 +292,15 @@ final class CertificateVerifier {
   }
 
   /**
-   * Returns whether the leaf has no DNS name, and its intermediate CAs constrain only hosts. The
-   * validator then reads a common name such as {@code alice} as a host name, which Go does not.
-   * Such a leaf is validated against its issuer instead.
+   * Returns whether a certificate of the path has no DNS name, and the intermediate CAs constrain
+   * only hosts. The validator then reads a common name such as {@code alice} or {@code issuing-ca}
+   * as a host name, which Go does not. The rest of such a path is validated against that
+   * certificate's issuer instead.
    */
-  private static boolean namesAUser(List<X509Certificate> path) {
-    return path.size() > 1
-        && CertificateName.subjectAltNames(path.get(0)).stream()
+  private static boolean namesNoHost(List<X509Certificate> path, int index) {
+    return index >= 0
+        && index < path.size() - 1
+        && CertificateName.subjectAltNames(path.get(index)).stream()
             .noneMatch(CertificateName::isDnsName)
         && !hasPolicyConstraints(path)
         && path.stream()

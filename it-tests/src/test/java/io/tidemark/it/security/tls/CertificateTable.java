@@ -263,6 +263,27 @@ final class CertificateTable {
         leaf().subject("CN=alice").names(dns("a.test")));
     underEachCa(
         "permits a name with an underscore", ACCEPTED, permits, leaf().names(dns("etcd_1.a.test")));
+    underEachCa("cannot match a URN", REJECTED, permits, leaf().names(uri("urn:uuid:1234")));
+    TestCertificate upper = permits.issuedBy(root);
+    TestCertificate issuing = ca().subject("CN=issuing-ca").issuedBy(upper);
+    row(
+        "permitted name below an issuing CA",
+        ACCEPTED,
+        leaf().names(dns("a.test")).issuedBy(issuing),
+        issuing,
+        upper);
+    row(
+        "user below an issuing CA",
+        ACCEPTED,
+        leaf().subject("CN=alice").issuedBy(issuing),
+        issuing,
+        upper);
+    row(
+        "other name below an issuing CA",
+        REJECTED,
+        leaf().names(dns("b.test")).issuedBy(issuing),
+        issuing,
+        upper);
     TestCertificate listed = ca().permits(dns("a.test")).issuedBy(root);
     bundle.add(listed);
     row(
