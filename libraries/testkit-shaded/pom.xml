@@ -154,7 +154,9 @@
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer" />
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ApacheNoticeResourceTransformer">
                   <projectName>Tidemark</projectName>
-                  <copyright>Copyright 2026 The Tidemark authors</copyright>
+                  <inceptionYear>2026</inceptionYear>
+                  <organizationName>The Tidemark authors</organizationName>
+                  <organizationURL>${project.url}</organizationURL>
                   <addHeader>false</addHeader>
                 </transformer>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
