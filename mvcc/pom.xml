@@ -15,6 +15,8 @@
   <properties>
     <test.forks>2</test.forks>
     <pit.skip>false</pit.skip>
+    <!-- PIT mutates only the write path. All of the module would take hours; see TESTING.md. -->
+    <targetClasses>io.tidemark.mvcc.MvccStore*,io.tidemark.mvcc.WriteTxn*,io.tidemark.mvcc.txn.*</targetClasses>
   </properties>
 
   <dependencies>
