@@ -24,6 +24,9 @@ import java.util.Map;
 final class DurabilityAssertions {
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(120);
 
+  /** A hash reads the whole store, which can have more than 10 GB. */
+  private static final Duration HASH_TIMEOUT = Duration.ofMinutes(5);
+
   /** The maximum total size of the values in one range response. */
   private static final int PAGE_BYTES = 8 << 20;
 
@@ -43,7 +46,7 @@ final class DurabilityAssertions {
           "revision " + revision + " on a member",
           CATCH_UP_TIMEOUT,
           () -> ReplicaStates.localRevision(member) >= revision);
-      hashes.add(member.hashKv(revision).orThrow().getHash());
+      hashes.add(member.withTimeout(HASH_TIMEOUT).hashKv(revision).orThrow().getHash());
       contents.add(readWithoutValues(member, revision, valueBytes));
     }
     assertEquals(Collections.nCopies(hashes.size(), hashes.get(0)), hashes);

@@ -15,13 +15,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Kills each member in rotation under write load, shortly before its next snapshot, when it has the
  * most log entries to replay. The member must recover, and all members must end up identical and
- * contain every acknowledged write. The test of repeated kills writes at full rate.
+ * contain every acknowledged write. The tests of repeated kills write at full rate.
  */
 @ResourceIntensive
 class KillRecoveryIT {
@@ -39,19 +37,25 @@ class KillRecoveryIT {
   }
 
   @Tag("long")
+  @Test
   @Timeout(value = 45, unit = TimeUnit.MINUTES)
-  @ParameterizedTest(name = "{0} rounds, {1} bytes, {2} clients, snapshot every {3} entries")
-  @CsvSource({"20, 256, 16, 2000", "20, 1048576, 3, 100"})
-  void membersRecoverFromRepeatedKills(int rounds, int valueBytes, int writers, int snapshotCount) {
+  void membersRecoverFromRepeatedKillsWithSmallValues() {
+    runKillRoundsAtFullRate(256, 16, 2_000);
+  }
+
+  /** Needs about 40 GB of disk space. */
+  @Tag("long")
+  @Test
+  @Timeout(value = 45, unit = TimeUnit.MINUTES)
+  void membersRecoverFromRepeatedKillsWithLargeValues() {
+    runKillRoundsAtFullRate(1 << 20, 3, 100);
+  }
+
+  private void runKillRoundsAtFullRate(int valueBytes, int writers, int snapshotCount) {
     // At full rate, a restart misses more than one snapshot interval. It must replay the log, and
     // not wait for a snapshot of several gigabytes.
     runKillRounds(
-        rounds,
-        valueBytes,
-        writers,
-        Duration.ZERO,
-        snapshotCount,
-        "--snapshot-catchup-entries=1000");
+        20, valueBytes, writers, Duration.ZERO, snapshotCount, "--snapshot-catchup-entries=1000");
   }
 
   private void runKillRounds(
