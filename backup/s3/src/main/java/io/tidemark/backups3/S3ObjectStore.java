@@ -13,8 +13,6 @@ import software.amazon.awssdk.services.s3.model.S3Object;
 
 /** An object store below a prefix of an S3 bucket. */
 final class S3ObjectStore implements ObjectStore {
-  private static final int MAX_PAGE_SIZE = 1000;
-
   private final S3Location location;
   private final S3Connection connection;
 
@@ -55,8 +53,10 @@ final class S3ObjectStore implements ObjectStore {
       next.startAfter(location.key(startAfter));
     }
     while (items.size() < limit) {
-      ListObjectsV2Request request =
-          next.maxKeys(Math.min(limit - items.size(), MAX_PAGE_SIZE)).build();
+      // Always a full page: SeaweedFS counts emptied folders towards a smaller one, and then
+      // reports
+      // the end of the listing. See https://github.com/seaweedfs/seaweedfs/issues/10279.
+      ListObjectsV2Request request = next.build();
       ListObjectsV2Response page = connection.call("list", prefix, s3 -> s3.listObjectsV2(request));
       for (S3Object object : page.contents()) {
         if (!object.key().endsWith("/")) { // consoles create such keys as folders
@@ -72,7 +72,7 @@ final class S3ObjectStore implements ObjectStore {
       }
       next.continuationToken(page.nextContinuationToken());
     }
-    return List.copyOf(items);
+    return items.stream().limit(limit).toList();
   }
 
   @Override

@@ -84,7 +84,8 @@ public interface ObjectStore extends Closeable {
   InputStream get(String name) throws IOException;
 
   /**
-   * Lists objects in ascending order of their names.
+   * Lists objects in ascending order of their names. Some S3 servers list the folder {@code a/}
+   * before {@code a.2/}, and apply the same order to {@code startAfter}.
    *
    * @param prefix the start of the names; ends with {@code /}
    * @param startAfter only greater names are listed; empty for all

@@ -89,9 +89,14 @@ abstract class ObjectStoreContract {
     assertEquals(List.of(), names("c/", "", 10));
   }
 
+  /** Returns names in the folders of similar timelines, in the order of this store's listing. */
+  List<String> namesWithSimilarPrefixes() {
+    return List.of("a/t.2/1", "a/t.3/1", "a/t.4/1", "a/t/1", "a/t/2", "a/u");
+  }
+
   @Test
   void pagesOfOneObjectCrossEmptiedAndSimilarPrefixes() throws IOException {
-    List<String> all = List.of("a/t.2/1", "a/t.3/1", "a/t.4/1", "a/t/1", "a/t/2", "a/u");
+    List<String> all = namesWithSimilarPrefixes();
     for (String name : all) {
       put(name, random(1));
     }

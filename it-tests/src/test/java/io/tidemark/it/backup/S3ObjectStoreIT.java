@@ -57,6 +57,12 @@ final class S3ObjectStoreIT extends ObjectStoreContract {
     return server.open(prefix);
   }
 
+  /** Unlike Amazon S3, SeaweedFS sorts folders by their names without the slash. */
+  @Override
+  List<String> namesWithSimilarPrefixes() {
+    return List.of("a/t/1", "a/t/2", "a/t.2/1", "a/t.3/1", "a/t.4/1", "a/u");
+  }
+
   @Test
   void listingContinuesBeyondOnePage() throws IOException {
     List<String> names = new ArrayList<>();
