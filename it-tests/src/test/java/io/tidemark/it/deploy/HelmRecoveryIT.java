@@ -49,6 +49,7 @@ final class HelmRecoveryIT {
   private VirtualNetwork.Host client;
 
   @BeforeEach
+  @Timeout(value = 10, unit = TimeUnit.MINUTES) // may build the image
   void prepare() throws IOException {
     kubernetes("helm");
     network = clustersExtension.register(new VirtualNetwork(directory));

@@ -42,6 +42,7 @@ final class ImageIT {
   private ContainerImage image;
 
   @BeforeEach
+  @Timeout(value = 10, unit = TimeUnit.MINUTES) // may build the image
   void createNetwork() throws IOException {
     network = clustersExtension.register(new VirtualNetwork(directory));
     image = ContainerImage.get();

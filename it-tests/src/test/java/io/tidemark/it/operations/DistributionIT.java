@@ -43,6 +43,7 @@ class DistributionIT {
   }
 
   @BeforeAll
+  @Timeout(1800) // the timeout of the class does not apply to this build
   static void unpack() throws IOException {
     run(BUILD_TIMEOUT, Product.script("dist").toString());
     Path target = Product.repositoryRoot().resolve("dist/target");
