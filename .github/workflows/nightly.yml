@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [integration, mutants, pit, conformance, robustness, kubernetes]
+        stage: [backup, chaos, deploy, kv, operations, others, mutants, pit, conformance, robustness, kubernetes]
     steps:
       - uses: actions/checkout@v4
         with:
