@@ -54,8 +54,7 @@ final class S3ObjectStore implements ObjectStore {
     }
     while (items.size() < limit) {
       // Always a full page: SeaweedFS counts emptied folders towards a smaller one, and then
-      // reports
-      // the end of the listing. See https://github.com/seaweedfs/seaweedfs/issues/10279.
+      // reports the end of the listing. See https://github.com/seaweedfs/seaweedfs/issues/10279.
       ListObjectsV2Request request = next.build();
       ListObjectsV2Response page = connection.call("list", prefix, s3 -> s3.listObjectsV2(request));
       for (S3Object object : page.contents()) {
