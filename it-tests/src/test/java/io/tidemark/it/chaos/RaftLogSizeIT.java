@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.it.support.ResourceIntensive;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.client.MemberMetrics;
 import io.tidemark.tools.harness.ClusterSpec;
@@ -24,16 +25,19 @@ import org.junit.jupiter.params.provider.CsvSource;
  * while a member is down. That member then catches up from a snapshot.
  */
 @Tag("long")
+@ResourceIntensive
 class RaftLogSizeIT {
   private static final long MAX_LOG_BYTES = 600L << 20;
-  private static final Duration TIMEOUT = Duration.ofMinutes(15);
+
+  /** The 1.5 million small puts take up to 20 minutes on a busy machine. */
+  private static final Duration TIMEOUT = Duration.ofMinutes(40);
 
   /** Several times the log's size bound. */
   private static final long WRITTEN_BYTES = 1_500L << 20;
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
 
-  @Timeout(value = 20, unit = TimeUnit.MINUTES)
+  @Timeout(value = 1, unit = TimeUnit.HOURS)
   @ParameterizedTest(name = "values of {0} bytes, {1} clients")
   @CsvSource({"65536, 16", "1048576, 4", "1024, 128"})
   void logStaysBoundedWhileMemberIsDown(int valueBytes, int writers) {
