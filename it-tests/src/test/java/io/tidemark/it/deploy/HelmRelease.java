@@ -44,6 +44,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class HelmRelease {
   static final Path CHART = Product.repositoryRoot().resolve("deploy/helm/tidemark");
+  private static final String REMOVED_LINE = "has been permanently removed";
   private static final String DOMAIN = ".db-tidemark-headless.apps.svc.cluster.local";
 
   private final ContainerImage image;
@@ -235,12 +236,27 @@ final class HelmRelease {
     }
   }
 
-  void awaitReady() {
-    pods.keySet().forEach(this::awaitReady);
+  void awaitReady() throws IOException {
+    for (int ordinal : List.copyOf(pods.keySet())) {
+      awaitReady(ordinal);
+    }
   }
 
-  /** Waits until all three probes of a pod succeed. */
-  void awaitReady(int ordinal) {
+  /**
+   * Waits until all three probes of a pod succeed. If its peers respond slowly, a new pod learns
+   * only after its start that the member of its volume was removed. It then exits, and joins when
+   * the kubelet restarts its container.
+   */
+  void awaitReady(int ordinal) throws IOException {
+    if (log(ordinal)
+        .awaitLine(
+            "the ready message",
+            line -> line.contains(READY_LINE) || line.contains(REMOVED_LINE),
+            Commands.TIMEOUT)
+        .contains(REMOVED_LINE)) {
+      awaitExit(ordinal);
+      restartContainer(ordinal);
+    }
     Pod pod = pod(ordinal);
     pod.running()
         .output()
