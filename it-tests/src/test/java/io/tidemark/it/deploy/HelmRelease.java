@@ -9,6 +9,7 @@ import static io.tidemark.it.deploy.Commands.run;
 import static io.tidemark.it.deploy.Commands.string;
 import static io.tidemark.it.deploy.Commands.strings;
 import static io.tidemark.tools.process.MemberProcess.READY_LINE;
+import static io.tidemark.tools.process.MemberProcess.REMOVED_LINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -44,7 +45,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class HelmRelease {
   static final Path CHART = Product.repositoryRoot().resolve("deploy/helm/tidemark");
-  private static final String REMOVED_LINE = "has been permanently removed";
   private static final String DOMAIN = ".db-tidemark-headless.apps.svc.cluster.local";
 
   private final ContainerImage image;

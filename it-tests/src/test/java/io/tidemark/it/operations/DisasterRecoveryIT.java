@@ -1,5 +1,6 @@
 package io.tidemark.it.operations;
 
+import static io.tidemark.tools.process.MemberProcess.REMOVED_LINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -166,7 +167,7 @@ class DisasterRecoveryIT {
     cluster.member(2).startProgram();
     assertEquals(1, cluster.member(2).awaitExit(TimeoutScale.scale(TIMEOUT)), cluster::logs);
     String last = cluster.member(2).recentOutput();
-    assertTrue(last.contains("has been permanently removed from the cluster"), last);
+    assertTrue(last.contains(REMOVED_LINE), last);
 
     PutResponse next = cluster.client(0).put("key0", "alone").orThrow();
     assertEquals(before.revision() + 1, next.getHeader().getRevision());

@@ -1,5 +1,6 @@
 package io.tidemark.it.operations;
 
+import static io.tidemark.tools.process.MemberProcess.REMOVED_LINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -218,9 +219,7 @@ final class MembershipChangeDriver {
   private void awaitRemovedExit(int member) {
     MemberProcess process = cluster.member(member);
     assertEquals(0, process.awaitExit(TimeoutScale.scale(TIMEOUT)), process::recentOutput);
-    assertTrue(
-        process.recentOutput().contains("has been permanently removed from the cluster"),
-        process::recentOutput);
+    assertTrue(process.recentOutput().contains(REMOVED_LINE), process::recentOutput);
   }
 
   /** Kills a member, updates its peer URL to a new port, and restarts it on that port. */

@@ -1,5 +1,6 @@
 package io.tidemark.it.operations;
 
+import static io.tidemark.tools.process.MemberProcess.REMOVED_LINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -115,9 +116,7 @@ class MembershipIT {
   private void assertExitsAsRemoved(int member) {
     MemberProcess process = cluster.member(member);
     assertEquals(0, process.awaitExit(TimeoutScale.scale(TIMEOUT)), process::recentOutput);
-    assertTrue(
-        process.recentOutput().contains("has been permanently removed from the cluster"),
-        process::recentOutput);
+    assertTrue(process.recentOutput().contains(REMOVED_LINE), process::recentOutput);
   }
 
   /** Asserts that the members have the same data and member list, and returns their state. */

@@ -27,6 +27,9 @@ public final class MemberProcess implements AutoCloseable {
   /** What a member logs when it begins to serve clients. */
   public static final String READY_LINE = "ready to serve client requests";
 
+  /** Part of the line that a removed member logs before it exits. */
+  public static final String REMOVED_LINE = "has been permanently removed from the cluster";
+
   /** Starts a member in place of its program. */
   public interface Launcher {
     Process launch(MemberSpec spec) throws IOException;
