@@ -27,6 +27,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests {@code --autopilot} with member processes. {@code HelmChartIT} covers its common cases in
@@ -172,8 +174,9 @@ final class AutopilotIT {
     extra.awaitReadyLine(TIMEOUT);
   }
 
-  @Test
-  void removedMemberJoinsAgainOnlyAsAnotherInstance() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void removedMemberJoinsAgainOnlyAsAnotherInstance(boolean slowPeers) {
     ProcessCluster cluster =
         clustersExtension.start(ClusterSpec.of(3).flags("--autopilot", "--instance-id=first"));
     cluster.client(0).put("key", "value").orThrow();
@@ -187,10 +190,41 @@ final class AutopilotIT {
     assertEquals(0, surplus.awaitExit(TIMEOUT));
 
     surplus.setSpec(surplus.spec().withFlags("--instance-id=second"));
-    cluster.restart(2);
+    if (slowPeers) {
+      startWithSlowPeers(cluster, 2);
+    } else {
+      surplus.start();
+    }
+    surplus.awaitReadyLine(TIMEOUT);
+    cluster.awaitServing(2);
     assertEquals(1, cluster.client(2).get("key").orThrow().getCount());
     assertTrue(
         Files.exists(surplus.spec().dataDir().resolve("member.removed-" + id + "/identity")));
+  }
+
+  @Test
+  void secondSurvivorIsNotForcedWhileTheFirstRespondsSlowly() {
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(2).flags("--autopilot"));
+    cluster.client(0).put("key", "value").orThrow();
+    for (int index : cluster.all()) {
+      cluster.kill(index);
+      MemberProcess member = cluster.member(index);
+      member.setSpec(member.spec().withFlags("--force-new-cluster"));
+    }
+    cluster.restart(0);
+
+    startWithSlowPeers(cluster, 1);
+    assertEquals(1, cluster.member(1).awaitExit(TIMEOUT));
+    awaitLog(cluster.member(1), "runs a cluster that was already forced from this one");
+  }
+
+  /** Starts a member whose first request to its peers times out. */
+  private static void startWithSlowPeers(ProcessCluster cluster, int index) {
+    List<MemberProcess> peers = cluster.allBut(index).stream().map(cluster::member).toList();
+    peers.forEach(MemberProcess::pause);
+    cluster.member(index).start();
+    awaitLog(cluster.member(index), "no peer responded to the check of the data directory");
+    peers.forEach(MemberProcess::resume);
   }
 
   @Test

@@ -9,7 +9,6 @@ import static io.tidemark.it.deploy.Commands.run;
 import static io.tidemark.it.deploy.Commands.string;
 import static io.tidemark.it.deploy.Commands.strings;
 import static io.tidemark.tools.process.MemberProcess.READY_LINE;
-import static io.tidemark.tools.process.MemberProcess.REMOVED_LINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -236,27 +235,12 @@ final class HelmRelease {
     }
   }
 
-  void awaitReady() throws IOException {
-    for (int ordinal : List.copyOf(pods.keySet())) {
-      awaitReady(ordinal);
-    }
+  void awaitReady() {
+    pods.keySet().forEach(this::awaitReady);
   }
 
-  /**
-   * Waits until all three probes of a pod succeed. If its peers respond slowly, a new pod learns
-   * only after its start that the member of its volume was removed. It then exits, and joins when
-   * the kubelet restarts its container.
-   */
-  void awaitReady(int ordinal) throws IOException {
-    if (log(ordinal)
-        .awaitLine(
-            "the ready message",
-            line -> line.contains(READY_LINE) || line.contains(REMOVED_LINE),
-            Commands.TIMEOUT)
-        .contains(REMOVED_LINE)) {
-      awaitExit(ordinal);
-      restartContainer(ordinal);
-    }
+  /** Waits until all three probes of a pod succeed. */
+  void awaitReady(int ordinal) {
     Pod pod = pod(ordinal);
     pod.running()
         .output()

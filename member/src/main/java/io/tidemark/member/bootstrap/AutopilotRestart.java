@@ -147,6 +147,12 @@ final class AutopilotRestart {
   static List<PeerView> askAbout(RaftMemberConfig stored, InitialClusterClient client) {
     DescribeClusterRequest request =
         DescribeClusterRequest.newBuilder().setMemberId(stored.memberId()).build();
-    return PeerView.of(client.describe(client.peers(), request, CLUSTER_CHECK_TIMEOUT));
+    var responses = client.describe(client.peers(), request, CLUSTER_CHECK_TIMEOUT);
+    if (responses.isEmpty() && !client.peers().isEmpty()) {
+      // A JVM with little CPU time spends the short timeout on loading the classes of gRPC and TLS.
+      LOG.info("no peer responded to the check of the data directory; retrying once");
+      responses = client.describe(client.peers(), request);
+    }
+    return PeerView.of(responses);
   }
 }
