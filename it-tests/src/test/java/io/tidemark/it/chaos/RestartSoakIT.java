@@ -3,6 +3,7 @@ package io.tidemark.it.chaos;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.it.support.ResourceIntensive;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.TimeoutScale;
@@ -16,7 +17,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests frequent restarts, and restarts with a large store, under write load on all members. */
 @Tag("long")
-@Timeout(value = 30, unit = TimeUnit.MINUTES)
+@ResourceIntensive
+@Timeout(value = 1, unit = TimeUnit.HOURS)
 class RestartSoakIT {
   private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration FILL_TIMEOUT = Duration.ofMinutes(15);
