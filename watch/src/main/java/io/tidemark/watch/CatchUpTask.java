@@ -46,6 +46,7 @@ final class CatchUpTask {
   private final long maxScanBytes;
   private final List<Watcher> watchers;
   private final long[] minRevs;
+  private final boolean allAcceptFragments;
   private final List<EventBatch> eventBatches = new ArrayList<>();
   private final WatcherGroup<Watcher> group = new WatcherGroup<>();
   private final Map<WatcherSet<Watcher>, EventBatch> eventBatchBySet = new HashMap<>();
@@ -60,6 +61,7 @@ final class CatchUpTask {
   private long lastRevision;
 
   private long oversizedRevision;
+  private List<EncodedEvent> oversizedEvents = List.of();
   private @Nullable RuntimeException failure;
 
   CatchUpTask(
@@ -74,6 +76,7 @@ final class CatchUpTask {
     this.counters = dependencies.counters();
     this.maxScanBytes = dependencies.maxScanBytes();
     this.minRevs = watchers.stream().mapToLong(Watcher::minRev).toArray();
+    this.allAcceptFragments = watchers.stream().allMatch(Watcher::acceptsFragments);
     this.nextSub = watchers.get(0).nextSub;
   }
 
@@ -114,6 +117,14 @@ final class CatchUpTask {
    */
   long oversizedRevision() {
     return oversizedRevision;
+  }
+
+  /**
+   * Returns the events of {@link #oversizedRevision()} for the watchers that accept no fragments,
+   * or an empty list if they exceed the limit for a response.
+   */
+  List<EncodedEvent> oversizedEvents() {
+    return oversizedEvents;
   }
 
   /**
@@ -236,6 +247,9 @@ final class CatchUpTask {
         RevisionBatch batch = batchIterator.next();
         if (batch != null && !batch.isLoaded()) {
           oversizedRevision = batch.revision();
+          if (!allAcceptFragments && eventBatchBySet.size() == 1) {
+            readOversizedEvents(snapshot);
+          }
           return;
         }
         while (batch != null && tryAddRevision(batch)) {
@@ -248,6 +262,28 @@ final class CatchUpTask {
         counters.revisionsReadFromDisk.add(lastRevision - first + 1);
       }
     }
+  }
+
+  /** Reads the revision in fragments, and keeps only their encoded bytes. */
+  private void readOversizedEvents(WatchHistory.Snapshot snapshot) {
+    List<EncodedEvent> events = new ArrayList<>();
+    long bytes = 0;
+    int sub = 0;
+    do {
+      RevisionFragment fragment =
+          snapshot.readFragment(oversizedRevision, sub, group, limits.maxBatchBytes());
+      scannedBytes += fragment.batch().bytes();
+      RevisionEvents changes = new RevisionEvents(fragment.batch());
+      for (WatcherSet<Watcher> set : Objects.requireNonNull(group.match(changes, Long.MAX_VALUE))) {
+        bytes += set.pendingBytes();
+        if (bytes > watchHistory.maxResponseBytes()) {
+          return;
+        }
+        events.add(EncodedEvent.concat(set.takePending()));
+      }
+      sub = fragment.nextSub();
+    } while (sub != 0);
+    oversizedEvents = events;
   }
 
   /**

@@ -59,7 +59,7 @@ final class EventSender {
                 .flatMap(response -> toFragments(response).stream())
                 .toList()
             : List.of(batch);
-    boolean queued = offer(watcher, messages, events.size());
+    boolean queued = offer(watcher, messages, events);
     if (queued && watcher.spec.options().coalesce()) {
       watcher.stream.sendQueue().coalesceBacklog(watcher.queue(), limits);
     }
@@ -76,14 +76,19 @@ final class EventSender {
   boolean trySendFragment(Watcher watcher, List<EncodedEvent> events, boolean more) {
     WatchMessage.Events fragment =
         new WatchMessage.Events(watcher.id, watcher.minRev(), events, more);
-    return offer(watcher, List.of(fragment), events.size());
+    return offer(watcher, List.of(fragment), events);
   }
 
-  private boolean offer(Watcher watcher, List<WatchMessage.Events> messages, int events) {
+  private boolean offer(
+      Watcher watcher, List<WatchMessage.Events> messages, List<EncodedEvent> events) {
     if (!watcher.stream.sendQueue().offer(watcher.queue(), messages)) {
       return false;
     }
-    counters.events.add(events);
+    long count = 0;
+    for (int i = 0; i < events.size(); i++) {
+      count += events.get(i).count();
+    }
+    counters.events.add(count);
     watcher.eventsSinceTick = true;
     return true;
   }

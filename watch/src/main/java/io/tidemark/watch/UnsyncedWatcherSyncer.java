@@ -234,23 +234,20 @@ final class UnsyncedWatcherSyncer {
     long lastRevision = Math.max(watcher.minRev() - 1, task.lastRevision());
     if (watcher.isStreaming()) {
       completeFragment(watcher, task.events(index), task.nextSub());
-    } else if (task.exceedsMemoryLimit(index)) {
-      startStreaming(watcher, task.oversizedRevision());
-    } else {
+    } else if (!task.exceedsMemoryLimit(index)) {
       send(watcher, task.events(index), lastRevision);
+    } else if (watcher.acceptsFragments()) {
+      startStreaming(watcher, task.oversizedRevision());
+    } else if (!task.oversizedEvents().isEmpty()) {
+      send(watcher, task.oversizedEvents(), task.oversizedRevision());
+    } else {
+      watcher.stream.client().recordRejection(Limit.RESPONSE_SIZE);
+      registry.cancelWithReason(watcher, WatcherRegistry.RESPONSE_TOO_LARGE);
     }
   }
 
-  /**
-   * Starts streaming a revision that does not fit into memory, one fragment at a time. Cancels the
-   * watcher if its client does not accept fragments.
-   */
+  /** Starts streaming a revision that does not fit into memory, one fragment at a time. */
   private void startStreaming(Watcher watcher, long revision) {
-    if (!watcher.spec.fragment() && !watcher.stream.unrequestedFragmentsAllowed) {
-      watcher.stream.client().recordRejection(Limit.RESPONSE_SIZE);
-      registry.cancelWithReason(watcher, WatcherRegistry.RESPONSE_TOO_LARGE);
-      return;
-    }
     // Start sending fragments only if the synced watchers have been notified of this revision.
     // Otherwise the watcher becomes synced for now, and unsynced again when they are.
     if (revision <= registry.notifiedRevision()) {

@@ -99,8 +99,8 @@ public final class WatchStream implements AutoCloseable {
 
   /**
    * Declares that the client reassembles fragments even for watchers that did not request them.
-   * Such a watcher then receives a revision that does not fit into memory in fragments, instead of
-   * being canceled. Must be called before the first request.
+   * Such a watcher then receives a revision that does not fit into memory in fragments, however
+   * large it is. Must be called before the first request.
    */
   public void allowUnrequestedFragments() {
     unrequestedFragmentsAllowed = true;

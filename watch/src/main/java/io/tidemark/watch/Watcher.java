@@ -163,6 +163,10 @@ final class Watcher {
     return missedScans == MAX_MISSED_SCANS;
   }
 
+  boolean acceptsFragments() {
+    return spec.fragment() || stream.unrequestedFragmentsAllowed;
+  }
+
   boolean isStreaming() {
     return nextSub != NOT_STREAMING;
   }

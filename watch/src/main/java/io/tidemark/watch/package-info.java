@@ -13,6 +13,7 @@
  *
  * <p>A revision that is too large for the heap is <em>streamed</em>: the watcher stays unsynced and
  * reads one fragment per catch-up task, and its stream sends nothing else until the last fragment.
+ * If its client accepts no fragments, one task concatenates their encoded events into one response.
  *
  * <p>Catch-up tasks are scheduled fairly among clients and priorities, and each client gets only
  * its share of the memory limits. A watcher with the coalesce option has the same states and limits

@@ -57,6 +57,13 @@ final class InMemoryWatchHistory implements WatchHistory {
    */
   long maxValueBytes = Long.MAX_VALUE;
 
+  long maxResponseBytes;
+
+  @Override
+  public long maxResponseBytes() {
+    return maxResponseBytes;
+  }
+
   @Override
   public long revision() {
     return revision;

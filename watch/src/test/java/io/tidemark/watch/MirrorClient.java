@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientOptions;
@@ -87,7 +86,7 @@ final class MirrorClient {
     WatchMessage message = stream.poll();
     if (message instanceof WatchMessage.Events batch) {
       checkSize(batch.events());
-      batch.events().forEach(event -> fragments.add(parse(event)));
+      batch.events().forEach(event -> fragments.addAll(event.decode()));
       if (!batch.fragment()) {
         apply(batch.revision());
       }
@@ -185,13 +184,5 @@ final class MirrorClient {
       builder.getPrevKvBuilder().clearValue();
     }
     return builder.build();
-  }
-
-  private static Event parse(EncodedEvent event) {
-    try {
-      return Event.parseFrom(event.bytes());
-    } catch (InvalidProtocolBufferException failure) {
-      throw new AssertionError(failure);
-    }
   }
 }

@@ -434,6 +434,31 @@ final class SlowWatcherTest {
     assertEquals(1, stream.watcher(1).events.size());
   }
 
+  /** The revision is read in several fragments, and its 20 events take 2,380 bytes. */
+  @ParameterizedTest
+  @ValueSource(ints = {2_379, 2_380})
+  void oversizedRevisionIsOneResponseIfItsEncodedEventsFit(int maxResponseBytes) {
+    WatchTestHarness harness = withRing(300);
+    harness.model.maxValueBytes = 150;
+    harness.model.maxResponseBytes = maxResponseBytes;
+    InMemoryWatchHistory.Op[] puts = new InMemoryWatchHistory.Op[20];
+    Arrays.setAll(puts, i -> new InMemoryWatchHistory.Op("key" + (10 + i), "x".repeat(100)));
+    VerifyingWatchClient stream = harness.newClient();
+    stream.create(WatchTestHarness.watch(WatchTestHarness.range("a", "z"), 0));
+    harness.runAndRead();
+    assertEquals(List.of(), stream.readAll());
+    harness.write(puts);
+    harness.runUntilIdle();
+    assertEquals(
+        List.of(
+            maxResponseBytes == 2_380
+                ? "events 0 @2 x20"
+                : "failed 0 @2 etcdserver: response is too large"),
+        stream.readAll());
+    harness.put("b", "1");
+    harness.checkComplete();
+  }
+
   /** The history skips some of the preceding revisions and returns others as empty batches. */
   @ParameterizedTest
   @ValueSource(ints = {1, 3, 4, 12})

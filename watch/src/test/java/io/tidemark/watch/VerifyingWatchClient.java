@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.checker.EventLog;
 import io.tidemark.watch.history.WatchHistory;
@@ -281,7 +280,7 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
     checkNoFragmentPending(id);
     ObservedWatcher watcher = activeWatcher(id);
     for (EncodedEvent event : message.events()) {
-      watcher.fragments.add(parse(event));
+      watcher.fragments.addAll(event.decode());
     }
     if (message.fragment()) {
       assertTrue(
@@ -385,13 +384,5 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
   private static <T> T requirePresent(@Nullable T value, String message) {
     assertNotNull(value, message);
     return value;
-  }
-
-  private static Event parse(EncodedEvent event) {
-    try {
-      return Event.parseFrom(event.bytes());
-    } catch (InvalidProtocolBufferException failure) {
-      throw new AssertionError(failure);
-    }
   }
 }

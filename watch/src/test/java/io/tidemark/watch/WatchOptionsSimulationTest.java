@@ -178,6 +178,7 @@ final class WatchOptionsSimulationTest {
       harness =
           new WatchTestHarness(workload.limits(), new InMemoryWatchHistory(), workload.shards());
       harness.model.maxValueBytes = seed % 4 == 0 ? 100 : Long.MAX_VALUE;
+      harness.model.maxResponseBytes = seed % 3 * 400;
       readPercent = 3 + random.nextInt(40);
     }
 

@@ -161,7 +161,7 @@ final class WatchOptionsTest {
       }
     }
     assertSame(events.get(0L), events.get(1L));
-    assertFalse(Objects.requireNonNull(events.get(0L)).bytes().toStringUtf8().contains("value"));
-    assertTrue(Objects.requireNonNull(events.get(2L)).bytes().toStringUtf8().contains("value"));
+    assertFalse(Objects.requireNonNull(events.get(0L)).field().toStringUtf8().contains("value"));
+    assertTrue(Objects.requireNonNull(events.get(2L)).field().toStringUtf8().contains("value"));
   }
 }

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
@@ -136,7 +135,7 @@ final class WatchReplayFromDiskTest {
     }
   }
 
-  private List<Event> readAll(WatchStream stream) throws InvalidProtocolBufferException {
+  private List<Event> readAll(WatchStream stream) {
     List<Event> events = new ArrayList<>();
     boolean more = true;
     while (more) {
@@ -146,7 +145,7 @@ final class WatchReplayFromDiskTest {
         more = true;
         if (message instanceof WatchMessage.Events list) {
           for (EncodedEvent event : list.events()) {
-            events.add(Event.parseFrom(event.bytes()));
+            events.addAll(event.decode());
           }
         }
       }
@@ -154,7 +153,7 @@ final class WatchReplayFromDiskTest {
     return events;
   }
 
-  private List<Event> replay(WatchSpec spec) throws InvalidProtocolBufferException {
+  private List<Event> replay(WatchSpec spec) {
     try (WatchStream stream =
         watch.newWatchStream(unusedLoop, "", WatchAuthorizer.ALLOW_ALL, () -> {})) {
       stream.create(spec);
@@ -167,7 +166,7 @@ final class WatchReplayFromDiskTest {
   }
 
   @Test
-  void replayFromDiskMatchesSyncedWatcher() throws InvalidProtocolBufferException {
+  void replayFromDiskMatchesSyncedWatcher() {
     for (KeyRange range :
         List.of(ALL, WatchTestHarness.key("key3"), WatchTestHarness.range("key2", "key5"))) {
       for (boolean prevKv : List.of(false, true)) {

@@ -68,6 +68,7 @@ final class WatchSimulationTest {
       this.harness =
           new WatchTestHarness(workload.limits(), new InMemoryWatchHistory(), workload.shards());
       harness.model.maxValueBytes = maxValueBytes;
+      harness.model.maxResponseBytes = seed % 3 * 400;
       this.readPercent = 5 + random.nextInt(60);
     }
 

@@ -254,5 +254,10 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
     public long largestRevisionBytes() {
       return bytes / 8;
     }
+
+    /** Returns the largest encoded revision. A large array can take twice its size on the heap. */
+    public long largestWatchResponseBytes() {
+      return largestRevisionBytes() / 2;
+    }
   }
 }

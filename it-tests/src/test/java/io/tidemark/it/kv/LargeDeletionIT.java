@@ -35,6 +35,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -124,6 +125,38 @@ class LargeDeletionIT {
     assertEquals(revision + 1, client.put("after", "").orThrow().getHeader().getRevision());
   }
 
+  /**
+   * The response is just below 4 MiB, which gRPC clients accept by default. As objects, its events
+   * exceed what the smallest member loads.
+   */
+  @Tag("long")
+  @ParameterizedTest
+  @CsvSource({"54000, 0, false", "3, 1300000, true"})
+  void watcherWithoutFragmentsGetsTheLargestResponseThatItsClientAccepts(
+      int keys, int valueBytes, boolean prevKv) throws Exception {
+    ProcessCluster cluster = start(MemberProcess.JVM_FLAGS + " -Xmx96m");
+    MemberClient client = cluster.client(0).withTimeout(TIMEOUT);
+    long revision = load(client, 0, keys, valueBytes) + 1;
+    WatchCreateRequest request =
+        WatchCreateRequest.newBuilder()
+            .setKey(PREFIX)
+            .setRangeEnd(PREFIX_END)
+            .setStartRevision(revision)
+            .setPrevKv(prevKv)
+            .build();
+    List<CompletableFuture<String>> watches =
+        Stream.generate(() -> watch(client, request, new Metadata())).limit(4).toList();
+
+    delete(client, Deletion.RANGE, keys);
+
+    for (CompletableFuture<String> watch : watches) {
+      assertEquals(
+          keys + " deletions with " + keys * valueBytes + " bytes",
+          watch.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+    }
+    assertEquals(watches.size() * keys, cluster.metrics(0).get("etcd_debugging_mvcc_events_total"));
+  }
+
   /** Small transactions that make the member load large stored values. */
   @Tag("long")
   @Test
@@ -171,7 +204,7 @@ class LargeDeletionIT {
   }
 
   private ProcessCluster start(String jvmFlags) {
-    Map<String, String> environment = Map.of("TIDEMARK_JVM_FLAGS", jvmFlags + " -Xmx192m");
+    Map<String, String> environment = Map.of("TIDEMARK_JVM_FLAGS", "-Xmx192m " + jvmFlags);
     return clusters.register(
         ClusterSpec.of(1)
             .flags("--max-txn-ops=5000")
@@ -229,6 +262,7 @@ class LargeDeletionIT {
   /** Completes with a summary of the first revision, or with the reason for a cancellation. */
   private static CompletableFuture<String> watch(
       MemberClient client, WatchCreateRequest request, Metadata headers) {
+    boolean acceptsFragments = request.getFragment() || !headers.keys().isEmpty();
     CompletableFuture<String> result = new CompletableFuture<>();
     StreamObserver<WatchResponse> responses =
         new StreamObserver<>() {
@@ -237,11 +271,12 @@ class LargeDeletionIT {
 
           @Override
           public void onNext(WatchResponse response) {
+            assertTrue(!response.getFragment() || acceptsFragments);
             for (Event event : response.getEventsList()) {
               assertEquals(Event.EventType.DELETE, event.getType());
               assertEquals(key(events++), event.getKv().getKey());
               assertEquals(request.getStartRevision(), event.getKv().getModRevision());
-              assertTrue(event.hasPrevKv());
+              assertEquals(request.getPrevKv(), event.hasPrevKv());
               prevBytes += event.getPrevKv().getValue().size();
             }
             if (response.getCanceled()) {

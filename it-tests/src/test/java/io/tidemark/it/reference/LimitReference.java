@@ -51,8 +51,8 @@ final class LimitReference {
             "Response to a sorted range or a read-only transaction, or a list of leases or their keys",
             heap -> bytes(heap.largestReadBytes()))
         + row(
-            "One revision, for a watch without fragments",
-            heap -> bytes(heap.largestRevisionBytes()))
+            "Response with one revision, for a watch without fragments",
+            heap -> bytes(heap.largestWatchResponseBytes()))
         + row(
             "Connections, streams, watchers and requests together",
             heap -> bytes(heap.clientBytes()))

@@ -55,6 +55,11 @@ public final class MvccWatchHistory implements WatchHistory {
   }
 
   @Override
+  public long maxResponseBytes() {
+    return MemoryBudget.Heap.current().largestWatchResponseBytes();
+  }
+
+  @Override
   public Snapshot openSnapshot() {
     return new ViewSnapshot(source.view());
   }

@@ -18,6 +18,13 @@ public interface WatchHistory {
 
   long compactRevision();
 
+  /**
+   * Returns how many bytes of encoded events a reader may collect from the fragments of a revision
+   * that was not loaded. It must keep the {@link BatchIterator} open meanwhile, because that
+   * reserves the memory.
+   */
+  long maxResponseBytes();
+
   Snapshot openSnapshot();
 
   /** Opens a snapshot of what a view of the store can read. Does not block. */

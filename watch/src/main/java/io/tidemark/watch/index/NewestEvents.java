@@ -42,7 +42,8 @@ public final class NewestEvents {
       EncodedEvent event = earlier.get(i);
       Key key = new Key(event.key());
       EncodedEvent later = oldest.get(key);
-      if (later == null || (event.isDelete() && !later.isDelete())) {
+      // A concatenation also has events of other keys.
+      if (later == null || event.count() > 1 || (event.isDelete() && !later.isDelete())) {
         oldest.put(key, event);
         events.addFirst(event);
         bytes += event.size();

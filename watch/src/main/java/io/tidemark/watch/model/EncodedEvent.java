@@ -5,32 +5,54 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
+import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.Change;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A serialized event, encoded once and shared by all watchers with the same {@code prev_kv} and
- * keys-only options. Immutable.
+ * keys-only options. It can also be a {@linkplain #concat concatenation} of events. Immutable.
  */
 public final class EncodedEvent {
-
-  /** The number of the field {@code WatchResponse.events}. */
-  private static final int EVENTS_FIELD_NUMBER = 11;
-
   private final ByteString field;
   private final long revision;
+  private final int count;
 
-  private EncodedEvent(ByteString field, long revision) {
+  private EncodedEvent(ByteString field, long revision, int count) {
     this.field = field;
     this.revision = revision;
+    this.count = count;
   }
 
-  /** Returns the serialized {@code mvccpb.Event}. */
-  public ByteString bytes() {
-    return field.substring(offset());
+  /**
+   * Copies one or more single events of the same revision into one array, because the objects of a
+   * small event take several times its bytes. {@link #key} and {@link #isDelete} of the result
+   * describe its first event.
+   */
+  public static EncodedEvent concat(List<EncodedEvent> events) {
+    ByteBuffer fields = ByteBuffer.allocate(events.stream().mapToInt(e -> e.field.size()).sum());
+    events.forEach(event -> event.field.copyTo(fields));
+    return new EncodedEvent(
+        UnsafeByteOperations.unsafeWrap(fields.array()), events.get(0).revision, events.size());
+  }
+
+  /** Returns the number of events, which is 1 unless this is a concatenation. */
+  public int count() {
+    return count;
+  }
+
+  /** Parses the {@link #count} events. */
+  public List<Event> decode() {
+    try {
+      return WatchResponse.parseFrom(field).getEventsList();
+    } catch (IOException e) {
+      throw new IllegalStateException("failed to parse an encoded event", e);
+    }
   }
 
   /** Returns the event as a field of a {@code WatchResponse}, with its tag and length. */
@@ -49,7 +71,7 @@ public final class EncodedEvent {
 
   /** Returns the event's key as a view of its bytes. Few watchers need it, so it is not stored. */
   public ByteString key() {
-    ByteString bytes = bytes();
+    ByteString bytes = field.substring(offset());
     try {
       CodedInputStream in = bytes.newCodedInput();
       for (int tag = in.readTag();
@@ -98,12 +120,13 @@ public final class EncodedEvent {
       event.setPrevKv(previous);
     }
     Event built = event.build();
-    byte[] field = new byte[CodedOutputStream.computeMessageSize(EVENTS_FIELD_NUMBER, built)];
+    byte[] field =
+        new byte[CodedOutputStream.computeMessageSize(WatchResponse.EVENTS_FIELD_NUMBER, built)];
     try {
-      CodedOutputStream.newInstance(field).writeMessage(EVENTS_FIELD_NUMBER, built);
+      CodedOutputStream.newInstance(field).writeMessage(WatchResponse.EVENTS_FIELD_NUMBER, built);
     } catch (IOException e) {
       throw new IllegalStateException("failed to encode an event into an exactly sized buffer", e);
     }
-    return new EncodedEvent(UnsafeByteOperations.unsafeWrap(field), revision);
+    return new EncodedEvent(UnsafeByteOperations.unsafeWrap(field), revision, 1);
   }
 }

@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class SendQueueBudget {
   /** The heap overhead of an event beyond its encoded bytes: three objects and a list slot. */
-  public static final int EVENT_OVERHEAD_BYTES = 68;
+  public static final int EVENT_OVERHEAD_BYTES = 76;
 
   /** The account whose share all streams with a slow client use together. */
   final ClientAccount slowReaders = new ClientAccount("slow readers");

@@ -2,7 +2,6 @@ package io.tidemark.server.service.concurrency;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Status;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.mvccpb.Event;
@@ -63,24 +62,25 @@ final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.Termin
   @Override
   public void onEvents(List<EncodedEvent> events) {
     for (EncodedEvent encoded : events) {
-      Event event = decodeEvent(encoded);
-      if (event.getType() == Event.EventType.PUT) {
-        long revision = encoded.revision();
-        KeyRange watched =
-            hasLeader
-                ? new KeyRange(event.getKv().getKey(), ByteString.EMPTY)
-                : KeyRange.prefix(prefix);
-        if (!trySend(event.getKv(), revision, () -> watcher.start(watched, revision, false))) {
+      for (Event event : encoded.decode()) {
+        if (event.getType() == Event.EventType.PUT) {
+          long revision = encoded.revision();
+          KeyRange watched =
+              hasLeader
+                  ? new KeyRange(event.getKv().getKey(), ByteString.EMPTY)
+                  : KeyRange.prefix(prefix);
+          if (!trySend(event.getKv(), revision, () -> watcher.start(watched, revision, false))) {
+            return;
+          }
+          if (!hasLeader) {
+            watchLeaderKey(event.getKv().getKey(), revision);
+            return;
+          }
+        } else if (hasLeader) {
+          watcher.stop();
+          onWatchLost();
           return;
         }
-        if (!hasLeader) {
-          watchLeaderKey(event.getKv().getKey(), revision);
-          return;
-        }
-      } else if (hasLeader) {
-        watcher.stop();
-        onWatchLost();
-        return;
       }
     }
   }
@@ -142,13 +142,5 @@ final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.Termin
   private void close() {
     watcher.close();
     leaderLossMonitor.unregister(this);
-  }
-
-  private static Event decodeEvent(EncodedEvent encoded) {
-    try {
-      return Event.parseFrom(encoded.bytes());
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("failed to parse locally generated watch event", e);
-    }
   }
 }
