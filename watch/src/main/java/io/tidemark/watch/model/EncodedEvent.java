@@ -3,14 +3,15 @@ package io.tidemark.watch.model;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.ExtensionRegistryLite;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
-import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.Change;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,10 @@ import org.jspecify.annotations.Nullable;
  * keys-only options. It can also be a {@linkplain #concat concatenation} of events. Immutable.
  */
 public final class EncodedEvent {
+
+  /** The number of the field {@code WatchResponse.events}. */
+  private static final int EVENTS_FIELD_NUMBER = 11;
+
   private final ByteString field;
   private final long revision;
   private final int count;
@@ -49,7 +54,12 @@ public final class EncodedEvent {
   /** Parses the {@link #count} events. */
   public List<Event> decode() {
     try {
-      return WatchResponse.parseFrom(field).getEventsList();
+      List<Event> events = new ArrayList<>(count);
+      CodedInputStream in = field.newCodedInput();
+      while (in.readTag() != 0) {
+        events.add(in.readMessage(Event.parser(), ExtensionRegistryLite.getEmptyRegistry()));
+      }
+      return events;
     } catch (IOException e) {
       throw new IllegalStateException("failed to parse an encoded event", e);
     }
@@ -120,10 +130,9 @@ public final class EncodedEvent {
       event.setPrevKv(previous);
     }
     Event built = event.build();
-    byte[] field =
-        new byte[CodedOutputStream.computeMessageSize(WatchResponse.EVENTS_FIELD_NUMBER, built)];
+    byte[] field = new byte[CodedOutputStream.computeMessageSize(EVENTS_FIELD_NUMBER, built)];
     try {
-      CodedOutputStream.newInstance(field).writeMessage(WatchResponse.EVENTS_FIELD_NUMBER, built);
+      CodedOutputStream.newInstance(field).writeMessage(EVENTS_FIELD_NUMBER, built);
     } catch (IOException e) {
       throw new IllegalStateException("failed to encode an event into an exactly sized buffer", e);
     }
