@@ -223,7 +223,7 @@ final class AutopilotIT {
     List<MemberProcess> peers = cluster.allBut(index).stream().map(cluster::member).toList();
     peers.forEach(MemberProcess::pause);
     cluster.member(index).start();
-    awaitLog(cluster.member(index), "no peer responded to the check of the data directory");
+    awaitLog(cluster.member(index), "too few peers responded to the check of the data directory");
     peers.forEach(MemberProcess::resume);
   }
 

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -52,7 +53,7 @@ final class AutopilotRestart {
       return true; // it was just restored, and agrees on a timeline once it runs
     }
     TimelineRules rules = rules(stored);
-    List<PeerView> views = askAbout(stored, client);
+    List<PeerView> views = askAbout(stored, client, Math.min(1, client.peers().size()));
     boolean removed =
         Stream.concat(
                 views.stream().filter(rules::isOnSameTimeline), findFence(stored, views).stream())
@@ -144,14 +145,16 @@ final class AutopilotRestart {
     return new TimelineRules(stored.clusterId(), stored.memberId(), stored.directory());
   }
 
-  static List<PeerView> askAbout(RaftMemberConfig stored, InitialClusterClient client) {
+  /** Asks the peers, and once more with a longer timeout if fewer than {@code wanted} respond. */
+  static List<PeerView> askAbout(RaftMemberConfig stored, InitialClusterClient client, int wanted) {
     DescribeClusterRequest request =
         DescribeClusterRequest.newBuilder().setMemberId(stored.memberId()).build();
-    var responses = client.describe(client.peers(), request, CLUSTER_CHECK_TIMEOUT);
-    if (responses.isEmpty() && !client.peers().isEmpty()) {
+    var responses =
+        new LinkedHashMap<>(client.describe(client.peers(), request, CLUSTER_CHECK_TIMEOUT));
+    if (responses.size() < wanted) {
       // A JVM with little CPU time spends the short timeout on loading the classes of gRPC and TLS.
-      LOG.info("no peer responded to the check of the data directory; retrying once");
-      responses = client.describe(client.peers(), request);
+      LOG.info("too few peers responded to the check of the data directory; retrying once");
+      responses.putAll(client.describe(client.peers(), request));
     }
     return PeerView.of(responses);
   }

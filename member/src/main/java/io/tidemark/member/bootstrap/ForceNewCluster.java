@@ -96,7 +96,7 @@ public final class ForceNewCluster {
       throws IOException {
     try (InitialClusterClient client =
         new InitialClusterClient(configured, PeerAddressMapper.fromSystemProperty())) {
-      List<PeerView> views = AutopilotRestart.askAbout(stored, client);
+      List<PeerView> views = AutopilotRestart.askAbout(stored, client, client.peers().size());
       if (configured.backgroundTasks().autopilot() != null) {
         AutopilotRestart.requireNoLeader(stored, views);
       }
