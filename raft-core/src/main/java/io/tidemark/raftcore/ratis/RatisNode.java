@@ -49,6 +49,7 @@ import io.tidemark.raftcore.ratis.transport.TimelineHeader;
 import io.tidemark.raftcore.ratis.workaround.AppendResponseExecutor;
 import io.tidemark.raftcore.ratis.workaround.RatisServerCloser;
 import io.tidemark.raftcore.ratis.workaround.SegmentFileChannel;
+import io.tidemark.raftcore.ratis.workaround.StateMachineUpdaterFix;
 import io.tidemark.raftcore.ratis.workaround.TruncationFlushIndexGuard;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.raftcore.readindex.ReadIndexCoordinator;
@@ -273,6 +274,7 @@ public final class RatisNode {
 
     log.open(() -> threads.start(server));
     truncationGuard.install();
+    StateMachineUpdaterFix.install(division);
     appendEntries.onStarted();
     Runnable insertChannel =
         SegmentFileChannel.installer(division.getRaftLog(), config.fsync(), log::recordWrite);

@@ -7,6 +7,7 @@ import io.tidemark.raftcore.CheckpointSource;
 import io.tidemark.raftcore.RaftEventListener;
 import io.tidemark.raftcore.ReplicatedStateMachine;
 import io.tidemark.raftcore.ratis.log.LogRecovery;
+import io.tidemark.raftcore.ratis.workaround.StateMachineUpdaterFix;
 import io.tidemark.raftcore.snapshot.SnapshotFiles;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import io.tidemark.raftcore.snapshot.Snapshotter;
@@ -260,14 +261,15 @@ final class TidemarkStateMachine extends BaseStateMachine {
   /** Returns a committed entry, or null if a snapshot that is being installed has replaced it. */
   private @Nullable LogEntryProto readLog(long index) {
     try {
-      LogEntryProto entry = getServer().join().getDivision(getGroupId()).getRaftLog().get(index);
+      LogEntryProto entry = StateMachineUpdaterFix.readEntry(division(), index);
       return isPaused() ? null : Objects.requireNonNull(entry);
     } catch (IOException e) {
-      if (isPaused()) {
-        return null;
-      }
       throw new UncheckedIOException(e);
     }
+  }
+
+  private RaftServer.Division division() throws IOException {
+    return getServer().join().getDivision(getGroupId());
   }
 
   /**
@@ -302,6 +304,9 @@ final class TidemarkStateMachine extends BaseStateMachine {
   @Override
   public void pause() {
     try {
+      if (StateMachineUpdaterFix.isReloading(division())) {
+        throw new IOException("the previous snapshot is still being loaded");
+      }
       storage.fsyncReceived();
     } catch (IOException e) {
       throw new UncheckedIOException(e); // fails the transfer; the sender retries
