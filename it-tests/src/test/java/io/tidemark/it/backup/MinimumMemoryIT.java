@@ -72,6 +72,7 @@ final class MinimumMemoryIT {
 
   private static final ApplyLimits LIMITS = FeatureLevel.LEVEL_3.limits();
   private static final int REQUEST_BYTES = 1_550_000;
+  private static final int MAX_WORK_PER_SORTED_KEY = 3;
   private static final long LEASE = 7;
   private static final String OK = "OK";
 
@@ -204,7 +205,12 @@ final class MinimumMemoryIT {
     assertEquals(tooLarge, write(reading(all)));
     assertEquals(tooLarge, write(reading(sorted)));
     assertEquals(OK, write(reading(all.clone().setLimit(returned))));
-    assertEquals(OK, write(reading(sorted.setLimit(returned / 2))));
+    sorted.setLimit(returned / 2);
+    if (3L * keys * MAX_WORK_PER_SORTED_KEY > LIMITS.maxScannedKeys()) {
+      assertEquals(EtcdError.TXN_SCANS_TOO_MUCH.message(), write(reading(sorted)));
+      sorted.setRangeEnd(utf8("b"));
+    }
+    assertEquals(OK, write(reading(sorted)));
     Compare.Builder compare =
         Compare.newBuilder()
             .setKey(utf8("a"))
