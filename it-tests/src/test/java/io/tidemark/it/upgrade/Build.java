@@ -43,11 +43,12 @@ record Build(Path root, String version, OptionalInt simulatedLevel) {
             .commit());
   }
 
-  /** Returns the last release that is not the build under test. */
+  /** Returns the last release of an earlier minor version than the build under test. */
   static Release previousRelease() throws IOException {
     String current = current().version();
+    String minor = current.substring(0, current.lastIndexOf('.') + 1);
     return releases().stream()
-        .filter(release -> !release.version().equals(current))
+        .filter(release -> !release.version().startsWith(minor))
         .reduce((earlier, later) -> later)
         .orElseThrow(() -> new AssertionError("RELEASES lists no earlier release"));
   }
