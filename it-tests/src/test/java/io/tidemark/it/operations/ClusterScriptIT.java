@@ -128,6 +128,7 @@ class ClusterScriptIT {
     assertEquals(endpoints(), runScript("endpoints").out());
     assertEquals(List.of("0 running yes", "1 running yes", "2 running yes"), states());
     assertSucceeds("status");
+    upNamesMembersOfAnEarlierBuild();
 
     try (MemberClient first = MemberClient.connect(basePort);
         MemberClient second = MemberClient.connect(basePort + 10)) {
@@ -138,6 +139,14 @@ class ClusterScriptIT {
       first.alarm(NO_SPACE).orThrow();
     }
     downAndUpAgain();
+  }
+
+  private void upNamesMembersOfAnEarlierBuild() {
+    assertTrue(data.resolve("m1.pid").toFile().setLastModified(0));
+    assertEquals(
+        List.of(
+            "cluster: member 1 still runs an earlier build; to update it, run: scripts/cluster restart 1"),
+        up().err().lines().filter(line -> line.contains("earlier build")).toList());
   }
 
   private void killAndRestart(MemberClient first, MemberClient second) {
