@@ -841,9 +841,10 @@
               <threads>2</threads>
               <outputFormats>HTML,CSV</outputFormats>
               <parseSurefireConfig>false</parseSurefireConfig>
-              <!-- A surviving mutant runs every test that covers it, so tests of sizes and costs are left out. -->
+              <!-- A surviving mutant runs every test that covers it, so tests of sizes and costs are left out.
+                   A generator records test data, and is not a test. -->
               <excludedGroups>long,large</excludedGroups>
-              <excludedTestClasses>*ComplexityTest,*MemoryTest,*AllocationTest,*CollisionTest</excludedTestClasses>
+              <excludedTestClasses>*ComplexityTest,*MemoryTest,*AllocationTest,*CollisionTest,*Generator</excludedTestClasses>
               <argLine>${test.jvm.args} -Djava.io.tmpdir=${project.build.directory} -Dwatch.seeds=5 -Dmembers.seeds=5 -Dreplicas.seeds=1 -Djqwik.tries.default=3 -Djqwik.shrinking.default=OFF</argLine>
             </configuration>
           </plugin>
