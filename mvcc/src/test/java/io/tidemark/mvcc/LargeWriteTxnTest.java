@@ -160,7 +160,6 @@ class LargeWriteTxnTest {
     }
   }
 
-  /** A put returns the previous key-value whether or not its value is still cached. */
   /** The sizes surround the limits of the off-heap batch, which each entry reuses or replaces. */
   @Test
   void separatedValuesOfEverySizeAreReadBack(@TempDir Path other) {
@@ -191,6 +190,7 @@ class LargeWriteTxnTest {
     }
   }
 
+  /** A put returns the previous key-value whether or not its value is still cached. */
   @Test
   void overwritesReturnPrevKvBeyondTheCacheLimit() {
     long last = store.revision();

@@ -1,0 +1,190 @@
+package io.tidemark.mvcc;
+
+import static io.tidemark.mvcc.StoreInspector.utf8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.mvcc.history.BackupCursor;
+import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.StoredRecord;
+import io.tidemark.mvcc.model.SystemTable;
+import io.tidemark.mvcc.schema.ColumnFamily;
+import io.tidemark.mvcc.schema.VersionedValue;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the edge cases of a write transaction that random histories seldom or never reach. */
+class WriteTxnTest {
+  private static final ByteString KEY = utf8("k");
+  private static final ByteString LARGE_VALUE =
+      utf8("v".repeat(VersionedValue.MIN_SEPARATED_BYTES));
+
+  @TempDir Path directory;
+  private MvccStore store;
+
+  @BeforeEach
+  void open() {
+    store = MvccStore.open(directory, MvccLimits.defaults());
+  }
+
+  @AfterEach
+  void close() {
+    store.close();
+  }
+
+  /** Members of different releases must agree on the command at which a transaction is full. */
+  @ParameterizedTest
+  @CsvSource({"false, 5, true", "false, 6, false", "true, 775, true", "true, 776, false"})
+  void isFullExactlyAtItsThreshold(boolean deletes, long thresholdBytes, boolean full) {
+    StoreTestUtils.put(store, 1, "k", "12345");
+    try (WriteTxn txn = store.begin(1, 2, thresholdBytes)) {
+      if (deletes) {
+        txn.delete(KEY);
+      } else {
+        txn.put(KEY, LARGE_VALUE, 0);
+      }
+      assertEquals(full, txn.isFull());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void rejectsEveryWriteAfterItHasEnded(boolean committed) {
+    WriteTxn txn = store.begin(1, 1);
+    if (committed) {
+      txn.commit();
+    } else {
+      txn.close();
+    }
+    for (Executable write :
+        List.<Executable>of(
+            () -> txn.put(KEY, KEY, 0),
+            () -> txn.delete(KEY),
+            () -> txn.deleteRange(KeyRange.ALL, deleted -> {}),
+            () -> txn.deleteAttachedKeys(1),
+            () -> txn.compact(1),
+            () -> txn.tablePut(SystemTable.LEASE, KEY, KEY),
+            () -> txn.tableDelete(SystemTable.LEASE, KEY),
+            txn::finishCommand,
+            txn::commit)) {
+      assertEquals(
+          "the write transaction is closed",
+          assertThrows(IllegalStateException.class, write).getMessage());
+    }
+  }
+
+  @Test
+  void attachedKeysIncludeUncommittedChanges() {
+    try (WriteTxn txn = store.begin(1, 1)) {
+      List.of("a", "c", "d").forEach(key -> txn.put(utf8(key), KEY, 7));
+      txn.finishCommand();
+      txn.commit();
+    }
+    try (WriteTxn txn = store.begin(1, 2)) {
+      txn.put(utf8("b"), KEY, 7);
+      txn.put(utf8("c"), KEY, 8);
+      assertEquals(2, txn.changedAttachments(7));
+      List<String> tested = new ArrayList<>();
+      assertTrue(txn.allAttachedKeysMatch(7, key -> tested.add(key.toStringUtf8())));
+      assertEquals(List.of("a", "b", "d"), tested);
+      for (String mismatch : tested) {
+        assertFalse(txn.allAttachedKeysMatch(7, key -> !key.equals(utf8(mismatch))), mismatch);
+      }
+    }
+  }
+
+  @Test
+  void compactionHandlerReadsTheCompactedHistory() {
+    List<String> calls = new ArrayList<>();
+    store.setCompactionHandler(
+        (view, revision) -> calls.add(revision + " " + StoreTestUtils.valueAt(view, KEY, 2)));
+    StoreTestUtils.put(store, 1, "k", "old");
+    StoreTestUtils.put(store, 2, "k", "new");
+    StoreTestUtils.compact(store, 3, 3);
+    assertThrows(IllegalArgumentException.class, () -> StoreTestUtils.compact(store, 4, 3));
+    StoreTestUtils.put(store, 4, "k", "newer");
+    assertEquals(List.of("3 old"), calls);
+    assertEquals(0, store.openViews());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3, 5, 1000})
+  void loadsRevisionsThatSpanTransactions(int recordsPerTxn, @TempDir Path other) {
+    writeEverySequenceOfChanges();
+    try (MvccStore loaded = MvccStore.open(other, MvccLimits.defaults())) {
+      load(loaded, recordsPerTxn);
+      try (ReadView expected = store.view();
+          ReadView actual = loaded.view()) {
+        assertEquals(ModelRunner.replay(expected, 2, true), ModelRunner.replay(actual, 2, true));
+        for (long revision = 1; revision <= expected.revision(); revision++) {
+          assertEquals(
+              expected.count(KeyRange.ALL, revision),
+              actual.count(KeyRange.ALL, revision),
+              "revision " + revision);
+        }
+      }
+      try (WriteTxn txn = loaded.begin(1, 1)) {
+        txn.deleteRange(KeyRange.ALL, deleted -> {});
+        txn.compact(txn.finishCommand());
+        txn.commit();
+      }
+      loaded.defragment().join();
+      assertEquals(0, StoreInspector.rowCount(loaded, ColumnFamily.VALUES));
+    }
+  }
+
+  /**
+   * Writes one revision for each sequence of four puts and deletes of a key, which may or may not
+   * exist before. Each revision also creates another key.
+   */
+  private void writeEverySequenceOfChanges() {
+    try (WriteTxn txn = store.begin(1, 1)) {
+      for (int sequence = 0; sequence < 1 << 5; sequence++) {
+        ByteString key = utf8("k" + sequence);
+        for (int step = 0; step < 5; step++) {
+          if ((sequence & (1 << step)) == 0) {
+            txn.delete(key);
+          } else {
+            txn.put(key, LARGE_VALUE.concat(utf8("-" + step)), 0);
+          }
+          if (step == 0) {
+            txn.finishCommand();
+            txn.put(utf8("a" + sequence), KEY, 0);
+          }
+        }
+        txn.finishCommand();
+      }
+      txn.commit();
+    }
+  }
+
+  private void load(MvccStore target, int recordsPerTxn) {
+    try (ReadView view = store.view();
+        BackupCursor cursor = view.backupCursor(() -> {})) {
+      StoredRecord next = cursor.next();
+      while (next != null) {
+        List<StoredRecord> records = new ArrayList<>();
+        for (; next != null && records.size() < recordsPerTxn; next = cursor.next()) {
+          records.add(next);
+        }
+        try (WriteTxn txn = target.beginLoad()) {
+          txn.load(records, next != null && next.sub() > 0);
+          txn.commit();
+        }
+      }
+    }
+  }
+}
