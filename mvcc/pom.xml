@@ -15,6 +15,7 @@
   <properties>
     <test.forks>2</test.forks>
     <pit.skip>false</pit.skip>
+    <pit.threshold>80</pit.threshold>
     <!-- PIT mutates only the write path. All of the module would take hours; see TESTING.md. -->
     <targetClasses>io.tidemark.mvcc.MvccStore*,io.tidemark.mvcc.WriteTxn*,io.tidemark.mvcc.txn.*</targetClasses>
   </properties>
