@@ -48,6 +48,18 @@ public record TidemarkVersion(String server, String cluster) {
     return cluster + "+tidemark." + TIDEMARK + ".level." + featureLevel;
   }
 
+  /**
+   * Returns the error text for something that this release can neither use nor upgrade.
+   *
+   * @param what the subject of the sentence, such as "the data directory /var/lib/tidemark", "the
+   *     peer at http://10.0.0.2:2380" or "the archive"
+   */
+  public static String earlierRelease(String what) {
+    return what
+        + " belongs to Tidemark 0.3 or earlier, which this release cannot upgrade; nothing was"
+        + " changed. Run `snapshot save` with that release, and `snapshot restore` with this one";
+  }
+
   private static Properties load() {
     try (InputStream in = TidemarkVersion.class.getResourceAsStream("version.properties")) {
       Properties versions = new Properties();

@@ -1,7 +1,6 @@
 package io.tidemark.member;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.concurrent.OnDemandTimer;
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.member.apply.ApplyLatencyRecorder;
@@ -65,7 +64,7 @@ record ApplyDispatcher(
     membership.propagate();
     snapshotter.onMembersChanged();
     // The member that prevented a raise may just have started, or have been removed.
-    Futures.logFailure(backgroundTasks.checkFeatureLevel());
+    backgroundTasks.checkFeatureLevel();
     if (membership.isRemoved()) {
       proposer.close(); // a removed member applies no further proposals
     }

@@ -386,8 +386,7 @@ public final class RaftMember implements AutoCloseable {
 
   /**
    * Blocks until this member has published its name and client URLs to the cluster and has applied
-   * that entry. A leader has then also tried to raise the feature level, and no peer that responds
-   * has fenced this member.
+   * that entry. No peer that responds has then fenced this member.
    *
    * @return false if the timeout elapsed first
    */
@@ -464,13 +463,7 @@ public final class RaftMember implements AutoCloseable {
           .log("published local member to cluster through raft");
       applyLatency.enableLogging();
       executors.background.execute(this::recordInstance);
-      // The first clients of a new cluster should already get the highest feature level.
-      Futures.logFailure(
-          backgroundTasks
-              .checkFeatureLevel()
-              .whenComplete(
-                  (checked, failure) ->
-                      executors.prober.execute(() -> prober.whenNotFenced(published::countDown))));
+      executors.prober.execute(() -> prober.whenNotFenced(published::countDown));
       startDeferredWork();
     } else {
       executors.retryLater(this::publish);

@@ -10,6 +10,7 @@ import io.tidemark.api.peerpb.JoinRequest;
 import io.tidemark.api.peerpb.JoinResponse;
 import io.tidemark.api.peerpb.PeerHashKvRequest;
 import io.tidemark.api.peerpb.PeerHashKvResponse;
+import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.concurrent.OnDemandTimer;
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.member.concurrent.MemberExecutors;
@@ -144,11 +145,10 @@ public final class BackgroundTasks implements AutoCloseable {
 
   /**
    * On the leader, raises the feature level if it can be raised, without waiting for the periodic
-   * check. Does not block. The future never completes if the member stops first.
+   * check. Does not block.
    */
-  public CompletableFuture<Void> checkFeatureLevel() {
-    return CompletableFuture.supplyAsync(levelMonitor::check, executors.timer)
-        .thenCompose(check -> check);
+  public void checkFeatureLevel() {
+    executors.timer.execute(() -> Futures.logFailure(levelMonitor.check()));
   }
 
   public CompletableFuture<JoinResponse> join(JoinRequest request) {

@@ -70,8 +70,7 @@ public final class FeatureLevelMonitor {
    * Starts a check after the one in flight, whose responses may be stale. Callers share a check
    * that has not started yet. Does not block.
    *
-   * @return a future that completes when the check has ended, and each of its proposals has a
-   *     result
+   * @return a future that completes when the check has ended, and its proposal has a result
    */
   public CompletableFuture<Void> check() {
     if (!lastCheckIsQueued) {
@@ -86,10 +85,6 @@ public final class FeatureLevelMonitor {
 
   private CompletableFuture<Void> runCheck() {
     lastCheckIsQueued = false;
-    return checkNextLevel();
-  }
-
-  private CompletableFuture<Void> checkNextLevel() {
     if (!dependencies.isLeader.getAsBoolean()) {
       return DONE;
     }
@@ -124,11 +119,7 @@ public final class FeatureLevelMonitor {
       return dependencies
           .propose
           .apply(new Command.RaiseFeatureLevel(next.number(), next.release()))
-          // A new cluster must pass through all levels before it serves clients.
-          .thenComposeAsync(
-              result ->
-                  dependencies.clusterVersion.get().level().equals(next) ? checkNextLevel() : DONE,
-              dependencies.executor);
+          .thenAccept(result -> {});
     }
     return DONE;
   }

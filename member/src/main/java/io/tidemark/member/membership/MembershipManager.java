@@ -238,10 +238,6 @@ public final class MembershipManager implements ClusterAdmin, AutoCloseable {
 
   @Override
   public CompletableFuture<Optional<EtcdError>> validateMemberChange(MemberChange change) {
-    // A leader of an earlier release could not even decode the change.
-    if (!replica.clusterVersion().level().allows(new Command.ChangeMembers(change).encode())) {
-      return CompletableFuture.completedFuture(Optional.of(EtcdError.READ_REPLICA_NOT_SUPPORTED));
-    }
     CompletableFuture<Optional<EtcdError>> result = new CompletableFuture<>();
     validateViaLeader(change, System.nanoTime() + config.requestTimeout().toNanos() / 2, result);
     return result;

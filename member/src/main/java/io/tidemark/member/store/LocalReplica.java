@@ -207,10 +207,8 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
    * KvStateMachine#forceNewCluster}. Must be called before Ratis starts.
    */
   public void forceNewCluster(long term, long index, Member self) {
-    ClusterVersion versionBefore = clusterVersion();
     stateMachine.forceNewCluster(term, index, self);
     loadMembers();
-    logVersionChanges(versionBefore);
   }
 
   /**
