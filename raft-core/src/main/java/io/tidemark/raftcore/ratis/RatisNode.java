@@ -34,6 +34,7 @@ import io.tidemark.raftcore.ratis.log.DivisionLog;
 import io.tidemark.raftcore.ratis.log.DurableIndexFile;
 import io.tidemark.raftcore.ratis.log.LogFlushTracker;
 import io.tidemark.raftcore.ratis.log.LogPurger;
+import io.tidemark.raftcore.ratis.log.LogRecovery;
 import io.tidemark.raftcore.ratis.replication.AppliedPositionFile;
 import io.tidemark.raftcore.ratis.replication.DivergenceDetector;
 import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
@@ -59,6 +60,7 @@ import io.tidemark.raftcore.snapshot.Snapshotter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -346,12 +348,14 @@ public final class RatisNode {
   }
 
   /**
-   * Returns the configuration that this member has until it reads one from its log. It is empty for
-   * a joining member, which therefore does not campaign.
+   * Returns the configuration that Ratis uses whenever it has no other, including after it has
+   * discarded one that is ahead of the log. It is empty, so that the member does not campaign, if
+   * the member is joining or has ever stored a configuration: the cluster may have grown since.
    */
   private List<RaftPeer> initialPeers() {
     List<Long> ids = config.initialMembers().stream().map(PeerInfo::id).toList();
     return ids.contains(config.memberId())
+            && Files.notExists(logDirectory().resolve(LogRecovery.CONFIGURATION_FILE))
         ? RatisGroup.peers(ids, RaftPeerRole.FOLLOWER)
         : List.of();
   }

@@ -26,6 +26,9 @@ import org.slf4j.LoggerFactory;
  * applied segments to shorten the start.
  */
 public final class LogRecovery {
+  /** The name of the file in which Ratis stores a configuration, next to the log segments. */
+  public static final String CONFIGURATION_FILE = "raft-meta.conf";
+
   private static final Logger LOG = LoggerFactory.getLogger(LogRecovery.class);
   private static final Pattern CLOSED_SEGMENT = Pattern.compile("log_(\\d+)-(\\d+)");
 
@@ -57,15 +60,14 @@ public final class LogRecovery {
 
   /**
    * Checks the file in which Ratis saves the latest applied configuration. If the file is
-   * unreadable, Ratis silently falls back to the initial members, and a member that started as a
-   * single-member cluster would elect itself.
+   * unreadable, Ratis silently continues without it, and the member could never campaign.
    */
   private static void checkConfiguration(RaftStorage storage, long appliedIndex)
       throws IOException {
     if (appliedIndex <= RESTORED_INDEX) {
       return;
     }
-    Path file = storage.getStorageDir().getCurrentDir().toPath().resolve("raft-meta.conf");
+    Path file = storage.getStorageDir().getCurrentDir().toPath().resolve(CONFIGURATION_FILE);
     try {
       if (!LogEntryProto.parseFrom(Files.readAllBytes(file)).hasConfigurationEntry()) {
         throw new CorruptDataException(file + " contains no cluster configuration");

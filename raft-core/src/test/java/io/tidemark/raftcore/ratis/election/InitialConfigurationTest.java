@@ -1,0 +1,63 @@
+package io.tidemark.raftcore.ratis.election;
+
+import static io.tidemark.raftcore.ratis.election.ScenarioSteps.LONG_TIMEOUT;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.raftcore.fixtures.FakeRaftPeer;
+import io.tidemark.raftcore.testing.ToyCluster;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests that the initial members stop counting once a member has stored a configuration. */
+@Timeout(120)
+@Tag("slow")
+final class InitialConfigurationTest {
+  /**
+   * The unfinished transfer replaces the stored configuration with one that is ahead of the log,
+   * and Ratis discards that when the next entry arrives. The purged log has no other.
+   */
+  @ParameterizedTest(name = "{0} initial members")
+  @ValueSource(ints = {1, 2})
+  void memberOfAGrownCluster_doesNotReturnToTheInitialMembers(int size, @TempDir Path directory) {
+    try (ToyCluster cluster =
+        new ToyCluster(directory, size, ToyCluster.SMALL_LIMITS, LONG_TIMEOUT)) {
+      if (size == 1) {
+        cluster.startAll();
+      } else {
+        ScenarioSteps.startWithLeader(cluster);
+      }
+      Set<Integer> voters = new HashSet<>(cluster.runningNodes());
+      while (voters.size() < 3) {
+        voters.add(cluster.startNewNode());
+        cluster.configure(voters, Set.of());
+      }
+      cluster.appendUntilPurged(0, cluster.committedIndex(0));
+      long term = cluster.node(0).term();
+      long last = cluster.committedIndex(0);
+      cluster.runningNodes().forEach(cluster::stop);
+
+      cluster.start(0);
+      try (FakeRaftPeer leader = new FakeRaftPeer(cluster, 1, term + 1, 0)) {
+        assertTrue(leader.beginSnapshot(last + 100).getServerReply().getSuccess());
+      }
+      cluster.abort(0);
+      cluster.start(0);
+
+      try (FakeRaftPeer leader = new FakeRaftPeer(cluster, 2, term + 2, 0)) {
+        assertEquals(last + 1, leader.append(term, last + 1, last + 1).join().getMatchIndex());
+        assertEquals(Set.of(), cluster.node(0).group().confState().voters());
+        assertFalse(leader.timeoutNow(last + 1));
+      }
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
+    }
+  }
+}
