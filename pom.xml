@@ -51,13 +51,14 @@
     <module>libraries/spring-boot-starter</module>
     <module>libraries/bom</module>
     <module>devtools/chaos</module>
+    <module>devtools/test-hooks</module>
     <module>dist</module>
     <module>it-tests</module>
   </modules>
 
   <properties>
     <!-- The version of Tidemark. Every module, the launchers and the servers' responses take it from here. -->
-    <revision>0.3.1-SNAPSHOT</revision>
+    <revision>0.4.0-SNAPSHOT</revision>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>

@@ -35,6 +35,13 @@
       <artifactId>tidemark-backup-s3</artifactId>
       <scope>runtime</scope>
     </dependency>
+    <dependency>
+      <!-- Not shipped. This makes Maven build the jar with the installation, whose tests need it. -->
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-test-hooks</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -4,6 +4,9 @@
 ROOT=$(cd "${BASH_SOURCE[0]%/*}/.." && pwd) # it is sourced by a path, so there is a slash
 # What `mvn package` assembles; see docs/getting-started/install.md.
 INSTALLATION=$ROOT/dist/target/tidemark
+# Built with the installation. In TIDEMARK_CLASSPATH, it makes a member obey gofail's variables.
+# shellcheck disable=SC2034 # used by the scripts that source this file
+TEST_HOOKS=$ROOT/devtools/test-hooks/target/test-hooks.jar
 
 # The modules that applications depend on. They need the others that are published.
 # shellcheck disable=SC2034 # used by the scripts that source this file

@@ -17,7 +17,9 @@ if [[ $release =~ JAVA_VERSION=\"([0-9]+) ]]; then feature=${BASH_REMATCH[1]}; e
 sum=$({ printf %s "$release" && cat "$home"/lib/tidemark{-*,}.jar; } | cksum)
 cache=$home/cache/${sum%% *}
 
-flags=(-cp "$home/lib/tidemark.jar" "-Djava.library.path=$home/lib/native:$home/lib/native/META-INF/native"
+# The AOT cache remains valid if entries are appended to this class path.
+classpath=$home/lib/tidemark.jar
+flags=("-Djava.library.path=$home/lib/native:$home/lib/native/META-INF/native"
   --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow -XX:-UsePerfData
   -Xlog:disable -Xlog:all=error:stderr) # by default the JVM logs to standard output
 if [ -d /sys/kernel/mm/transparent_hugepage ]; then flags+=(-XX:+UseTransparentHugePages); fi
@@ -56,5 +58,5 @@ exec_java() {
   # Without this, RocksDB starts a shell and ldd to detect the C library.
   compgen -G '/lib/ld-musl-*' >/dev/null || export ROCKSDB_MUSL_LIBC=${ROCKSDB_MUSL_LIBC:-false}
   # The JVM decodes arguments, variables and file names by the locale, and only LC_ALL overrides all others.
-  exec /usr/bin/env LC_ALL=C.UTF-8 "$java" "${flags[@]}" "$@"
+  exec /usr/bin/env LC_ALL=C.UTF-8 "$java" -cp "$classpath" "${flags[@]}" "$@"
 }

@@ -9,8 +9,7 @@ import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.concurrent.ThreadCounts;
 import io.tidemark.common.concurrent.UncaughtExceptionLogger;
-import io.tidemark.common.failpoint.Failpoint;
-import io.tidemark.common.failpoint.FailpointServer;
+import io.tidemark.common.failpoint.FailpointController;
 import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.FatalErrorHandler;
 import io.tidemark.member.config.RaftConfigMapper;
@@ -24,6 +23,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.security.Security;
 import java.util.List;
+import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -188,37 +188,15 @@ public final class Main {
     }
   }
 
-  /**
-   * Configures failpoints from gofail's environment variables. Failpoints stay disabled if neither
-   * is set.
-   */
-  private static void configureFailpoints(Logger log) throws IOException {
-    String address = System.getenv().getOrDefault("GOFAIL_HTTP", "");
-    String assignments = System.getenv().getOrDefault("GOFAIL_FAILPOINTS", "");
-    if (address.isEmpty() && assignments.isEmpty()) {
-      return;
-    }
-    Failpoint.setPanicHandler(
-        message -> {
-          printToStderr(message);
-          LoggingConfigurator.flushQueues();
-          Runtime.getRuntime().halt(EXIT_PANIC);
-        });
-    try {
-      for (String unknown : Failpoint.setAll(assignments)) {
-        log.atWarn()
-            .addKeyValue("name", unknown)
-            .log("ignored an unknown failpoint in GOFAIL_FAILPOINTS");
-      }
-    } catch (IllegalArgumentException e) {
-      throw new IOException(
-          "GOFAIL_FAILPOINTS must be NAME=TERMS[;NAME=TERMS]...: " + e.getMessage(), e);
-    }
-    if (!address.isEmpty()) {
-      var unused = FailpointServer.listen(address);
-      log.atWarn()
-          .addKeyValue("address", address)
-          .log("failpoints are enabled; any client of this address can crash the member");
+  /** Does nothing unless a test has added a controller to the class path. */
+  private static void startFailpointControllers() throws IOException {
+    for (FailpointController controller : ServiceLoader.load(FailpointController.class)) {
+      controller.start(
+          message -> {
+            printToStderr(message);
+            LoggingConfigurator.flushQueues();
+            Runtime.getRuntime().halt(EXIT_PANIC);
+          });
     }
   }
 
@@ -239,7 +217,7 @@ public final class Main {
     Member member;
     try {
       loadNativeLibraries(config);
-      configureFailpoints(log);
+      startFailpointControllers();
       member =
           Member.start(
               config, EmbeddingOptions.defaults().withFatalErrorHandler(exitHandler), true);

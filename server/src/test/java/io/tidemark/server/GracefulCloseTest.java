@@ -1,5 +1,6 @@
 package io.tidemark.server;
 
+import static com.google.common.util.concurrent.Uninterruptibles.sleepUninterruptibly;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
@@ -15,6 +16,7 @@ import io.tidemark.api.healthpb.HealthGrpc;
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.server.testing.SingleMemberCluster;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,7 +32,7 @@ final class GracefulCloseTest {
     try (SingleMemberCluster server = SingleMemberCluster.start(data)) {
       var leases = LeaseGrpc.newBlockingStub(server.channel);
       var granted = leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60).build());
-      var unknown = Failpoint.setAll("raftBeforeLeaderAppend=1*sleep(150)");
+      Failpoint.BEFORE_LEADER_APPEND.enableOnce(() -> sleepUninterruptibly(Duration.ofMillis(150)));
       var call = server.channel.newCall(LeaseGrpc.getLeaseKeepAliveMethod(), CallOptions.DEFAULT);
       var response =
           ClientCalls.futureUnaryCall(call, LeaseKeepAliveRequest.newBuilder().setID(7).build());
@@ -49,7 +51,7 @@ final class GracefulCloseTest {
     try (SingleMemberCluster server = SingleMemberCluster.start(data)) {
       PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
       var unused = KVGrpc.newBlockingStub(server.channel).put(put);
-      var unknown = Failpoint.setAll("raftBeforeLeaderAppend=1*sleep(150)");
+      Failpoint.BEFORE_LEADER_APPEND.enableOnce(() -> sleepUninterruptibly(Duration.ofMillis(150)));
       var response = KVGrpc.newFutureStub(server.channel).put(put);
       while (!response.isDone() && server.member.raft().proposals().stats().commands() == 0) {
         Thread.onSpinWait();

@@ -1,6 +1,6 @@
 /**
- * Failpoints: named places where a test can make a member sleep, fail or panic, controlled through
- * gofail's protocol. They are disabled by default and shared by all members in the JVM.
+ * Failpoints: named places where a test can make a member sleep, fail or panic. They are shared by
+ * all members in the JVM, and only code that a test adds to the class path enables them.
  */
 @NullMarked
 package io.tidemark.common.failpoint;

@@ -3,6 +3,7 @@ package io.tidemark.it.operations;
 import static io.tidemark.tools.process.MemberProcess.READY_LINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.abort;
 
@@ -20,11 +21,14 @@ import io.tidemark.tools.process.PortAllocator;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.ConnectException;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +36,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -177,6 +183,7 @@ class LauncherIT {
     Result loaded =
         ExternalCommand.of(member.toString(), "--help")
             .env(Map.of("TIDEMARK_JVM_FLAGS", "-Xlog:class+load"))
+            .env(Map.of("TIDEMARK_CLASSPATH", Product.testHooks().toString()))
             .run(TIMEOUT);
     assertTrue(loaded.out().contains("io.tidemark.server.Main source: shared objects file"));
   }
@@ -349,16 +356,15 @@ class LauncherIT {
   @Test
   void exitsOnOutOfMemoryWithoutJvmFlags() throws Exception {
     int port = PortAllocator.allocate();
-    ExternalCommand small =
-        plainJar("-Xmx40m", "-XX:MaxDirectMemorySize=1g", "-Dtidemark.unsafeMaxLevel=1");
+    ExternalCommand small = plainJar("-Xmx40m", "-XX:MaxDirectMemorySize=1g");
     try (Running member = singleMember(small, port).start(directory.resolve("member.log"));
         MemberClient client = MemberClient.connect(port)) {
       member
           .output()
           .awaitLine("warning", line -> line.contains("a heap of at least 96 MiB"), TIMEOUT);
       member.output().awaitLine("ready", line -> line.contains(READY_LINE), TIMEOUT);
-      // At level 1, a deletion may return 32 MiB of previous values, whatever the memory budget.
-      for (int i = 0; i < 60; i++) {
+      // A deletion may return 16 MiB of previous values, whatever the memory budget.
+      for (int i = 0; i < 33; i++) {
         var unused = client.put("k" + i, "v".repeat(500_000));
       }
       var unused =
@@ -391,10 +397,36 @@ class LauncherIT {
     }
   }
 
-  /** When a configuration file is given, flags and environment variables are ignored. */
+  @Test
+  void theInstallationContainsNoTestHooks() throws IOException {
+    List<String> entries = new ArrayList<>();
+    for (Path file : list(Product.installation().resolve("lib"))) {
+      if (file.toString().endsWith(".jar")) {
+        try (ZipFile jar = new ZipFile(file.toFile())) {
+          jar.stream()
+              .map(ZipEntry::getName)
+              .filter(
+                  name -> name.matches("(?i).*(io.tidemark.*failpoint|io/tidemark/tools/).*[^/]"))
+              .forEach(entries::add);
+        }
+      }
+    }
+    assertEquals(
+        List.of(
+            "io/tidemark/common/failpoint/Failpoint.class",
+            "io/tidemark/common/failpoint/FailpointController.class",
+            "io/tidemark/common/failpoint/package-info.class",
+            "io/tidemark/member/store/CompactionFailpoints.class"),
+        entries.stream().sorted().toList());
+  }
+
+  /**
+   * When a configuration file is given, flags and environment variables are ignored. Without the
+   * test hooks, so are gofail's variables.
+   */
   @Test
   void configFileOverridesFlagsAndEnvironment() throws Exception {
-    List<Integer> ports = PortAllocator.allocate(2);
+    List<Integer> ports = PortAllocator.allocate(3);
     String client = "http://127.0.0.1:" + ports.get(0);
     String peer = "http://127.0.0.1:" + ports.get(1);
     Path temporary = Files.createDirectory(directory.resolve("tmp"));
@@ -417,11 +449,16 @@ class LauncherIT {
                 Map.of(
                     "ETCD_DATA_DIR",
                     directory.resolve("ignored").toString(),
+                    "GOFAIL_HTTP",
+                    "127.0.0.1:" + ports.get(2),
+                    "GOFAIL_FAILPOINTS",
+                    "raftBeforeSave=panic",
                     "TIDEMARK_JVM_FLAGS",
                     MemberProcess.JVM_FLAGS + " -Djava.io.tmpdir=" + temporary))
             .start(directory.resolve("member.log"))) {
       member.output().awaitLine("ready", line -> line.contains(READY_LINE), TIMEOUT);
       assertFalse(Files.exists(directory.resolve("ignored")));
+      assertThrows(ConnectException.class, () -> new Socket("127.0.0.1", ports.get(2)).close());
       assertEquals(List.of(), list(temporary), "a killed member would leak these temporary files");
       member.process().destroy();
       assertTrue(

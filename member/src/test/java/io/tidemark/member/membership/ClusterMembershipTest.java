@@ -1,5 +1,6 @@
 package io.tidemark.member.membership;
 
+import static com.google.common.util.concurrent.Uninterruptibles.sleepUninterruptibly;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -7,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.common.failpoint.DelayedApply;
+import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.config.BackgroundTasksConfig;
 import io.tidemark.member.propose.ProposalResult;
@@ -23,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -112,10 +114,18 @@ public final class ClusterMembershipTest {
 
   private static Optional<EtcdError> validateAfter(
       RaftMember leader, MemberChange committed, MemberChange next) throws Exception {
-    try (DelayedApply late = new DelayedApply()) {
+    AtomicBoolean applying = new AtomicBoolean();
+    Failpoint.BEFORE_APPLY_ENTRY.enableOnce(
+        () -> {
+          applying.set(true);
+          sleepUninterruptibly(Duration.ofMillis(300));
+        });
+    try {
       var unused = leader.proposals().propose(new Command.ChangeMembers(committed));
-      TestCluster.await("the change to be committed", late::wasHit);
+      TestCluster.await("the change to be committed", applying::get);
       return leader.admin().validateMemberChange(next).get(20, TimeUnit.SECONDS);
+    } finally {
+      Failpoint.BEFORE_APPLY_ENTRY.disable();
     }
   }
 

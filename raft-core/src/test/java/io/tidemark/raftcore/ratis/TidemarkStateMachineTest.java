@@ -58,7 +58,10 @@ final class TidemarkStateMachineTest {
         FakeRaftPeer leader = new FakeRaftPeer(cluster, 1, 1, 0)) {
       cluster.start(0);
       assertEquals(1, leader.appendProposals("a", "b").getMatchIndex());
-      Failpoint.setAll("beforeApplyOneEntryNormal=1*panic");
+      Failpoint.BEFORE_APPLY_ENTRY.enableOnce(
+          () -> {
+            throw new IllegalStateException("injected");
+          });
 
       // Not through a heartbeat, whose response would race with the shutdown.
       RaftServer.Division division = RatisInternals.division(cluster.node(0));
@@ -67,15 +70,13 @@ final class TidemarkStateMachineTest {
       ToyCluster.await("the error and its consequence", () -> cluster.fatalErrors.size() >= 2);
       assertEquals(
           List.of(
-              cluster.peerId(0)
-                  + " applying entry 0: java.lang.IllegalStateException: failpoint panic:"
-                  + " beforeApplyOneEntryNormal",
+              cluster.peerId(0) + " applying entry 0: java.lang.IllegalStateException: injected",
               cluster.peerId(0) + ": Ratis closed the group"),
           cluster.fatalErrors.stream().distinct().toList());
       assertFalse(cluster.node(0).isRunning());
       assertEquals(List.of(), cluster.stateMachine(0).lines());
     } finally {
-      Failpoint.setAll("beforeApplyOneEntryNormal=off");
+      Failpoint.BEFORE_APPLY_ENTRY.disable();
     }
   }
 }

@@ -44,7 +44,7 @@ public final class MemberProcess implements AutoCloseable {
   private volatile @Nullable Process process;
   private volatile @Nullable OutputLog log;
 
-  /** Creates a member for a test, with {@link #JVM_FLAGS} and small memory limits. */
+  /** Creates a member for a test, with {@link #JVM_FLAGS}, small memory limits and test hooks. */
   public MemberProcess(Product product, MemberSpec spec) {
     this(product::program, true, spec);
   }
@@ -134,6 +134,7 @@ public final class MemberProcess implements AutoCloseable {
     if (testJvmFlags) {
       String custom = spec.environment().getOrDefault("TIDEMARK_JVM_FLAGS", JVM_FLAGS);
       builder.environment().put("TIDEMARK_JVM_FLAGS", memoryFlags() + custom);
+      builder.environment().putIfAbsent("TIDEMARK_CLASSPATH", Product.testHooks().toString());
     }
     try {
       Process launched = via == null ? builder.start() : via.launch(spec);

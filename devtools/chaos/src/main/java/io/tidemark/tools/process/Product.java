@@ -38,6 +38,11 @@ public enum Product {
     return repositoryRoot().resolve("dist/target/tidemark");
   }
 
+  /** Returns the jar that adds gofail's controls to a member; see {@code TIDEMARK_CLASSPATH}. */
+  public static Path testHooks() {
+    return repositoryRoot().resolve("devtools/test-hooks/target/test-hooks.jar");
+  }
+
   /**
    * Returns the repository root: the system property {@code it.home} if set, otherwise the nearest
    * enclosing directory that contains {@code it-tests} and {@code pom.xml}.

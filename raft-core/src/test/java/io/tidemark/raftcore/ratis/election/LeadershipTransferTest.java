@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.ratis.election;
 
+import static com.google.common.util.concurrent.Uninterruptibles.sleepUninterruptibly;
 import static io.tidemark.raftcore.fixtures.LocalCluster.await;
 import static io.tidemark.raftcore.ratis.election.ScenarioSteps.LONG_TIMEOUT;
 import static io.tidemark.raftcore.ratis.election.ScenarioSteps.SHORT_TIMEOUT;
@@ -94,7 +95,7 @@ final class LeadershipTransferTest {
       cluster.appendUntilPurged(0, cluster.node(0).commitIndex() + 16);
       // No entry follows the snapshot, and the transferee is slow to load it.
       await("a snapshot of the whole log", this::trySnapshotAtLastEntry);
-      Failpoint.setAll("applyBeforeOpenSnapshot=1*sleep(500)");
+      Failpoint.BEFORE_OPEN_SNAPSHOT.enableOnce(() -> sleepUninterruptibly(Duration.ofMillis(500)));
     }
     List<String> lines = cluster.read(0);
     var transfer = transfer(0, 1);

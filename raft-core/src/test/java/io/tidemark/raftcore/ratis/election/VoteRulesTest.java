@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.ratis.election;
 
+import static com.google.common.util.concurrent.Uninterruptibles.sleepUninterruptibly;
 import static io.tidemark.raftcore.fixtures.LocalCluster.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -156,7 +157,8 @@ final class VoteRulesTest {
       cluster.abort(voter);
       cluster.appendUntilPurged(leader, acknowledged + 1);
 
-      Failpoint.setAll("applyBeforeOpenSnapshot=1*sleep(1500)");
+      Failpoint.BEFORE_OPEN_SNAPSHOT.enableOnce(
+          () -> sleepUninterruptibly(Duration.ofMillis(1500)));
       // Entries after the snapshot would hide the gap.
       CodeInjectionForTesting.put(
           "RaftServerImpl.appendEntries",

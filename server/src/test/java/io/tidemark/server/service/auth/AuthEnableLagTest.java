@@ -1,5 +1,6 @@
 package io.tidemark.server.service.auth;
 
+import static com.google.common.util.concurrent.Uninterruptibles.sleepUninterruptibly;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -15,16 +16,14 @@ import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.v3lockpb.LockGrpc;
 import io.tidemark.api.v3lockpb.LockRequest;
-import io.tidemark.common.failpoint.FailpointServer;
+import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.server.testing.SingleMemberCluster;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,18 +35,11 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(60)
 final class AuthEnableLagTest {
-  private static final String FAILPOINT = "/beforeApplyOneEntryNormal";
-
   @TempDir Path data;
-  private final HttpClient http = HttpClient.newHttpClient();
 
-  private String send(FailpointServer failpoints, String method, String path, String body)
-      throws Exception {
-    URI uri = URI.create("http://127.0.0.1:" + failpoints.port() + path);
-    return http.send(
-            HttpRequest.newBuilder(uri).method(method, BodyPublishers.ofString(body)).build(),
-            BodyHandlers.ofString())
-        .body();
+  @AfterEach
+  void disableFailpoint() {
+    Failpoint.BEFORE_APPLY_ENTRY.disable();
   }
 
   private static void assertRejected(EtcdError error, ListenableFuture<?> call) {
@@ -58,19 +50,21 @@ final class AuthEnableLagTest {
 
   @Test
   void requestWithTokenRacingAuthEnableGetsInvalidAuthToken() throws Exception {
-    try (SingleMemberCluster server = SingleMemberCluster.start(data, "--bcrypt-cost=4");
-        FailpointServer failpoints = FailpointServer.listen("127.0.0.1:0")) {
+    try (SingleMemberCluster server = SingleMemberCluster.start(data, "--bcrypt-cost=4")) {
       server.enableAuth();
       Channel root = server.asRoot("r");
       var disabled =
           AuthGrpc.newBlockingStub(root).authDisable(AuthDisableRequest.newBuilder().build());
 
-      send(failpoints, "PUT", FAILPOINT, "1*sleep(1000)");
+      CountDownLatch applying = new CountDownLatch(1);
+      Failpoint.BEFORE_APPLY_ENTRY.enableOnce(
+          () -> {
+            applying.countDown();
+            sleepUninterruptibly(Duration.ofSeconds(1));
+          });
       var enabling =
           AuthGrpc.newFutureStub(server.channel).authEnable(AuthEnableRequest.getDefaultInstance());
-      while (!send(failpoints, "GET", FAILPOINT + "/count", "").equals("1")) {
-        Thread.onSpinWait(); // until AuthEnable is in the log but not yet applied
-      }
+      applying.await(); // until AuthEnable is in the log but not yet applied
       ByteString key = ByteString.copyFromUtf8("k");
       PutRequest put = PutRequest.newBuilder().setKey(key).build();
       var late = KVGrpc.newFutureStub(root).put(put);

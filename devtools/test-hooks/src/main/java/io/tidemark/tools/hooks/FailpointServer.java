@@ -1,4 +1,4 @@
-package io.tidemark.common.failpoint;
+package io.tidemark.tools.hooks;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
@@ -17,15 +17,17 @@ import java.util.stream.Collectors;
  * <p>For tests only: any client that can reach the port can kill the process. Runs on its own
  * thread.
  */
-public final class FailpointServer implements AutoCloseable {
+final class FailpointServer implements AutoCloseable {
   private static final int BODY_BYTES_MAX = 64 << 10;
   private static final String NOT_FOUND_MESSAGE = "failpoint: failpoint does not exist";
   private static final String DISABLED_MESSAGE = "failpoint: failpoint is disabled";
 
   private final HttpServer server;
+  private final FailpointRegistry registry;
 
-  private FailpointServer(HttpServer server) {
+  private FailpointServer(HttpServer server, FailpointRegistry registry) {
     this.server = server;
+    this.registry = registry;
   }
 
   /**
@@ -34,7 +36,7 @@ public final class FailpointServer implements AutoCloseable {
    * @param address {@code HOST:PORT}
    * @throws IOException if the address is malformed or cannot be bound
    */
-  public static FailpointServer listen(String address) throws IOException {
+  static FailpointServer listen(String address, FailpointRegistry registry) throws IOException {
     int colon = address.lastIndexOf(':');
     InetSocketAddress socketAddress;
     try {
@@ -46,19 +48,20 @@ public final class FailpointServer implements AutoCloseable {
       throw new IOException("invalid address, expected HOST:PORT: " + address, invalid);
     }
     HttpServer server = HttpServer.create(socketAddress, 0);
-    server.createContext("/", FailpointServer::handle);
+    FailpointServer failpoints = new FailpointServer(server, registry);
+    server.createContext("/", failpoints::handle);
     server.start();
-    return new FailpointServer(server);
+    return failpoints;
   }
 
   /** Returns the bound port. */
-  public int port() {
+  int port() {
     return server.getAddress().getPort();
   }
 
   private record Response(int code, String text) {}
 
-  private static void handle(HttpExchange exchange) throws IOException {
+  private void handle(HttpExchange exchange) throws IOException {
     try (exchange) {
       String key = exchange.getRequestURI().getPath().substring(1);
       Response response =
@@ -79,17 +82,17 @@ public final class FailpointServer implements AutoCloseable {
     }
   }
 
-  private static Response get(String key) {
+  private Response get(String key) {
     if (key.isEmpty()) {
       return new Response(
           200,
-          Failpoint.list().entrySet().stream()
+          registry.list().entrySet().stream()
               .map(point -> point.getKey() + "=" + point.getValue() + "\n")
               .collect(Collectors.joining()));
     }
     boolean count = key.endsWith("/count");
     String name = count ? key.substring(0, key.length() - "/count".length()) : key;
-    Optional<Failpoint> point = Failpoint.find(name);
+    Optional<GofailPoint> point = registry.find(name);
     if (point.isEmpty()) {
       return new Response(404, "failed to GET: " + NOT_FOUND_MESSAGE + "\n");
     }
@@ -102,15 +105,15 @@ public final class FailpointServer implements AutoCloseable {
         : new Response(200, terms + "\n");
   }
 
-  private static Response put(String key, String body) {
+  private Response put(String key, String body) {
     Map<String, String> assignments;
     try {
-      assignments = key.equals("failpoints") ? Failpoint.parse(body) : Map.of(key, body);
+      assignments = key.equals("failpoints") ? FailpointRegistry.parse(body) : Map.of(key, body);
     } catch (IllegalArgumentException malformed) {
       return new Response(400, malformed.getMessage() + "\n");
     }
     for (Map.Entry<String, String> assignment : assignments.entrySet()) {
-      Optional<Failpoint> point = Failpoint.find(assignment.getKey());
+      Optional<GofailPoint> point = registry.find(assignment.getKey());
       if (point.isEmpty()) {
         return new Response(400, "fail to set failpoint: " + NOT_FOUND_MESSAGE + "\n");
       }
@@ -123,8 +126,8 @@ public final class FailpointServer implements AutoCloseable {
     return new Response(204, "");
   }
 
-  private static Response delete(String key) {
-    Optional<Failpoint> point = Failpoint.find(key);
+  private Response delete(String key) {
+    Optional<GofailPoint> point = registry.find(key);
     if (point.isEmpty() || point.get().terms().isEmpty()) {
       String reason = point.isEmpty() ? NOT_FOUND_MESSAGE : DISABLED_MESSAGE;
       return new Response(400, "failed to delete failpoint " + reason + "\n");

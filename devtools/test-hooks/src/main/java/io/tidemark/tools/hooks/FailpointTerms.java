@@ -1,4 +1,4 @@
-package io.tidemark.common.failpoint;
+package io.tidemark.tools.hooks;
 
 import java.time.Duration;
 import java.util.ArrayList;

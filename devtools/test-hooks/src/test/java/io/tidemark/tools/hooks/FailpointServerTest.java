@@ -1,8 +1,9 @@
-package io.tidemark.common.failpoint;
+package io.tidemark.tools.hooks;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.tidemark.common.failpoint.Failpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -11,9 +12,9 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests gofail's HTTP API and the actions of failpoints. */
@@ -21,25 +22,20 @@ class FailpointServerTest {
   private static final String NAME = "raftBeforeApplySnap";
 
   private final HttpClient http = HttpClient.newHttpClient();
-  private FailpointServer server = start();
+  private final List<String> panics = new ArrayList<>();
+  private final FailpointRegistry registry = new FailpointRegistry(panics::add);
+  private final FailpointServer server;
 
-  private static FailpointServer start() {
-    try {
-      return FailpointServer.listen("127.0.0.1:0");
-    } catch (IOException e) {
-      throw new AssertionError(e);
-    }
-  }
-
-  @BeforeEach
-  void clearFailpoint() {
-    Failpoint.BEFORE_APPLY_SNAPSHOT.clear();
+  FailpointServerTest() throws IOException {
+    server = FailpointServer.listen("127.0.0.1:0", registry);
   }
 
   @AfterEach
   void close() {
-    Failpoint.BEFORE_APPLY_SNAPSHOT.clear();
     server.close();
+    for (Failpoint failpoint : Failpoint.values()) {
+      failpoint.disable();
+    }
   }
 
   /** Sends a request and returns the status code and body of the response. */
@@ -55,7 +51,7 @@ class FailpointServerTest {
 
   @Test
   void listsAllPoints() throws Exception {
-    Failpoint.BEFORE_APPLY_SNAPSHOT.set("sleep(5)");
+    registry.setAll(NAME + "=sleep(5)");
     assertEquals(
         """
         200 afterApplyOneEntryNormal=
@@ -110,10 +106,10 @@ class FailpointServerTest {
 
   @Test
   void environmentVariableSetsKnownPointsAndReturnsUnknownNames() throws Exception {
-    assertEquals(List.of("nowhere"), Failpoint.setAll(NAME + "=sleep(\"2s\");nowhere=off;"));
+    assertEquals(List.of("nowhere"), registry.setAll(NAME + "=sleep(\"2s\");nowhere=off;"));
     assertEquals("200 sleep(\"2s\")\n", send("GET", "/" + NAME, ""));
-    assertEquals(List.of(), Failpoint.setAll(""));
-    assertThrows(IllegalArgumentException.class, () -> Failpoint.setAll(NAME));
+    assertEquals(List.of(), registry.setAll(""));
+    assertThrows(IllegalArgumentException.class, () -> registry.setAll(NAME));
   }
 
   @Test
@@ -131,22 +127,22 @@ class FailpointServerTest {
   }
 
   @Test
-  void panicThrowsByDefault() {
-    Failpoint.BEFORE_APPLY_SNAPSHOT.set("1*off->panic");
+  void panicCallsTheHandler() {
+    registry.setAll(NAME + "=1*off->panic");
     Failpoint.BEFORE_APPLY_SNAPSHOT.hit();
-    IllegalStateException panic =
-        assertThrows(IllegalStateException.class, Failpoint.BEFORE_APPLY_SNAPSHOT::hit);
-    assertEquals("failpoint panic: " + NAME, panic.getMessage());
+    assertEquals(List.of(), panics);
+    Failpoint.BEFORE_APPLY_SNAPSHOT.hit();
+    assertEquals(List.of("failpoint panic: " + NAME), panics);
   }
 
   @Test
   void returnFailsOnlyWhereAnErrorCanBeReported() {
-    Failpoint point = Failpoint.BEFORE_APPLY_SNAPSHOT;
-    point.set("2*return(\"no space\")");
-    point.hit();
-    UncheckedIOException error = assertThrows(UncheckedIOException.class, point::hitOrFail);
+    registry.setAll(NAME + "=return(\"no space\");defragdbFail=1*return(\"no space\")");
+    Failpoint.BEFORE_APPLY_SNAPSHOT.hit();
+    UncheckedIOException error =
+        assertThrows(UncheckedIOException.class, Failpoint.DEFRAG_FAIL::hit);
     assertEquals("java.io.IOException: no space", error.getMessage());
-    point.hitOrFail();
+    Failpoint.DEFRAG_FAIL.hit();
   }
 
   @Test
