@@ -77,7 +77,6 @@ nav:
           - operations/maintenance.md
           - operations/membership.md
           - operations/read-replicas.md
-          - operations/policies.md
           - operations/audit-log.md
           - operations/upgrading.md
       - Recover:
@@ -125,7 +124,7 @@ nav:
           - 12. Deferred deletion: adr/0012-deferred-deletion.md
           - 13. Feature levels: adr/0013-feature-levels.md
           - 14. Autopilot: adr/0014-autopilot.md
-          - 15. Fairness and policies: adr/0015-fairness-and-watch-options.md
+          - 15. Fairness and watch options: adr/0015-fairness-and-watch-options.md
           - 16. Continuous backup: adr/0016-continuous-backup.md
           - 17. Libraries for the JVM: adr/0017-jvm-libraries.md
           - 18. Timelines: adr/0018-timelines.md

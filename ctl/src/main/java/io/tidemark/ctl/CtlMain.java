@@ -23,7 +23,6 @@ import io.tidemark.ctl.command.cluster.MemberCommand;
 import io.tidemark.ctl.command.cluster.MoveLeaderCommand;
 import io.tidemark.ctl.command.cluster.OfflineDefragCommand;
 import io.tidemark.ctl.command.cluster.PatchConfigMapCommand;
-import io.tidemark.ctl.command.cluster.PolicyCommand;
 import io.tidemark.ctl.command.cluster.WatchersCommand;
 import io.tidemark.ctl.command.history.HistoryCommand;
 import io.tidemark.ctl.command.history.RevertCommand;
@@ -334,7 +333,6 @@ public final class CtlMain {
             "list",
             "grant-permission",
             "revoke-permission"));
-    commands.put("policy", group(PolicyCommand::new, "set", "list", "delete"));
     commands.put("backup", BackupCommand::new);
     commands.put("snapshot", snapshot);
     commands.put("import", ImportCommand::new);

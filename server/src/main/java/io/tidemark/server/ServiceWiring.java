@@ -19,12 +19,12 @@ import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.BackendQuota;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.LearnerCallFilter;
-import io.tidemark.server.request.PolicyClassifier;
 import io.tidemark.server.request.ReadExecutors;
 import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.RequireLeaderFilter;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.request.ServiceContext;
+import io.tidemark.server.request.UserClassifier;
 import io.tidemark.server.request.WriteHandler;
 import io.tidemark.server.rpc.CallInterceptors;
 import io.tidemark.server.rpc.CallTracer;
@@ -37,7 +37,6 @@ import io.tidemark.server.service.ClusterService;
 import io.tidemark.server.service.ConsoleService;
 import io.tidemark.server.service.HealthService;
 import io.tidemark.server.service.KvService;
-import io.tidemark.server.service.PolicyService;
 import io.tidemark.server.service.auth.AuthService;
 import io.tidemark.server.service.auth.AuthenticationManager;
 import io.tidemark.server.service.concurrency.ConcurrencyServices;
@@ -107,7 +106,7 @@ record ServiceWiring(
             readiness,
             new LearnerCallFilter(status::isOrdinaryLearner)
                 .andThen(new RequireLeaderFilter(status::hadLeaderRecently)),
-            new PolicyClassifier(authorizer, raft.store()::policies, clients),
+            new UserClassifier(authorizer, clients),
             new GrpcServerMetrics(metrics, config.http().extensiveMetrics()),
             new SlowCallLogger(
                 limits.warningUnaryRequestDuration(), limits.warningApplyDuration(), metrics),
@@ -147,7 +146,6 @@ record ServiceWiring(
     new DowngradeRpcHandler(context, version.cluster()).register(methods);
     new ConsoleService(context, raft.statusReporter(), raft.statusReporter()::timeline)
         .register(methods);
-    new PolicyService(context).register(methods);
     health.register(methods);
 
     LeaseGrantFactory grants = new LeaseGrantFactory(raftConfig.electionTimeout());

@@ -89,9 +89,6 @@ final class UnimplementedRpcsTest {
           "tidemarkpb.Console/Children",
           "tidemarkpb.Console/History",
           "tidemarkpb.Console/RevisionTime",
-          "tidemarkpb.Policies/Set",
-          "tidemarkpb.Policies/Delete",
-          "tidemarkpb.Policies/List",
           "grpc.health.v1.Health/Check",
           "grpc.health.v1.Health/Watch");
 

@@ -19,4 +19,9 @@ public record ClientOptions(@Nullable Priority priority, boolean coalesce, boole
   public Priority priorityOrDefault() {
     return priority != null ? priority : Priority.NORMAL;
   }
+
+  /** Returns these options with a priority that does not exceed a limit. */
+  public ClientOptions atMost(Priority limit) {
+    return new ClientOptions(priorityOrDefault().atMost(limit), coalesce, keysOnly);
+  }
 }

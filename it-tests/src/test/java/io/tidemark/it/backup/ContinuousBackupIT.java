@@ -80,8 +80,6 @@ final class ContinuousBackupIT {
             .auth()
             .userAdd(
                 AuthUserAddRequest.newBuilder().setName("alice").setPassword("secret").build());
-    assertEquals(
-        0, ctl(cluster, "policy", "set", "--prefix=/events/", "--priority=low").exitCode());
     for (int round = 0; round < 3; round++) {
       // Concurrent puts share log entries, so most revisions lie inside an entry.
       List<Future<PutResponse>> puts = new ArrayList<>();
@@ -162,7 +160,6 @@ final class ContinuousBackupIT {
                     "--restore-to-revision=" + hashBeforeDeletion.revision()));
     assertEquals(hashBeforeDeletion, Hash.of(cluster.client(0).hashKv(0).orThrow()));
     assertEquals("alice\n", ctl(cluster, "user", "list").out());
-    assertTrue(ctl(cluster, "policy", "list").out().contains("/events/"));
     assertEquals(
         List.of(ByteString.copyFromUtf8("leased")),
         cluster

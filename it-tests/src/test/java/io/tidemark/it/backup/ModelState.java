@@ -5,7 +5,6 @@ import com.google.protobuf.UnknownFieldSet;
 import io.tidemark.api.authpb.Role;
 import io.tidemark.api.authpb.User;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.api.tidemarkpb.Policy;
 import io.tidemark.backup.bbolt.BboltReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,7 +33,6 @@ final class ModelState {
   final Map<Long, Long> leaseTtls = new TreeMap<>();
   final Map<String, Set<String>> userRoles = new TreeMap<>();
   final Map<String, Set<String>> roleKeys = new TreeMap<>();
-  final Map<String, String> prefixPriorities = new TreeMap<>();
 
   /** Writes keys in one revision. */
   void put(List<String> names, ByteString bytes, long lease) {
@@ -91,12 +89,6 @@ final class ModelState {
                   Role.parseFrom(value).getKeyPermissionList().stream()
                       .map(permission -> permission.getKey().toStringUtf8())
                       .collect(Collectors.toSet())));
-      reader.forEachEntry(
-          "tidemark_policies",
-          (key, value) -> {
-            Policy policy = Policy.parseFrom(value);
-            state.prefixPriorities.put(policy.getPrefix().toStringUtf8(), policy.getPriority());
-          });
     }
     return state;
   }
@@ -146,8 +138,7 @@ final class ModelState {
             "(auth enabled)", authEnabled,
             "(leases)", leaseTtls,
             "(users)", userRoles,
-            "(roles)", roleKeys,
-            "(policies)", prefixPriorities));
+            "(roles)", roleKeys));
     return parts;
   }
 }

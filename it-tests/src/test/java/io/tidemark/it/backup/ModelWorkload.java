@@ -76,8 +76,7 @@ final class ModelWorkload {
       case 2 -> toggleLease(id);
       case 3 -> changeUser("user" + id, "role" + random.nextInt(1, 4));
       case 4 -> changeRole("role" + id, PREFIX + random.nextInt(100));
-      case 5 -> changePolicy("/" + id, random.nextBoolean() ? "low" : "high");
-      case 6 -> {
+      case 5 -> {
         boolean enable = !now.authEnabled && id == 1;
         if (enable != now.authEnabled) {
           run(enable ? "auth enable" : "auth disable", state -> state.authEnabled = enable);
@@ -179,16 +178,6 @@ final class ModelWorkload {
                 .filter(roles -> roles.contains(role))
                 .forEach(roles -> roles.remove(role));
           });
-    }
-  }
-
-  private void changePolicy(String prefix, String priority) {
-    if (priority.equals(history.newest().prefixPriorities.get(prefix))) {
-      run("policy delete --prefix=" + prefix, state -> state.prefixPriorities.remove(prefix));
-    } else {
-      run(
-          "policy set --prefix=" + prefix + " --priority=" + priority,
-          state -> state.prefixPriorities.put(prefix, priority));
     }
   }
 

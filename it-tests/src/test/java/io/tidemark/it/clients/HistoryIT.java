@@ -103,10 +103,6 @@ final class HistoryIT {
     try (TidemarkCluster cluster =
         TidemarkCluster.builder().withNodes(3).withAdditionalArgs("--bcrypt-cost=4").start()) {
       use(cluster.member(0));
-      Await.until(
-          "feature level 2",
-          TIMEOUT,
-          () -> run("policy set --prefix x --priority low").exitCode() == 0);
       String empty = mark();
       ctl("put k 1");
       String first = mark();
@@ -151,7 +147,7 @@ final class HistoryIT {
       assertEquals(
           "1 Error: no revision is known for "
               + first
-              + ": it has been compacted, or is from before feature level 2; the oldest available time is "
+              + ": it has been compacted, or is from etcd; the oldest available time is "
               + times.get(2),
           error("--user=root:p get k --at " + first));
       assertEquals(
@@ -287,7 +283,7 @@ final class HistoryIT {
     assertRevertsADeletion(etcd.client(0), 300, 10);
     for (String command : List.of("history k", "get k --at 1s", "revert / --to-time 1s")) {
       assertEquals(
-          "4 Error: the server does not record the time of revisions, which needs Tidemark 0.2 or later; with etcd, use get --rev, watch --rev or revert --to-revision",
+          "4 Error: the server does not record the time of revisions; with etcd, use get --rev, watch --rev or revert --to-revision",
           error(command));
     }
 
@@ -295,10 +291,10 @@ final class HistoryIT {
     ctl("snapshot save " + file);
     endpoint = clustersExtension.start(ClusterSpec.of(1).restoredFrom(file)).endpoint(0);
     assertEquals(
-        "0 Revisions before the compact revision or before feature level 2 have no time and no user.",
+        "0 Revisions before the compact revision or from etcd have no time and no user.",
         error("history /a/same"));
     assertEquals(
-        "1 Error: no revision is known for TIME: revisions from before feature level 2, or from etcd, have no time; give a revision instead",
+        "1 Error: no revision is known for TIME: revisions from etcd have no time; give a revision instead",
         maskTimes(error("get k --at 1s")));
 
     ctl("put /a/same 2");

@@ -9,9 +9,6 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.AlarmRequest;
 import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
-import io.tidemark.api.tidemarkpb.PoliciesGrpc;
-import io.tidemark.api.tidemarkpb.Policy;
-import io.tidemark.api.tidemarkpb.PolicyRequest;
 import io.tidemark.it.browser.Browser;
 import io.tidemark.it.browser.BrowserPage;
 import io.tidemark.it.support.ClustersExtension;
@@ -241,13 +238,6 @@ class ConsoleIT {
 
   private void checkClientsView() {
     browserPage.press("8");
-    browserPage.awaitText("main .empty", "No policies");
-    Policy.Builder policy =
-        Policy.newBuilder().setPrefix(ByteString.copyFromUtf8("<b>/")).setPriority("low");
-    var unused =
-        PoliciesGrpc.newBlockingStub(cluster.client(0).channel())
-            .set(PolicyRequest.newBuilder().setPolicy(policy).build());
-    browserPage.awaitTexts(".policies td", "prefix", "<b>/", "low");
     browserPage.awaitText(".clients td.key", "127.0.0.1:");
     for (int member = 0; member < 3; member++) {
       browserPage.awaitText(".clients td:nth-child(2)", "m" + member);

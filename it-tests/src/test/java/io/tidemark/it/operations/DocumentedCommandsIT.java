@@ -54,15 +54,13 @@ class DocumentedCommandsIT {
           Map.entry("operations/maintenance.md", "Snapshot saved at backup.db\n"),
           Map.entry("guides/watch-options.md", "\n/pods/a\nrunning\n"),
           Map.entry("operations/upgrading.md", "Downgrade cancel success"),
-          Map.entry("operations/audit-log.md", "\"result\":\"denied\""),
-          Map.entry("operations/policies.md", "Policy deleted\n"));
+          Map.entry("operations/audit-log.md", "\"result\":\"denied\""));
 
   /** The options of {@code scripts/cluster up} for the documents that assume a running cluster. */
   private static final Map<String, String> CLUSTER_OPTIONS =
       Map.of(
           "operations/maintenance.md", "-n 3",
           "operations/upgrading.md", "-n 3",
-          "operations/policies.md", "-n 1",
           "operations/audit-log.md",
               "-n 1 -- --audit-log-path \"$PWD/audit.log\" --root-password secret");
 

@@ -48,7 +48,7 @@ final class AuditLine {
   private static final List<String> KEY_FIELDS = List.of("key", "prefix", "name");
 
   /** The nested messages whose fields count as those of the request. */
-  private static final Set<String> NESTED_FIELDS = Set.of("perm", "policy", "leader", "options");
+  private static final Set<String> NESTED_FIELDS = Set.of("perm", "leader", "options");
 
   /** Written in hexadecimal, as etcdctl prints them. */
   private static final Set<String> ID_FIELDS = Set.of("ID", "lease", "memberID", "targetID");
@@ -60,8 +60,6 @@ final class AuditLine {
           "role",
           "permType",
           "no_password",
-          "certificate",
-          "priority",
           "TTL",
           "revision",
           "start_revision",

@@ -48,7 +48,6 @@ public final class AuditLog implements CallAuditor {
           "tidemarkpb.Console/Children",
           "tidemarkpb.Console/History",
           "tidemarkpb.Console/RevisionTime",
-          "tidemarkpb.Policies/List",
           "grpc.health.v1.Health/Check",
           "grpc.health.v1.Health/Watch");
 

@@ -1,6 +1,5 @@
 package io.tidemark.server.rpc;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
@@ -286,15 +285,14 @@ public final class MethodRegistry {
       }
       rawRequest = null;
       try {
-        CallClassifier.Classification caller =
-            classify(responder.headers(), responder.attributes());
-        whenAcquired(caller, parser.decompressionBytes(received), () -> measure(received, caller));
+        Flow flow = classify(responder.headers(), responder.attributes()).flow();
+        whenAcquired(flow, parser.decompressionBytes(received), () -> measure(received, flow));
       } catch (InvalidMessageException e) {
         responder.fail(e.status());
       }
     }
 
-    private void whenAcquired(CallClassifier.Classification caller, long bytes, Runnable action) {
+    private void whenAcquired(Flow flow, long bytes, Runnable action) {
       if (bytes <= RequestLimiter.UNTRACKED_BYTES) {
         action.run();
         return;
@@ -304,22 +302,22 @@ public final class MethodRegistry {
       responder.setOnCloseHandler(
           () -> CallAttributes.execute(eventLoop, limiter::releaseAcquired));
       Runnable once = responder.scope().bind(action);
-      if (limiter.acquire(caller.flow(ByteString.EMPTY), bytes, once)) {
+      if (limiter.acquire(flow, bytes, once)) {
         once.run();
       }
     }
 
-    private void measure(RawRequest received, CallClassifier.Classification caller) {
+    private void measure(RawRequest received, Flow flow) {
       limiter.releaseAcquired();
       try {
         long heapBytes = parser.heapBytes(received, prototype);
         long growth = Math.max(heapBytes, received.size()) - received.bytes().size();
         if (timed) {
-          whenAcquired(caller, growth, () -> handle(received, heapBytes, caller));
-        } else if (limiter.tryHold(caller.flow(ByteString.EMPTY), growth)) {
-          handle(received, heapBytes, caller);
+          whenAcquired(flow, growth, () -> handle(received, heapBytes, flow));
+        } else if (limiter.tryHold(flow, growth)) {
+          handle(received, heapBytes, flow);
         } else {
-          caller.client().recordRejection(Limit.CLIENT_MEMORY);
+          flow.client().recordRejection(Limit.CLIENT_MEMORY);
           responder.fail(RpcStatus.of(EtcdError.TOO_MANY_REQUESTS));
         }
       } catch (InvalidMessageException e) {
@@ -328,16 +326,15 @@ public final class MethodRegistry {
       }
     }
 
-    private void handle(RawRequest received, long heapBytes, CallClassifier.Classification caller) {
-      if (!limiter.tryHoldExcess(caller.flow(ByteString.EMPTY))) {
+    private void handle(RawRequest received, long heapBytes, Flow flow) {
+      if (!limiter.tryHoldExcess(flow)) {
         responder.reject(Limit.CLIENT_MEMORY, RpcStatus.of(EtcdError.TOO_MANY_REQUESTS));
         return;
       }
       try {
         ReqT message = parser.parse(received, prototype);
         responder.startAudit(message);
-        responder.setFlow(
-            caller.flow(RequestKeys.firstKey(message)), received.bytes().size(), heapBytes);
+        responder.setFlow(flow, received.bytes().size(), heapBytes);
         if (timed) {
           responder.onRequest(message);
         }

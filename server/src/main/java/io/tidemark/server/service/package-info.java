@@ -1,6 +1,6 @@
 /**
- * Implements the gRPC services KV, Cluster, Health, Policies and Console. Each larger service has a
- * package below this one.
+ * Implements the gRPC services KV, Cluster, Health and Console. Each larger service has a package
+ * below this one.
  *
  * <p>Decisions that all members must agree on are made in the state machine, not here. Callbacks
  * run on event loops and do not block.

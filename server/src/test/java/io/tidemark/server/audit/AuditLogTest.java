@@ -74,16 +74,7 @@ final class AuditLogTest {
 
   /** The text fields that are not secret. The test puts the secret in every other one. */
   private static final Set<String> PUBLIC_FIELDS =
-      Set.of(
-          "key",
-          "range_end",
-          "name",
-          "user",
-          "role",
-          "prefix",
-          "certificate",
-          "priority",
-          "version");
+      Set.of("key", "range_end", "name", "user", "role", "prefix", "version");
 
   @SuppressWarnings("NullAway.Init")
   @TempDir
@@ -197,7 +188,6 @@ final class AuditLogTest {
       call(bob, "Lock/Lock", "name: 'y' lease: 255");
       call(bob, "Lease/LeaseKeepAlive", "ID: 255");
       call(root, "Lease/LeaseRevoke", "ID: 255");
-      call(root, "Policies/Set", "policy {prefix: 'a' priority: 'low'}");
       call(root, "Maintenance/Snapshot", "");
       learner =
           ClusterGrpc.newBlockingStub(root)

@@ -73,7 +73,7 @@ final class ReadBatchingTest {
       services.classifier =
           (headers, attributes, requested) ->
               new CallClassifier.Classification(
-                  Objects.requireNonNull(clients.get(headers.get(name))), range -> requested);
+                  Objects.requireNonNull(clients.get(headers.get(name))), () -> requested);
       BlockingQueue<FairExecutor.Task> tasks = new LinkedBlockingQueue<>();
       List<Runnable> arrivals =
           deferReads(

@@ -15,7 +15,6 @@ import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.healthpb.HealthGrpc;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
-import io.tidemark.api.tidemarkpb.PoliciesGrpc;
 import io.tidemark.api.v3electionpb.ElectionGrpc;
 import io.tidemark.api.v3lockpb.LockGrpc;
 import java.io.ByteArrayInputStream;
@@ -41,7 +40,6 @@ public final class EmptyRpcs {
           LockGrpc.getServiceDescriptor(),
           ElectionGrpc.getServiceDescriptor(),
           ConsoleGrpc.getServiceDescriptor(),
-          PoliciesGrpc.getServiceDescriptor(),
           HealthGrpc.getServiceDescriptor());
 
   private EmptyRpcs() {}

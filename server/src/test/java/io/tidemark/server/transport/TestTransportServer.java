@@ -146,7 +146,7 @@ final class TestTransportServer implements AutoCloseable {
 
           return new CallClassifier.Classification(
               user == null ? clients.anonymous() : clients.user(user, name -> true),
-              range -> requested);
+              () -> requested);
         };
     MethodRegistry methodRegistry =
         new MethodRegistry(

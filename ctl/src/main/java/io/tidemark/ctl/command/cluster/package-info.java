@@ -1,7 +1,7 @@
 /**
  * The commands that administer a cluster: members, leadership, endpoint status, watchers, alarms,
- * policies, defragmentation and downgrades, and the command that the Helm chart runs against the
- * Kubernetes API.
+ * defragmentation and downgrades, and the command that the Helm chart runs against the Kubernetes
+ * API.
  */
 @NullMarked
 package io.tidemark.ctl.command.cluster;

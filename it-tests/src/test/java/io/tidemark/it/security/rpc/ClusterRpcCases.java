@@ -27,17 +27,13 @@ import io.tidemark.api.tidemarkpb.ChildrenRequest;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
 import io.tidemark.api.tidemarkpb.HistoryRequest;
 import io.tidemark.api.tidemarkpb.MembersRequest;
-import io.tidemark.api.tidemarkpb.PoliciesGrpc;
-import io.tidemark.api.tidemarkpb.Policy;
-import io.tidemark.api.tidemarkpb.PolicyListRequest;
-import io.tidemark.api.tidemarkpb.PolicyRequest;
 import io.tidemark.api.tidemarkpb.RevisionTimeRequest;
 import io.tidemark.api.tidemarkpb.WatcherQuery;
 import io.tidemark.it.security.rpc.RpcCases.RequiredAccess;
 import io.tidemark.it.security.rpc.RpcCases.RpcCase;
 import java.util.List;
 
-/** The test cases for the Cluster, Maintenance, Health, Console and Policies services. */
+/** The test cases for the Cluster, Maintenance, Health and Console services. */
 final class ClusterRpcCases {
   private ClusterRpcCases() {}
 
@@ -144,29 +140,6 @@ final class ClusterRpcCases {
             "HashKV",
             MaintenanceGrpc.getHashKVMethod(),
             HashKVRequest.getDefaultInstance(),
-            RequiredAccess.ROOT,
-            OK));
-  }
-
-  static List<RpcCase> policies() {
-    Policy.Builder policy = Policy.newBuilder().setPriority("low");
-    return List.of(
-        new RpcCase(
-            "Policy Set",
-            PoliciesGrpc.getSetMethod(),
-            PolicyRequest.newBuilder().setPolicy(policy.setPrefix(bytes("p"))).build(),
-            RequiredAccess.ROOT,
-            OK),
-        new RpcCase(
-            "Policy Delete",
-            PoliciesGrpc.getDeleteMethod(),
-            PolicyRequest.newBuilder().setPolicy(policy.setUser("absent")).build(),
-            RequiredAccess.ROOT,
-            statusText(EtcdError.POLICY_NOT_FOUND)),
-        new RpcCase(
-            "Policy List",
-            PoliciesGrpc.getListMethod(),
-            PolicyListRequest.getDefaultInstance(),
             RequiredAccess.ROOT,
             OK));
   }

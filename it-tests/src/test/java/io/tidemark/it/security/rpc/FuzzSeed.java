@@ -108,9 +108,6 @@ record FuzzSeed(
       Console/Children /console/api/children
       Console/History /console/api/history
       Console/RevisionTime /console/api/revision-time
-      Policies/Set /tidemark/policy/set
-      Policies/Delete /tidemark/policy/delete
-      Policies/List /tidemark/policy/list
       """;
 
   String name() {

@@ -14,7 +14,6 @@ import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.healthpb.HealthGrpc;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
-import io.tidemark.api.tidemarkpb.PoliciesGrpc;
 import io.tidemark.api.v3electionpb.ElectionGrpc;
 import io.tidemark.api.v3lockpb.LockGrpc;
 import java.util.ArrayList;
@@ -68,8 +67,7 @@ final class RpcCases {
             LockGrpc.getServiceDescriptor(),
             ElectionGrpc.getServiceDescriptor(),
             HealthGrpc.getServiceDescriptor(),
-            ConsoleGrpc.getServiceDescriptor(),
-            PoliciesGrpc.getServiceDescriptor())
+            ConsoleGrpc.getServiceDescriptor())
         .map(ServiceDescriptor::getMethods)
         .flatMap(Collection::stream)
         .toList();
@@ -93,7 +91,6 @@ final class RpcCases {
     cases.addAll(KvRpcCases.all());
     cases.addAll(ClusterRpcCases.all(peerUrl));
     cases.addAll(ClusterRpcCases.console());
-    cases.addAll(ClusterRpcCases.policies());
     cases.addAll(AuthRpcCases.all());
     return cases;
   }

@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The JSON gateway, the counterpart of etcd's grpc-gateway. Serves etcd's API under {@code /v3/}
- * and the legacy {@code /v3beta/}, the console's API under {@code /console/api/}, and policies
- * under {@code /tidemark/policy/}. May be called from any event loop.
+ * and the legacy {@code /v3beta/}, and the console's API under {@code /console/api/}. May be called
+ * from any event loop.
  */
 public record GatewayHandler(MethodRegistry methodRegistry) implements HttpHandler {
   private static final Logger LOG = LoggerFactory.getLogger(GatewayHandler.class);
@@ -33,8 +33,7 @@ public record GatewayHandler(MethodRegistry methodRegistry) implements HttpHandl
       Map.of(
           "/v3/", GatewayRoutes.ETCD,
           "/v3beta/", GatewayRoutes.ETCD,
-          "/console/api/", GatewayRoutes.CONSOLE,
-          "/tidemark/policy/", GatewayRoutes.POLICIES);
+          "/console/api/", GatewayRoutes.CONSOLE);
 
   public void register(HttpRouter router) {
     ROUTES_BY_PREFIX.keySet().forEach(prefix -> router.add(prefix, this));

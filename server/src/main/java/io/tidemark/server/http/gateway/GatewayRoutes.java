@@ -8,7 +8,6 @@ import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
-import io.tidemark.api.tidemarkpb.PoliciesGrpc;
 import io.tidemark.api.v3electionpb.ElectionGrpc;
 import io.tidemark.api.v3lockpb.LockGrpc;
 import java.util.Map;
@@ -77,13 +76,6 @@ final class GatewayRoutes {
           route("children", ConsoleGrpc.getChildrenMethod()),
           route("history", ConsoleGrpc.getHistoryMethod()),
           route("revision-time", ConsoleGrpc.getRevisionTimeMethod()));
-
-  /** The routes of the policy service, relative to {@code /tidemark/policy/}. */
-  static final Map<String, GatewayRoute> POLICIES =
-      Map.ofEntries(
-          route("set", PoliciesGrpc.getSetMethod()),
-          route("delete", PoliciesGrpc.getDeleteMethod()),
-          route("list", PoliciesGrpc.getListMethod()));
 
   private GatewayRoutes() {}
 

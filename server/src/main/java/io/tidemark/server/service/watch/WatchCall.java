@@ -36,8 +36,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.function.Function;
 import java.util.function.LongPredicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -104,8 +104,8 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private final LongPredicate hasCapacity = this::reserve;
   private final Runnable onCapacity = this::scheduleSend;
 
-  /** Returns the options for a watcher's range. Replaced when the call starts. */
-  private Function<KeyRange, ClientOptions> options = range -> ClientOptions.NONE;
+  /** Returns the options for a new watcher. Replaced when the call starts. */
+  private Supplier<ClientOptions> options = () -> ClientOptions.NONE;
 
   private boolean requestsPaused;
   private int requestsInTurn;
@@ -159,7 +159,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
       CallClassifier.Classification classification =
           service.methodRegistry().classify(headers, call.getAttributes());
       options = classification.options();
-      stream.setFlow(classification.flow(ByteString.EMPTY));
+      stream.setFlow(classification.flow());
     } catch (MethodRegistry.InvalidMessageException e) {
       end(e.status());
       return;
@@ -432,7 +432,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
         request.getFiltersList().contains(WatchCreateRequest.FilterType.NODELETE),
         request.getPrevKv(),
         request.getFragment(),
-        WatchOptions.of(options.apply(range)));
+        WatchOptions.of(options.get()));
   }
 
   private void end(Status status) {

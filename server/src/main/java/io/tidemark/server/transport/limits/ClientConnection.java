@@ -1,6 +1,5 @@
 package io.tidemark.server.transport.limits;
 
-import com.google.protobuf.ByteString;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
@@ -67,7 +66,7 @@ public final class ClientConnection extends ChannelDuplexHandler {
   private static final int FIELD_OVERHEAD_BYTES = 256;
 
   private static final List<Metadata.Key<String>> CLASSIFYING_HEADERS =
-      Stream.of("token", "authorization", ClientOptions.PRIORITY_HEADER)
+      Stream.of("token", "authorization", "grpcgateway-accept", ClientOptions.PRIORITY_HEADER)
           .map(name -> Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER))
           .toList();
 
@@ -269,7 +268,7 @@ public final class ClientConnection extends ChannelDuplexHandler {
       }
     }
     try {
-      Flow flow = methodRegistry.classify(metadata, attributes).flow(ByteString.EMPTY);
+      Flow flow = methodRegistry.classify(metadata, attributes).flow();
       if (!methodRegistry.clients().isAnonymous(flow.client())) {
         leaveAnonymous();
       }

@@ -1,11 +1,8 @@
-// The Clients view: the most active clients of all members, and the policies.
+// The Clients view: the most active clients of all members.
 
-import { call, isAbort } from "./api.js";
-import { fromBase64, renderBytes } from "./bytes.js";
+import { renderBytes } from "./bytes.js";
 import { count, empty, h, heading, short, show, size } from "./dom.js";
 
-const REFRESH_MS = 2000;
-const PERMISSION_DENIED = 7;
 const UTF8 = new TextEncoder();
 
 const CLIENT_COLUMNS = [
@@ -19,8 +16,8 @@ const CLIENT_COLUMNS = [
   ["Victims", "victims", count],
 ];
 
-function table(kind, names, rows) {
-  return h("table", { class: kind }, h("thead", {}, h("tr", {}, names.map((name) => h("th", {}, name)))), h("tbody", {}, rows));
+function table(names, rows) {
+  return h("table", { class: "clients" }, h("thead", {}, h("tr", {}, names.map((name) => h("th", {}, name)))), h("tbody", {}, rows));
 }
 
 function nameCell(bytes) {
@@ -37,59 +34,17 @@ function clientRow({ member, client }) {
   );
 }
 
-function policyRow(policy) {
-  const kind = ["user", "certificate", "prefix"].find((name) => name in policy);
-  return h(
-    "tr",
-    {},
-    h("td", {}, kind),
-    nameCell(kind === "prefix" ? fromBase64(policy.prefix) : UTF8.encode(policy[kind])),
-    h("td", {}, policy.priority),
-  );
-}
-
 export function create({ cluster }) {
   const clients = h("div", {});
-  const policies = h("div", {});
-  const element = h("div", {}, heading("Clients", "The 20 most active users or connections of each member."), clients, h("h2", { class: "section-title" }, "Policies"), policies);
-  let timer;
-  let aborter = new AbortController();
+  const element = h("div", {}, heading("Clients", "The 20 most active users or connections of each member."), clients);
 
   function update() {
     const rows = cluster.members
       .flatMap((member) => (member.clients ?? []).map((client) => ({ member, client })))
       .sort((a, b) => (b.client.activity ?? 0) - (a.client.activity ?? 0));
-    if (rows.length) show(clients, table("clients", ["Client", "Member", ...CLIENT_COLUMNS.map(([name]) => name)], rows.map(clientRow)));
+    if (rows.length) show(clients, table(["Client", "Member", ...CLIENT_COLUMNS.map(([name]) => name)], rows.map(clientRow)));
     else show(clients, empty("No clients to show", "With authentication enabled, this list requires the root role."));
   }
 
-  async function refreshPolicies() {
-    clearTimeout(timer);
-    aborter.abort();
-    aborter = new AbortController();
-    const { signal } = aborter;
-    try {
-      const response = await call("/tidemark/policy/list", {}, signal);
-      if (response.policies) show(policies, table("policies", ["Kind", "Subject", "Priority"], response.policies.map(policyRow)));
-      else show(policies, empty("No policies", "Create one with: tidemarkctl policy set."));
-    } catch (failure) {
-      if (isAbort(failure)) return;
-      show(policies, empty("Policies are not available", failure.message));
-      if (failure.code === PERMISSION_DENIED) return;
-    }
-    if (!signal.aborted) timer = setTimeout(refreshPolicies, REFRESH_MS);
-  }
-
-  return {
-    element,
-    start() {
-      update();
-      return refreshPolicies();
-    },
-    stop() {
-      clearTimeout(timer);
-      aborter.abort();
-    },
-    update,
-  };
+  return { element, start: update, stop() {}, update };
 }

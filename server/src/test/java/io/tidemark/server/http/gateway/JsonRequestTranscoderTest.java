@@ -32,8 +32,7 @@ class JsonRequestTranscoderTest {
 
   @Test
   void readsEveryFieldOfEveryRequestAsProtobufPrintsIt() throws Exception {
-    for (Map<String, GatewayRoute> routes :
-        List.of(GatewayRoutes.ETCD, GatewayRoutes.CONSOLE, GatewayRoutes.POLICIES)) {
+    for (Map<String, GatewayRoute> routes : List.of(GatewayRoutes.ETCD, GatewayRoutes.CONSOLE)) {
       for (GatewayRoute route : routes.values()) {
         for (Message request : withEachField(route.requestPrototype(), 4)) {
           assertEquals(

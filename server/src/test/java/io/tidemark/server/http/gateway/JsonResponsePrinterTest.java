@@ -75,8 +75,7 @@ class JsonResponsePrinterTest {
   void everyResponseTypeIsPrintedAsByProtobuf() throws Exception {
     var reference =
         JsonFormat.printer().preservingProtoFieldNames().omittingInsignificantWhitespace();
-    for (Map<String, GatewayRoute> routes :
-        List.of(GatewayRoutes.ETCD, GatewayRoutes.CONSOLE, GatewayRoutes.POLICIES)) {
+    for (Map<String, GatewayRoute> routes : List.of(GatewayRoutes.ETCD, GatewayRoutes.CONSOLE)) {
       for (GatewayRoute route : routes.values()) {
         for (int i = 0; i < 30; i++) {
           Message message = fill(route.responsePrototype().newBuilderForType(), 7);

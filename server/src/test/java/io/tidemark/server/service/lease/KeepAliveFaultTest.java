@@ -96,7 +96,7 @@ final class KeepAliveFaultTest {
       leases.register(services.methodRegistry);
       services.classifier =
           (headers, attributes, requested) ->
-              new CallClassifier.Classification(client, range -> requested);
+              new CallClassifier.Classification(client, () -> requested);
       server.enableAuth();
       fault.accept(services);
       FakeServerCall call =

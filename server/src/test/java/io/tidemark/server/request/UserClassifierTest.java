@@ -1,4 +1,4 @@
-package io.tidemark.server.service;
+package io.tidemark.server.request;
 
 import static io.tidemark.common.flow.ClientOptions.PRIORITY_HEADER;
 import static io.tidemark.common.flow.Priority.HIGH;
@@ -22,6 +22,8 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.tidemark.api.etcdserverpb.AuthGrpc;
 import io.tidemark.api.etcdserverpb.AuthUserAddRequest;
+import io.tidemark.api.etcdserverpb.AuthUserGrantRoleRequest;
+import io.tidemark.api.etcdserverpb.AuthUserRevokeRoleRequest;
 import io.tidemark.api.etcdserverpb.AuthenticateRequest;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.RangeRequest;
@@ -29,21 +31,15 @@ import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.tidemarkpb.ClientUsage;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
 import io.tidemark.api.tidemarkpb.MembersRequest;
-import io.tidemark.api.tidemarkpb.PoliciesGrpc;
-import io.tidemark.api.tidemarkpb.Policy;
-import io.tidemark.api.tidemarkpb.PolicyListRequest;
-import io.tidemark.api.tidemarkpb.PolicyRequest;
 import io.tidemark.common.flow.ClientOptions;
 import io.tidemark.common.flow.ClientRegistry;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.member.RaftMember;
-import io.tidemark.server.request.Authorizer;
-import io.tidemark.server.request.PolicyClassifier;
 import io.tidemark.server.rpc.CallClassifier;
+import io.tidemark.server.rpc.CallClassifier.Classification;
 import io.tidemark.server.service.auth.AuthenticationManager;
 import io.tidemark.server.testing.EmptyRpcs;
 import io.tidemark.server.testing.SingleMemberCluster;
-import io.tidemark.server.testing.TestPortAllocator;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -61,13 +57,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the policy RPCs and the classification of calls on a real member. */
+/** Tests the classification of calls on a real member. */
 @Timeout(60)
 @Tag("slow")
-final class PolicyServiceTest {
+final class UserClassifierTest {
   private static final String INVALID_PRIORITY =
       "etcdserver: invalid value \"urgent\" of tidemark-priority: the valid values are high, normal and low";
-  private static final PolicyListRequest LIST = PolicyListRequest.getDefaultInstance();
+  private static final ClientOptions WANTS_HIGH = new ClientOptions(HIGH, false, false);
   private static final RangeRequest GET = RangeRequest.newBuilder().setKey(bytes("k")).build();
 
   private String tokenOptions;
@@ -85,27 +81,6 @@ final class PolicyServiceTest {
   @AfterEach
   void stop() {
     server.close();
-  }
-
-  @Test
-  void managesPoliciesThroughTheGateway() throws Exception {
-    String policy = "{'prefix':'L2Uv','priority':'low'}";
-    assertEquals("200 {}", post("/tidemark/policy/set", "{'policy':" + policy + "}"));
-    assertEquals("200 {'policies':[" + policy + "]}", post("/tidemark/policy/list", "{}"));
-    assertEquals("200 {}", post("/tidemark/policy/delete", "{'policy':" + policy + "}"));
-    assertEquals("200 {}", post("/tidemark/policy/list", "{}"));
-    assertEquals(
-        "404 etcdserver: policy not found",
-        post("/tidemark/policy/delete", "{'policy':" + policy + "}"));
-    assertEquals(
-        "400 tidemark: invalid priority \"urgent\": the valid values are high, normal and low",
-        post("/tidemark/policy/set", "{'policy':{'user':'u','priority':'urgent'}}"));
-    assertEquals(
-        "400 tidemark: a policy must set a priority",
-        post("/tidemark/policy/set", "{'policy':{'user':'u'}}"));
-    assertEquals(
-        "400 tidemark: a policy needs a user, certificate or prefix of 1 to 1024 bytes",
-        post("/tidemark/policy/set", "{'policy':{'priority':'low'}}"));
   }
 
   @Test
@@ -131,7 +106,7 @@ final class PolicyServiceTest {
   }
 
   @Test
-  void onlyAPolicyGrantsHighOnceAuthenticationIsEnabled() throws Exception {
+  void highNeedsTheRootRoleOnceAuthenticationIsEnabled() throws Exception {
     RaftMember raft = server.member.raft();
     // A second classifier on the member's state, because a call's priority is not in its response.
     try (AuthenticationManager manager =
@@ -141,25 +116,35 @@ final class PolicyServiceTest {
             raft.store(),
             raft.statusReporter())) {
       CallClassifier classifier =
-          new PolicyClassifier(
+          new UserClassifier(
               new Authorizer(manager.authenticator(), raft.store().authStore(), raft.reads()),
-              raft.store()::policies,
               new ClientRegistry());
-      set(server.channel, Policy.newBuilder().setPrefix(bytes("e/")).setPriority("low"));
-      assertEquals(List.of(NORMAL, HIGH, NORMAL, LOW), priorities(classifier, new Metadata(), "k"));
-      assertEquals(List.of(LOW, HIGH, NORMAL, LOW), priorities(classifier, new Metadata(), "e/k"));
+      assertEquals(List.of(NORMAL, HIGH, NORMAL, LOW), priorities(classifier, new Metadata()));
+      Classification earlyStream =
+          classifier.classify(new Metadata(), Attributes.EMPTY, WANTS_HIGH);
 
       addUser("app");
       server.enableAuth();
-      Metadata app = login("app");
-      assertEquals(List.of(NORMAL, NORMAL, NORMAL, LOW), priorities(classifier, app, "k"));
-      assertEquals(List.of(LOW, LOW, LOW, LOW), priorities(classifier, app, "e/k"));
+      assertEquals(NORMAL, earlyStream.flow().priority());
+      assertEquals(List.of(NORMAL, NORMAL, NORMAL, LOW), priorities(classifier, login("app")));
 
-      set(server.asRoot("r"), Policy.newBuilder().setUser("app").setPriority("high"));
-      assertEquals(List.of(HIGH, HIGH, NORMAL, LOW), priorities(classifier, app, "k"));
-      assertEquals(List.of(HIGH, HIGH, NORMAL, LOW), priorities(classifier, app, "e/k"));
-      assertEquals(
-          List.of(LOW, LOW, LOW, LOW), priorities(classifier, headers("token", "forged"), "k"));
+      var granted =
+          AuthGrpc.newBlockingStub(server.asRoot("r"))
+              .userGrantRole(
+                  AuthUserGrantRoleRequest.newBuilder().setUser("app").setRole("root").build());
+      Metadata app = login("app");
+      assertEquals(List.of(NORMAL, HIGH, NORMAL, LOW), priorities(classifier, app));
+      Classification stream = classifier.classify(app, Attributes.EMPTY, WANTS_HIGH);
+
+      var revoked =
+          AuthGrpc.newBlockingStub(server.asRoot("r"))
+              .userRevokeRole(
+                  AuthUserRevokeRoleRequest.newBuilder().setName("app").setRole("root").build());
+      assertEquals(NORMAL, stream.flow().priority());
+      assertEquals(List.of(NORMAL, NORMAL, NORMAL, LOW), priorities(classifier, login("app")));
+
+      assertEquals(List.of(LOW, LOW, LOW, LOW), priorities(classifier, new Metadata()));
+      assertEquals(List.of(LOW, LOW, LOW, LOW), priorities(classifier, headers("token", "forged")));
       assertSame(
           classifier.classify(new Metadata(), Attributes.EMPTY, ClientOptions.NONE).client(),
           classifier
@@ -169,12 +154,11 @@ final class PolicyServiceTest {
   }
 
   /** Returns the priorities of calls that request none, high, normal and low. */
-  private static List<Priority> priorities(
-      CallClassifier classifier, Metadata headers, String key) {
+  private static List<Priority> priorities(CallClassifier classifier, Metadata headers) {
     return Arrays.asList(null, HIGH, NORMAL, LOW).stream()
         .map(requested -> new ClientOptions(requested, false, false))
         .map(options -> classifier.classify(headers, Attributes.EMPTY, options))
-        .map(classification -> classification.flow(bytes(key)).priority())
+        .map(classification -> classification.flow().priority())
         .toList();
   }
 
@@ -191,7 +175,7 @@ final class PolicyServiceTest {
       try {
         assertEquals(
             "PERMISSION_DENIED etcdserver: permission denied",
-            failure(() -> PoliciesGrpc.newBlockingStub(with(channel, app)).list(LIST)));
+            failure(() -> KVGrpc.newBlockingStub(with(channel, app)).range(GET)));
       } finally {
         channel.shutdownNow();
       }
@@ -210,40 +194,12 @@ final class PolicyServiceTest {
     assertEquals(List.of(), clients(with(server.channel, app)));
   }
 
-  /** The third member never starts, so the level cannot be raised. */
-  @Test
-  @Tag("long")
-  void namesTheRemedyAtLevel1(@TempDir Path data) throws Exception {
-    String a = "http://127.0.0.1:" + TestPortAllocator.take();
-    String b = "http://127.0.0.1:" + TestPortAllocator.take();
-    String absent = "c=http://127.0.0.1:" + TestPortAllocator.take();
-    try (SingleMemberCluster other =
-            SingleMemberCluster.launch(
-                SingleMemberCluster.config("b", b, data.resolve("b"), List.of("a=" + a, absent)));
-        SingleMemberCluster first =
-            SingleMemberCluster.start(
-                SingleMemberCluster.config("a", a, data.resolve("a"), List.of("b=" + b, absent)))) {
-      assertEquals(
-          "FAILED_PRECONDITION tidemark: changing a policy needs feature level 2; run Tidemark 0.2"
-              + " or later on all members, and finish the upgrade with `downgrade cancel`",
-          failure(() -> set(first.channel, Policy.newBuilder().setUser("u").setPriority("low"))));
-      assertEquals(
-          List.of(), PoliciesGrpc.newBlockingStub(other.channel).list(LIST).getPoliciesList());
-    }
-  }
-
   private static List<ClientUsage> clients(Channel channel) {
     return ConsoleGrpc.newBlockingStub(channel)
         .members(MembersRequest.getDefaultInstance())
         .getMembers(0)
         .getStatus()
         .getClientsList();
-  }
-
-  private static void set(Channel channel, Policy.Builder policy) {
-    var unused =
-        PoliciesGrpc.newBlockingStub(channel)
-            .set(PolicyRequest.newBuilder().setPolicy(policy).build());
   }
 
   private void addUser(String name) {
@@ -284,23 +240,17 @@ final class PolicyServiceTest {
         channel, MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
-  /** Returns the HTTP status with the error message, or with the response without its header. */
+  /** Returns the HTTP status with the error message. */
   private String post(String path, String body, String... header) throws Exception {
     HttpRequest.Builder request =
         HttpRequest.newBuilder(
                 URI.create("http://127.0.0.1:" + server.member.clientPorts().get(0) + path))
+            .headers(header)
             .version(HttpClient.Version.HTTP_1_1)
             .POST(HttpRequest.BodyPublishers.ofString(body.replace('\'', '"')));
-    if (header.length > 0) {
-      request.headers(header);
-    }
     HttpResponse<String> response =
         HttpClient.newHttpClient().send(request.build(), HttpResponse.BodyHandlers.ofString());
     JsonObject json = JsonParser.parseString(response.body()).getAsJsonObject();
-    json.remove("header");
-    if (response.statusCode() == 200) {
-      return "200 " + json.toString().replace('"', '\'');
-    }
     JsonObject error = json.get("error") instanceof JsonObject nested ? nested : json;
     return response.statusCode() + " " + error.get("message").getAsString();
   }
