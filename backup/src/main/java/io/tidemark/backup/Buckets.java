@@ -10,7 +10,6 @@ import io.tidemark.api.authpb.User;
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.LeaseCheckpoint;
 import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.api.tidemarkpb.Policy;
 import io.tidemark.backup.bbolt.CorruptFileException;
 import io.tidemark.common.io.JsonText;
 import io.tidemark.mvcc.BulkLoader;
@@ -19,8 +18,6 @@ import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.auth.AuthSchema;
 import io.tidemark.statemachine.cluster.ActiveAlarms;
 import io.tidemark.statemachine.cluster.MemberTable;
-import io.tidemark.statemachine.cluster.PolicySchema;
-import io.tidemark.statemachine.cluster.PolicyTable;
 import io.tidemark.statemachine.lease.Lease;
 import io.tidemark.statemachine.lease.LeaseSchema;
 import io.tidemark.statemachine.stamp.RevisionStamp;
@@ -40,7 +37,6 @@ import java.util.function.Predicate;
  * in {@link KeyBucket}, {@link MetaBucket} and {@link StateBucket}.
  */
 final class Buckets {
-  private static final String POLICIES = "tidemark_policies";
   private static final String REVISIONS = "tidemark_revisions";
   private static final ByteString AUTH_ENABLED = ByteString.copyFromUtf8("authEnabled");
   private static final ByteString AUTH_REVISION = ByteString.copyFromUtf8("authRevision");
@@ -51,7 +47,6 @@ final class Buckets {
   // What has been restored from the file so far.
   private boolean authEnabled;
   private long authRevision = 1;
-  private int policies;
 
   private Buckets() {}
 
@@ -105,11 +100,6 @@ final class Buckets {
         new Bucket("members", Buckets::exportMembers, SKIP),
         new Bucket("members_removed", (view, sink) -> {}, SKIP),
         new Bucket(MetaBucket.NAME, MetaBucket::export, SKIP),
-        new Bucket(
-            POLICIES,
-            Buckets::exportPolicies,
-            file::restorePolicy,
-            view -> !PolicyTable.load(view).all().isEmpty()),
         new Bucket(
             REVISIONS,
             Buckets::exportStamps,
@@ -233,29 +223,6 @@ final class Buckets {
     }
     if (member.getClientURLsCount() > 0) {
       JsonText.writeStrings(json.name("clientURLs"), member.getClientURLsList());
-    }
-  }
-
-  private static void exportPolicies(ReadView view, EntrySink sink) {
-    for (Policy policy : PolicyTable.load(view).all()) {
-      sink.accept(PolicySchema.key(policy), policy.toByteString());
-    }
-  }
-
-  private void restorePolicy(ByteString key, ByteString value, BulkLoader loader)
-      throws CorruptFileException {
-    Policy policy;
-    try {
-      policy = PolicySchema.validate(Policy.parseFrom(value));
-    } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
-      throw new CorruptFileException("malformed policy in the " + POLICIES + " bucket");
-    }
-    if (++policies > PolicySchema.MAX_POLICIES) {
-      throw new CorruptFileException("too many policies in the " + POLICIES + " bucket");
-    }
-    // A policy of a later release may have only options that this release does not know.
-    if (policy.hasPriority()) {
-      loader.tablePut(SystemTable.POLICY, PolicySchema.key(policy), policy.toByteString());
     }
   }
 

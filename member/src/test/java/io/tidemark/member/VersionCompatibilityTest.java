@@ -45,16 +45,14 @@ final class VersionCompatibilityTest {
       long revision = cluster.putSync(0, "k", "1");
       cluster.stop(0);
       Path store = liveStore(cluster.directoryOf(0));
-      put(store, FORMAT, new byte[] {6});
+      put(store, FORMAT, new byte[] {7});
       for (int attempt = 0; attempt < 2; attempt++) {
         RuntimeException rejected = assertThrows(RuntimeException.class, () -> cluster.start(0));
         assertTrue(
-            rejected
-                .toString()
-                .contains("has format 06, and this build reads only formats 04 and 05"),
+            rejected.toString().contains("has format 07, and this build reads only format 06"),
             rejected::toString);
       }
-      put(store, FORMAT, new byte[] {4});
+      put(store, FORMAT, new byte[] {6});
       cluster.start(0);
       TestCluster.await(
           "the earlier write to be recovered",
@@ -75,15 +73,13 @@ final class VersionCompatibilityTest {
       Path received = snapshots.resolve("checkpoint-9_9999");
       copy(live, received);
       put(received, "state".getBytes(StandardCharsets.US_ASCII), state(9, 9999));
-      put(received, FORMAT, new byte[] {6});
+      put(received, FORMAT, new byte[] {7});
       RuntimeException rejected = assertThrows(RuntimeException.class, () -> cluster.start(0));
       assertTrue(
-          rejected
-              .toString()
-              .contains("has format 06, and this build reads only formats 04 and 05"),
+          rejected.toString().contains("has format 07, and this build reads only format 06"),
           rejected::toString);
       assertEquals(live, liveStore(cluster.directoryOf(0)));
-      put(received, FORMAT, new byte[] {4}); // simulates upgrading the binary
+      put(received, FORMAT, new byte[] {6}); // simulates upgrading the binary
       cluster.start(0);
       assertEquals("1", cluster.read(0, "k"));
       assertTrue(!live.equals(liveStore(cluster.directoryOf(0))));
@@ -102,7 +98,7 @@ final class VersionCompatibilityTest {
       String fatalError = cluster.fatalErrors.remove();
       assertTrue(
           fatalError.contains("applying entry ")
-              && fatalError.contains("entry format version 3, this build reads 1 and 2"),
+              && fatalError.contains("entry format version 3, this build reads 2"),
           fatalError);
       assertEquals(revision, cluster.member(0).store().revision());
       ProposalResult rejected = cluster.put(0, "k", ByteString.EMPTY).get(20, TimeUnit.SECONDS);

@@ -145,9 +145,7 @@ public final class FootprintBench {
     backend.flush();
     try (org.rocksdb.CompactRangeOptions options = new org.rocksdb.CompactRangeOptions()) {
       for (ColumnFamily family : ColumnFamily.values()) {
-        if (backend.hasColumnFamily(family)) {
-          backend.compactRange(family, null, null, options);
-        }
+        backend.compactRange(family, null, null, options);
       }
     }
     files.print("manual RocksDB compaction", 1);

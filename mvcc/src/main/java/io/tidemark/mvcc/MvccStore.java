@@ -19,7 +19,6 @@ import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CompactionState;
 import io.tidemark.mvcc.schema.CountIndexConfig;
 import io.tidemark.mvcc.schema.StoreState;
-import io.tidemark.mvcc.schema.UnindexedRevision;
 import io.tidemark.mvcc.txn.DeferredDeletionRunner;
 import io.tidemark.mvcc.txn.RecentWriteCache;
 import io.tidemark.mvcc.txn.TxnBatchWriter;
@@ -83,7 +82,6 @@ public final class MvccStore implements AutoCloseable {
   private final RecentWriteCache recentWrites = new RecentWriteCache();
   private final SerializedWriteBatch writeBatch = new SerializedWriteBatch(4096);
   private @Nullable WriteTxn activeTxn;
-  private boolean hasUnindexedRevision;
   private long defaultMaxSupersededBytes = 16L << 20;
   private long deletionBatchBytes = DELETION_BATCH_BYTES;
   private Runnable onDeletionBatch = () -> {};
@@ -100,7 +98,6 @@ public final class MvccStore implements AutoCloseable {
     this.backend = backend;
     backend.longKeys().load();
     this.state = StoreState.decode(backend.get(ColumnFamily.META, StoreState.key()));
-    this.hasUnindexedRevision = backend.get(ColumnFamily.META, UnindexedRevision.key()) != null;
     this.rollupBuilder =
         new CountRollupBuilder(backend, () -> state, memberName, this::onBackgroundFailure);
     this.bucketWriter = new CountBucketWriter(backend);
@@ -525,13 +522,6 @@ public final class MvccStore implements AutoCloseable {
       }
       compactor.schedule(next.compactRevision());
     }
-  }
-
-  /** Returns whether the committing transaction creates or raises {@link UnindexedRevision}. */
-  boolean mustWriteUnindexedRevision(boolean create, boolean raise) {
-    boolean write = hasUnindexedRevision ? raise : create;
-    hasUnindexedRevision |= create;
-    return write;
   }
 
   void discard(WriteTxn txn) {

@@ -16,7 +16,6 @@ import io.tidemark.mvcc.read.KeyValueCursor;
 import io.tidemark.mvcc.read.RangeExecutor;
 import io.tidemark.mvcc.read.StoreReader;
 import io.tidemark.mvcc.schema.StoreState;
-import io.tidemark.mvcc.schema.UnindexedRevision;
 import io.tidemark.mvcc.schema.VersionChain;
 import io.tidemark.mvcc.schema.VersionedValue;
 import io.tidemark.mvcc.txn.DeferredDeletion;
@@ -70,8 +69,7 @@ public final class WriteTxn implements AutoCloseable {
   private long supersededBytes;
   private int nextSub;
   private int commands;
-  private boolean separatesValues;
-  private boolean indexesChanges;
+  private boolean loadsBackup;
   private boolean splitsRevision;
   private boolean done;
 
@@ -93,23 +91,6 @@ public final class WriteTxn implements AutoCloseable {
    */
   public void prefetch(Collection<ByteString> keysToLoad) {
     keys.prefetch(keysToLoad);
-  }
-
-  /**
-   * Allows this transaction to store large values once, apart from their other rows. This upgrades
-   * the store to format 5, which release 0.1 cannot open. Reads, hashes and the logical database
-   * size are the same either way.
-   */
-  public void separateLargeValues() {
-    separatesValues = true;
-  }
-
-  /**
-   * Lets replays find the changes after this transaction by key; see {@link UnindexedRevision}. No
-   * build that does not know that row may write to the store afterwards.
-   */
-  public void indexChanges() {
-    indexesChanges = true;
   }
 
   /** Reports the work of further reads of keys; see {@link io.tidemark.mvcc.read.WorkMeter}. */
@@ -201,10 +182,8 @@ public final class WriteTxn implements AutoCloseable {
 
   private VersionedValue newVersion(
       long main, long createRevision, long version, long lease, ByteString value) {
-    boolean separated =
-        separatesValues
-            && value.size() >= VersionedValue.MIN_SEPARATED_BYTES
-            && store.backend().tryUpgradeFormat();
+    // Compaction would not find a separated value that another part of its revision replaces.
+    boolean separated = !splitsRevision && value.size() >= VersionedValue.MIN_SEPARATED_BYTES;
     return new VersionedValue(
         main, nextSub, createRevision, version, lease, value, value.size(), separated, false);
   }
@@ -218,8 +197,7 @@ public final class WriteTxn implements AutoCloseable {
   void load(List<StoredRecord> records, boolean withinRevision) {
     splitsRevision =
         withinRevision || (!records.isEmpty() && records.get(0).main() == baseState.revision());
-    // Compaction would not find a separated value that another part of its revision replaces.
-    separatesValues = !splitsRevision;
+    loadsBackup = true;
     prefetch(records.stream().map(record -> record.kv().getKey()).toList());
     for (StoredRecord record : records) {
       if (record.main() != keys.revision() + 1) {
@@ -418,9 +396,9 @@ public final class WriteTxn implements AutoCloseable {
     writer.writeCounts(store.bucketWriter(), keys.changed().entrySet());
     tables.writeTo(writer);
     // A deletion without an earlier version is that of a key which its own revision created.
-    if (store.mustWriteUnindexedRevision(
-        indexesChanges,
-        finishedEvents.stream().anyMatch(e -> e.version().tombstone() && e.previous() == null))) {
+    // A backup may have the two in different transactions.
+    if (loadsBackup
+        || finishedEvents.stream().anyMatch(e -> e.version().tombstone() && e.previous() == null)) {
       writer.writeUnindexedRevision(keys.revision());
     }
     deferred.forEach(writer::writeDeferredDeletion);

@@ -70,15 +70,12 @@ final class CountedWorkTest {
     }
   }
 
-  private static void fill(MvccStore store, long seed, boolean separates) {
+  private static void fill(MvccStore store, long seed) {
     Random random = new Random(seed);
     for (int i = 0; i < REVISIONS; i++) {
       commit(
           store,
           txn -> {
-            if (separates) {
-              txn.separateLargeValues();
-            }
             for (int n = 0; n < 20; n++) {
               txn.put(
                   key(random.nextInt(n < 5 ? 5 : KEYS)),
@@ -168,10 +165,10 @@ final class CountedWorkTest {
         MvccStore stalled = openWithStalledCompaction()) {
       try {
         compacted.setDeletionLimits(1, 1, () -> {});
-        fill(compacted, seed, true);
+        fill(compacted, seed);
         assertTrue(compacted.deletionProgress() > 0);
         compacted.physicalCompaction(COMPACTED).join();
-        fill(stalled, seed, false);
+        fill(stalled, seed);
         writeHistoryAhead(stalled);
         assertSameReads(compacted, stalled, new Random(seed));
         stalled.checkpoint(checkpoint);

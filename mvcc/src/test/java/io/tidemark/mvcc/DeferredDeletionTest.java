@@ -140,7 +140,6 @@ class DeferredDeletionTest {
         txn -> {
           for (int i = 0; i < KEYS; i++) {
             // Every fifth value is separated, with or without a copy in its latest row.
-            txn.separateLargeValues();
             txn.put(key(i), utf8(("v" + index).repeat(i % 5 == 4 ? 200 * i : 1)), leases[i]);
           }
         });

@@ -10,6 +10,7 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.RevisionBatch;
+import io.tidemark.mvcc.model.StoredRecord;
 import io.tidemark.mvcc.rocksdb.OffHeapWriteBatch;
 import io.tidemark.mvcc.rocksdb.RocksDbProbes;
 import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
@@ -42,8 +43,16 @@ class LargeWriteTxnTest {
       byte[] value = new byte[VALUE_BYTES];
       new Random(i).nextBytes(value);
       try (WriteTxn batch = store.begin(1, i + 1)) {
-        batch.put(key(i), ByteString.copyFrom(value), i % 2);
-        batch.finishCommand();
+        KeyValue kv =
+            KeyValue.newBuilder()
+                .setKey(key(i))
+                .setValue(ByteString.copyFrom(value))
+                .setCreateRevision(i + 2)
+                .setVersion(1)
+                .setLease(i % 2)
+                .build();
+        // A part of a restored revision keeps even large values in their rows.
+        batch.load(List.of(new StoredRecord(i + 2, 0, false, kv)), /* withinRevision= */ true);
         batch.commit();
       }
     }
@@ -169,7 +178,6 @@ class LargeWriteTxnTest {
       fresh.setPrevKvWatched(() -> false);
       for (int size : new int[] {16_000, 17_000, 500_000, largest, 17_000, largest + 1, 17_000}) {
         try (WriteTxn txn = fresh.begin(1, written.size() + 1)) {
-          txn.separateLargeValues();
           for (int bytes : new int[] {size, 10, 3_000, size}) {
             byte[] random = new byte[1 + bytes];
             new Random(written.size()).nextBytes(random);

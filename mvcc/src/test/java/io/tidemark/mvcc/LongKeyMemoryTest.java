@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
-import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
@@ -67,22 +66,6 @@ final class LongKeyMemoryTest {
     }
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
       assertEquals(0, store.backend().longKeys().expectedBytes());
-    }
-  }
-
-  @Test
-  void defragmentationCorrectsTheTotalAfterARollback(@TempDir Path directory) {
-    try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
-      putBetweenShortKeys(store);
-      putBetweenShortKeys(store);
-      long expected = store.backend().longKeys().expectedBytes();
-      SerializedWriteBatch batch = new SerializedWriteBatch(0);
-      store
-          .backend()
-          .longKeys()
-          .write(batch, 1L << 50, () -> store.backend().write(batch.toBytes()));
-      store.defragment().join();
-      assertEquals(expected, store.backend().longKeys().expectedBytes());
     }
   }
 

@@ -316,10 +316,6 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
   static void apply(
       MvccStore store, ReferenceMvccStore reference, ModelStep.Entry entry, long index) {
     try (WriteTxn txn = store.begin(1, index)) {
-      // Mixes the formats, as in a store that was upgraded.
-      if (index % 4 != 1) {
-        txn.separateLargeValues();
-      }
       long before = reference.revision();
       for (ModelStep.Command command : entry.commands()) {
         for (ModelStep.Op op : command.ops()) {

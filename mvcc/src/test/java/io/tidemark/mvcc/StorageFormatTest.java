@@ -91,7 +91,7 @@ class StorageFormatTest {
       assertRows(
           store,
           ColumnFamily.META,
-          row(ascii("format"), "04"),
+          row(ascii("format"), "06"),
           row(
               ascii("state"),
               "0000000000000002 0000000000000008 0000000000000004 ffffffffffffffff"
@@ -105,7 +105,6 @@ class StorageFormatTest {
     String large = "62".repeat(8192);
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
       try (WriteTxn txn = store.begin(1, 1)) {
-        txn.separateLargeValues();
         txn.put(utf8("c"), ByteString.fromHex(large), 0);
         txn.put(utf8("d"), ByteString.fromHex(large), 0);
         txn.finishCommand();
@@ -146,7 +145,7 @@ class StorageFormatTest {
       store.physicalCompaction(3).join();
       assertEquals(
           List.of(
-              row(ascii("format"), "05"),
+              row(ascii("format"), "06"),
               row(
                   ascii("garbage/") + "000000000000000200000001",
                   "000000000000202f000000000000000200000001")),
@@ -189,7 +188,7 @@ class StorageFormatTest {
               ascii("compaction"),
               "0000000000000003 0000000000000003 0000000000000004 00000000 000000000000006d"
                   + " 0000000000000000 000000000000006e"),
-          row(ascii("format"), "04"),
+          row(ascii("format"), "06"),
           row(
               ascii("state"),
               "0000000000000003 0000000000000009 0000000000000004 0000000000000003"
@@ -237,7 +236,7 @@ class StorageFormatTest {
 
   /** The store has none of this format's column families, which a read-write open would add. */
   @ParameterizedTest
-  @ValueSource(strings = {"00", "01", "02", "03", "06", "0401", "none"})
+  @ValueSource(strings = {"00", "05", "07", "0601", "none"})
   void rejectsOtherFormatsWithoutChangingAFile(String format) throws Exception {
     RocksDB.loadLibrary();
     try (Options options = new Options().setCreateIfMissing(true);
@@ -254,7 +253,7 @@ class StorageFormatTest {
         assertThrows(
             StorageException.class, () -> MvccStore.open(directory, MvccLimits.defaults()));
     assertEquals(
-        "the store in %s has format %s, and this build reads only formats 04 and 05; use the build that wrote it"
+        "the store in %s has format %s, and this build reads only format 06; use the build that wrote it"
             .formatted(directory, format),
         failure.getMessage());
     assertEquals(before, files());

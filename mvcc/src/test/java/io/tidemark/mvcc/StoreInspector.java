@@ -19,9 +19,6 @@ public final class StoreInspector {
   }
 
   static void forEachRow(MvccStore store, ColumnFamily family, BiConsumer<byte[], byte[]> visitor) {
-    if (!store.backend().hasColumnFamily(family)) {
-      return;
-    }
     try (RowIterator iterator =
         store.backend().newIterator(family, null, new byte[0], null, false)) {
       for (; iterator.isValid(); iterator.next()) {

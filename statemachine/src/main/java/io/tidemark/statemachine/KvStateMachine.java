@@ -18,7 +18,6 @@ import io.tidemark.statemachine.cluster.AlarmApplier;
 import io.tidemark.statemachine.cluster.InitialCluster;
 import io.tidemark.statemachine.cluster.MemberApplier;
 import io.tidemark.statemachine.cluster.MemberTable;
-import io.tidemark.statemachine.cluster.PolicyTable;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandBatch;
@@ -48,10 +47,10 @@ import java.util.Set;
  * in the store. An entry's changes and the applied index (etcd's consistent index) are written in
  * one atomic batch, so replay after a crash neither repeats nor skips an entry.
  *
- * <p>Confined to the apply thread, except for {@link #alarms}, {@link #policies}, {@link
- * #clusterVersion} and {@link #leases}. Blocks on disk reads and on one write per entry. Any
- * exception is fatal: the failed entry has not changed the store, and this instance must not be
- * used again. After a snapshot replaces the store, create a new instance, which reloads the leases.
+ * <p>Confined to the apply thread, except for {@link #alarms}, {@link #clusterVersion} and {@link
+ * #leases}. Blocks on disk reads and on one write per entry. Any exception is fatal: the failed
+ * entry has not changed the store, and this instance must not be used again. After a snapshot
+ * replaces the store, create a new instance, which reloads the leases.
  *
  * <p>See also etcd's {@code applyEntryNormal} and {@code consistentIndex}.
  */
@@ -65,7 +64,6 @@ public final class KvStateMachine {
   private volatile ActiveAlarms activeAlarms;
   private final SupportedLevels supportedLevels;
   private volatile ClusterVersion clusterVersion;
-  private volatile PolicyTable policies;
   private final LeaseTable leases;
   private LogDigest digest;
   private boolean needsBootstrap;
@@ -111,7 +109,6 @@ public final class KvStateMachine {
       this.clusterVersion = ClusterVersion.load(view, supportedLevels);
       authStore.load(view);
       this.activeAlarms = ActiveAlarms.load(view);
-      this.policies = PolicyTable.load(view);
       this.deduplicator = ProposalDeduplicator.load(view);
       this.digest = LogDigest.load(view);
     }
@@ -182,7 +179,7 @@ public final class KvStateMachine {
     if (status != ProposalDeduplicator.Status.NEW) {
       try (WriteTxn txn = store.begin(term, index)) {
         bootstrapIfNeeded(txn);
-        storeDigest(txn, nextDigest, clusterVersion);
+        storeDigest(txn, nextDigest);
         txn.commit();
         needsBootstrap = false;
       }
@@ -193,10 +190,6 @@ public final class KvStateMachine {
     CommandBatch decoded = EntryCodec.decode(entry);
     ApplyLimits limits = clusterVersion.level().limits();
     try (WriteTxn txn = store.begin(term, index, limits.maxSupersededBytes())) {
-      if (clusterVersion.level().separatesLargeValues()) {
-        txn.separateLargeValues();
-        txn.indexChanges();
-      }
       bootstrapIfNeeded(txn);
       long timeMillis = EntryCodec.peekTimeMillis(entry) == 0 ? 0 : nextDigest.timeMillis();
 
@@ -218,7 +211,7 @@ public final class KvStateMachine {
       ProposalDeduplicator.persist(
           txn, id, applier.hasReplicatedResponses() ? results : null, limits);
       removed.forEach(member -> ProposalDeduplicator.deleteMemberRows(txn, member));
-      storeDigest(txn, nextDigest, versionApplier.version());
+      storeDigest(txn, nextDigest);
       auth.publish(authStore);
       boolean membersChanged =
           needsBootstrap
@@ -229,20 +222,15 @@ public final class KvStateMachine {
       removed.forEach(deduplicator::markRemoved);
       activeAlarms = alarmApplier.alarms();
       clusterVersion = versionApplier.version();
-      if (applier.policiesChanged()) {
-        reloadPolicies();
-      }
       needsBootstrap = false;
       return new AppliedEntry(
           id, results, batches, applier.compactRevision(), leaseTxn.publish(), membersChanged);
     }
   }
 
-  private void storeDigest(WriteTxn txn, LogDigest next, ClusterVersion version) {
-    if (version.level().stampsEntries()) {
-      next.store(txn);
-      digest = next;
-    }
+  private void storeDigest(WriteTxn txn, LogDigest next) {
+    next.store(txn);
+    digest = next;
   }
 
   private List<CommandResult> applyCommands(
@@ -265,17 +253,6 @@ public final class KvStateMachine {
     }
     stamps.flush();
     return results;
-  }
-
-  private void reloadPolicies() {
-    try (ReadView view = store.view()) {
-      policies = PolicyTable.load(view);
-    }
-  }
-
-  /** Returns the policies as of the last applied entry. Thread-safe. */
-  public PolicyTable policies() {
-    return policies;
   }
 
   /** Returns the active alarms as of the last applied entry. Thread-safe. */
@@ -325,11 +302,7 @@ public final class KvStateMachine {
       MemberApplier members = new MemberApplier(txn);
       members.removeAllExcept(self);
       members.removedIds().forEach(member -> ProposalDeduplicator.deleteMemberRows(txn, member));
-      ClusterVersionApplier version =
-          new ClusterVersionApplier(txn, supportedLevels, clusterVersion);
-      version.cancelDowngradeToFirstRelease();
       txn.commit();
-      clusterVersion = version.version();
       members.removedIds().forEach(deduplicator::markRemoved);
       needsBootstrap = false;
     }

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.authpb.Permission;
+import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
@@ -69,7 +70,11 @@ final class AlgorithmicComplexityTest {
   @Test
   void repeatedDeletesOfKeysThatTheTxnCreated() {
     assertSimilarCost(
-        fixture -> putThenDelete(fixture, "l"), fixture -> putThenDelete(fixture, "k"));
+        fixture -> fixture.txn(putThenDelete("l")),
+        fixture ->
+            assertEquals(
+                EtcdError.TXN_SCANS_TOO_MUCH,
+                fixture.applyExpectingError(new Command.Txn(putThenDelete("k")))));
   }
 
   @Test
@@ -164,11 +169,10 @@ final class AlgorithmicComplexityTest {
                                 .build())))));
   }
 
-  private static void putThenDelete(StateMachineFixture fixture, String from) {
-    fixture.txn(
-        TestRequests.txn(
-            op(nested(COUNT, i -> op(put("k" + random(i), "")))),
-            op(nested(COUNT, i -> op(delete(from, OPEN_END))))));
+  private static TxnRequest putThenDelete(String from) {
+    return TestRequests.txn(
+        op(nested(COUNT, i -> op(put("k" + random(i), "")))),
+        op(nested(COUNT, i -> op(delete(from, OPEN_END)))));
   }
 
   private static void grant(StateMachineFixture fixture, IntFunction<Long> id) {

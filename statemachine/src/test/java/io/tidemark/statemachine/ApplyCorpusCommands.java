@@ -28,7 +28,6 @@ import static io.tidemark.api.errors.EtcdError.PEER_URL_EXIST;
 import static io.tidemark.api.errors.EtcdError.PERMISSION_DENIED;
 import static io.tidemark.api.errors.EtcdError.PERMISSION_NOT_GIVEN;
 import static io.tidemark.api.errors.EtcdError.PERMISSION_NOT_GRANTED;
-import static io.tidemark.api.errors.EtcdError.POLICY_NOT_FOUND;
 import static io.tidemark.api.errors.EtcdError.READ_REPLICA_NOT_PROMOTABLE;
 import static io.tidemark.api.errors.EtcdError.ROLE_ALREADY_EXIST;
 import static io.tidemark.api.errors.EtcdError.ROLE_EMPTY;
@@ -37,7 +36,6 @@ import static io.tidemark.api.errors.EtcdError.ROLE_NOT_GRANTED;
 import static io.tidemark.api.errors.EtcdError.ROOT_ROLE_NOT_EXIST;
 import static io.tidemark.api.errors.EtcdError.ROOT_USER_NOT_EXIST;
 import static io.tidemark.api.errors.EtcdError.TOO_MANY_LEARNERS;
-import static io.tidemark.api.errors.EtcdError.TOO_MANY_POLICIES;
 import static io.tidemark.api.errors.EtcdError.USER_ALREADY_EXIST;
 import static io.tidemark.api.errors.EtcdError.USER_EMPTY;
 import static io.tidemark.api.errors.EtcdError.USER_NOT_FOUND;
@@ -86,7 +84,6 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
-import io.tidemark.api.tidemarkpb.Policy;
 import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.cluster.MemberChange;
@@ -99,7 +96,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
 
 /** The scenarios from which {@link ApplyCorpusGenerator} records the rules of each command. */
 final class ApplyCorpusCommands {
@@ -111,7 +107,6 @@ final class ApplyCorpusCommands {
           "members", ApplyCorpusCommands::members,
           "alarms", ApplyCorpusCommands::alarms,
           "auth", ApplyCorpusCommands::auth,
-          "policies", ApplyCorpusCommands::policies,
           "cluster-version", ApplyCorpusCommands::clusterVersion);
 
   private ApplyCorpusCommands() {}
@@ -354,56 +349,6 @@ final class ApplyCorpusCommands {
         READ_REPLICA_NOT_PROMOTABLE,
         change(new MemberChange.Promote(10, false)));
     log.accept("remove a read replica", change(new MemberChange.Remove(10, true)));
-  }
-
-  private static void policies(ApplyCorpusSection log) {
-    Policy user = Policy.newBuilder().setUser("a").build();
-    Policy certificate = Policy.newBuilder().setCertificate("a").build();
-    Policy prefix = Policy.newBuilder().setPrefix(bytes("a".repeat(1024))).build();
-    log.accept(
-        "one subject of each kind",
-        policy(user.toBuilder().setPriority("high")),
-        policy(certificate.toBuilder().setPriority("normal")),
-        policy(prefix.toBuilder().setPriority("low")));
-    log.entry(
-        "delete twice",
-        List.of(OK, POLICY_NOT_FOUND),
-        policy(user.toBuilder()),
-        policy(user.toBuilder()));
-    log.accept(
-        "fill the table",
-        IntStream.range(2, 1000)
-            .mapToObj(i -> policy(Policy.newBuilder().setUser("u" + i).setPriority("low")))
-            .toArray(Command[]::new));
-    Command setUser = policy(user.toBuilder().setPriority("normal"));
-    log.entry(
-        "a full table allows replacing, and adding after a deletion",
-        List.of(TOO_MANY_POLICIES, OK, OK, OK),
-        setUser,
-        policy(certificate.toBuilder().setPriority("high")),
-        policy(prefix.toBuilder()),
-        setUser);
-    log.accept(
-        "alarms allow changes",
-        raiseAlarm(AlarmType.NOSPACE),
-        raiseAlarm(AlarmType.CORRUPT),
-        setUser);
-    log.accept(
-        "enable auth",
-        userAdd("root", "h"),
-        grantRole("root", "root"),
-        userAdd("a", "h"),
-        enable());
-    log.entry(
-        "only root may change a policy",
-        List.of(USER_EMPTY, PERMISSION_DENIED, OK),
-        setUser,
-        as("a", log.authRevision(), setUser),
-        as("root", log.authRevision(), setUser));
-  }
-
-  private static Command policy(Policy.Builder policy) {
-    return new Command.ChangePolicy(policy.build());
   }
 
   private static void alarms(ApplyCorpusSection log) {

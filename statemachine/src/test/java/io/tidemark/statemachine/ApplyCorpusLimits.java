@@ -94,26 +94,22 @@ final class ApplyCorpusLimits {
         write("c", "2"));
     log.entry(
         "an entry over the limit, a transaction over it, and the entry at it",
-        log.level().limitsTxnReads()
-            ? List.of(OK, TOO_MANY_REQUESTS, TOO_MANY_REQUESTS, TOO_MANY_REQUESTS)
-            : List.of(OK, TOO_MANY_REQUESTS, WRITE_RESPONSE_TOO_LARGE, OK),
+        List.of(OK, TOO_MANY_REQUESTS, TOO_MANY_REQUESTS, TOO_MANY_REQUESTS),
         transaction(repeat(exact, mebibytes - 1)),
         transaction(larger),
         transaction(repeat(larger, mebibytes)),
         transaction(exact));
 
-    if (log.level().limitsTxnReads()) {
-      log.entry(
-          "two transactions at the limit",
-          List.of(OK, OK),
-          transaction(repeat(exact, mebibytes - 1)),
-          transaction(exact));
-      log.entry(
-          "a transaction over the limit is the last one",
-          List.of(WRITE_RESPONSE_TOO_LARGE, TOO_MANY_REQUESTS),
-          transaction(repeat(larger, mebibytes)),
-          transaction(exact));
-    }
+    log.entry(
+        "two transactions at the limit",
+        List.of(OK, OK),
+        transaction(repeat(exact, mebibytes - 1)),
+        transaction(exact));
+    log.entry(
+        "a transaction over the limit is the last one",
+        List.of(WRITE_RESPONSE_TOO_LARGE, TOO_MANY_REQUESTS),
+        transaction(repeat(larger, mebibytes)),
+        transaction(exact));
 
     // A read is charged for the transaction's own puts: key, value and 200 bytes each.
     for (RangeRequest read : List.of(range("p"), range("x", "y"))) {

@@ -85,9 +85,8 @@ final class ApplyCorpusSection {
 
   void entry(String comment, BatchId id, List<?> expected, Command... commands) {
     List<ByteString> encoded = Arrays.stream(commands).map(Command::encode).toList();
-    ByteString entry =
-        EntryCodec.encode(id, level().stampsEntries() ? START_MILLIS + blocks.size() : 0, encoded);
-    List<String> hex = ApplyCorpus.toHex(entry.substring(0, EntryCodec.headerBytes(entry)));
+    ByteString entry = EntryCodec.encode(id, START_MILLIS + blocks.size(), encoded);
+    List<String> hex = ApplyCorpus.toHex(entry.substring(0, EntryCodec.overheadBytes()));
     encoded.forEach(command -> hex.addAll(ApplyCorpus.toHex(command)));
     List<String> outcome = ApplyCorpus.apply(fixture, blocks.size(), entry);
     assertEquals(

@@ -142,7 +142,7 @@ final class ApplyCorpusTest {
         }
         for (ApplyCorpus.Block block : ApplyCorpus.read(level, section)) {
           ByteString entry = block.bytes();
-          int at = entry.isEmpty() ? 0 : EntryCodec.headerBytes(entry);
+          int at = EntryCodec.overheadBytes();
           for (String outcome : block.outcome()) {
             if (outcome.startsWith("ok ") || outcome.startsWith("rejected ")) {
               ByteString command = entry.substring(at);
@@ -193,12 +193,7 @@ final class ApplyCorpusTest {
       List<FeatureLevel> levels = new ArrayList<>(BUILD.levels());
       levels.set(
           levels.size() - 1,
-          new FeatureLevel(
-              level.number(),
-              level.release(),
-              level.commandKinds(),
-              changed,
-              level.separatesLargeValues()));
+          new FeatureLevel(level.number(), level.release(), level.commandKinds(), changed));
       AssertionError failure =
           assertThrows(
               AssertionError.class,

@@ -62,25 +62,19 @@ final class ApplyWorkLimitTest {
   private long index;
 
   private static SupportedLevels levels() {
-    FeatureLevel real = FeatureLevel.LEVEL_3;
+    FeatureLevel real = FeatureLevel.BASELINE;
     return new SupportedLevels(
         List.of(
-            FeatureLevel.LEVEL_1,
-            FeatureLevel.LEVEL_2,
             new FeatureLevel(
-                3,
+                real.number(),
                 real.release(),
                 real.commandKinds(),
-                real.limits().withMaxScannedKeys(LIMIT),
-                true)));
+                real.limits().withMaxScannedKeys(LIMIT))));
   }
 
   @BeforeEach
-  void raiseLevel() {
-    apply(
-        new Command.RaiseFeatureLevel(2, "0.2"),
-        new Command.RaiseFeatureLevel(3, "0.3"),
-        grantLease(1, 60));
+  void grantTheLease() {
+    apply(grantLease(1, 60));
   }
 
   @AfterEach

@@ -38,15 +38,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Raising and holding the feature level, on a build that also supports the test level. */
 final class FeatureLevelApplyTest {
   private static final SupportedLevels OLD_BUILD =
-      new SupportedLevels(List.of(FeatureLevel.LEVEL_1));
+      new SupportedLevels(List.of(FeatureLevel.BASELINE));
   private static final SupportedLevels NEW_BUILD = OLD_BUILD.withTestLevel();
   private static final Command RAISE = new Command.RaiseFeatureLevel(2, "99.0");
-  private static final Command HOLD = downgrade(FeatureLevel.LEVEL_1, true);
-  private static final Command CANCEL = downgrade(FeatureLevel.LEVEL_1, false);
+  private static final Command HOLD = downgrade(FeatureLevel.BASELINE, true);
+  private static final Command CANCEL = downgrade(FeatureLevel.BASELINE, false);
   private static final long TTL_OVER_THE_TEST_LIMIT = 86_401;
   private static final String UNSUPPORTED =
       "the cluster is at feature level 2 (Tidemark 99.0), but this build supports only levels 1"
-          + " (Tidemark 0.1) to 1 (Tidemark 0.1); start this member with Tidemark 99.0 or a later"
+          + " (Tidemark 0.4) to 1 (Tidemark 0.4); start this member with Tidemark 99.0 or a later"
           + " release that supports level 2";
 
   private StateMachineFixture fixture = new StateMachineFixture(NEW_BUILD);
@@ -75,7 +75,7 @@ final class FeatureLevelApplyTest {
     }
     assertVersion(1, false);
     assertEquals(List.of("ok", NOT_CAPABLE), outcomes(fixture.apply(RAISE, RAISE)));
-    AppliedEntry applied = fixture.apply(RAISE, new Command.RaiseFeatureLevel(1, "0.1"));
+    AppliedEntry applied = fixture.apply(RAISE, new Command.RaiseFeatureLevel(1, "0.4"));
     assertEquals(List.of(NOT_CAPABLE, NOT_CAPABLE), outcomes(applied));
     assertFalse(applied.membersChanged());
     assertVersion(2, false);
@@ -158,8 +158,8 @@ final class FeatureLevelApplyTest {
   void aStoreBelowTheSupportedLevelsIsRefused() {
     SupportedLevels onlyLevel2 = new SupportedLevels(List.of(NEW_BUILD.max()));
     assertEquals(
-        "the cluster is at feature level 1 (Tidemark 0.1), but this build supports only levels 2"
-            + " (Tidemark 99.0) to 2 (Tidemark 99.0); start this member with Tidemark 0.1 or a later"
+        "the cluster is at feature level 1 (Tidemark 0.4), but this build supports only levels 2"
+            + " (Tidemark 99.0) to 2 (Tidemark 99.0); start this member with Tidemark 0.4 or a later"
             + " release that supports level 1",
         assertThrows(IllegalStateException.class, () -> load(fixture.store(), onlyLevel2))
             .getMessage());

@@ -54,7 +54,6 @@ final class LargeValueAllocationTest {
   private static long copies(Command command, boolean prevKvWatched) {
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     try (StateMachineFixture fixture = new StateMachineFixture()) {
-      fixture.apply(new Command.RaiseFeatureLevel(2, "0.2"));
       fixture.store().setPrevKvWatched(() -> prevKvWatched);
       fixture.put(PUT);
       long least = Long.MAX_VALUE; // The first round also loads classes.

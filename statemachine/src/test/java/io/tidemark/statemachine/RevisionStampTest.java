@@ -38,7 +38,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the time and user of revisions. */
 @Tag("slow")
@@ -130,7 +129,6 @@ final class RevisionStampTest {
     "still far behind, -10 10 -9000, 2"
   })
   void aTimeIsAmbiguousIfTheClocksPassedItTwice(String name, String seconds, String expected) {
-    raiseLevel(2);
     for (String second : seconds.split(" ", -1)) {
       fixture.applyAt(NOW + 1000 * Long.parseLong(second), PUT);
     }
@@ -142,7 +140,6 @@ final class RevisionStampTest {
 
   @Test
   void searchScansInStepsAndOnlyUpToTheLastStepBack() {
-    raiseLevel(2);
     for (int i = 0; i < 130; i++) {
       fixture.applyAt((i < 30 ? i + 20 : i) * MINUTE, PUT);
     }
@@ -230,10 +227,8 @@ final class RevisionStampTest {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, 2})
-  void aTimeExcludesEveryRevisionWithALaterStamp(int level) {
-    raiseLevel(level);
+  @Test
+  void aTimeExcludesEveryRevisionWithALaterStamp() {
     long seed = System.nanoTime();
     Random random = new Random(seed);
     List<Long> times = new ArrayList<>();
@@ -249,7 +244,6 @@ final class RevisionStampTest {
 
   @Test
   void theTimeOfARevisionSelectsItAlthoughTheClocksDifferSlightly() {
-    raiseLevel(2);
     fixture.applyAt(MINUTE, PUT);
     fixture.applyAt(MINUTE + 2000, NO_CHANGE);
     fixture.applyAt(MINUTE + 1, PUT);
@@ -273,7 +267,6 @@ final class RevisionStampTest {
     "90, 100000000"
   })
   void aClockThatWasWrongNeverSelectsAnotherRevision(int from, long offsetSeconds) {
-    raiseLevel(2);
     long start = 1000 * MINUTE;
     IntPredicate isWrong = second -> from <= second && second < from + 10;
     for (int second = 0; second < 100; second++) {
@@ -308,9 +301,8 @@ final class RevisionStampTest {
 
   @Test
   void checksumCoversEveryEntryWithCommandsAndSurvivesARestart() {
-    fixture.applyAt(0, PUT);
     assertEquals(0, read(LogDigest::load).checksum());
-    raiseLevel(2);
+    fixture.applyAt(0, PUT);
     long expected = read(LogDigest::load).checksum();
     assertNotEquals(0, expected);
     ByteString entry = EntryCodec.encode(new BatchId(9, 1, 1), 10, List.of(PUT.encode()));
@@ -323,10 +315,6 @@ final class RevisionStampTest {
     }
     assertEquals(3, fixture.store().revision());
     assertNotEquals(LogDigest.checksumOf(100, entry), LogDigest.checksumOf(101, entry));
-  }
-
-  private void raiseLevel(int level) {
-    fixture.applyAt(0, new Command.RaiseFeatureLevel(level, "0." + level));
   }
 
   @Test

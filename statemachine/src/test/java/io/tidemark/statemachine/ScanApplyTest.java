@@ -51,15 +51,12 @@ final class ScanApplyTest {
     other.close();
   }
 
-  private void fill(FeatureLevel level) {
+  private void fill() {
     for (StateMachineFixture member : List.of(responding, other)) {
-      if (level.number() > 1) {
-        member.apply(new Command.RaiseFeatureLevel(level.number(), level.release()));
-      }
       member.apply(
           new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60).build()));
       member.apply(
-          IntStream.range(0, (int) FeatureLevel.LEVEL_2.limits().maxVisitedKeys())
+          IntStream.range(0, (int) FeatureLevel.BASELINE.limits().maxVisitedKeys())
               .<Command>mapToObj(
                   n -> new Command.Put(put("k" + n, "v").toBuilder().setLease(7).build()))
               .toList());
@@ -94,7 +91,7 @@ final class ScanApplyTest {
   @ParameterizedTest
   @MethodSource("rangeResponses")
   void onlyTheRespondingMemberComputesRangeResponses(Command command) {
-    fill(FeatureLevel.LEVEL_2);
+    fill();
     assertTrue(responseBytes(apply(responding, command)) > 1000);
     assertTrue(responseBytes(apply(other, command)) < 100);
     assertEquals(responding.store().revision(), other.store().revision());
@@ -102,18 +99,9 @@ final class ScanApplyTest {
     assertEquals(Optional.of(List.of()), storedResults(other));
   }
 
-  @ParameterizedTest
-  @MethodSource("rangeResponses")
-  void levelOneStoresRangeResponsesOnEveryMember(Command command) {
-    fill(FeatureLevel.LEVEL_1);
-    List<CommandResult> results = apply(responding, command);
-    assertEquals(results, apply(other, command));
-    assertEquals(Optional.of(results), storedResults(other));
-  }
-
   @Test
   void singleKeyResponsesAndErrorsAreTheSameOnEveryMember() {
-    fill(FeatureLevel.LEVEL_2);
+    fill();
     Command get = new Command.Txn(txn(op(put("a", "v")), op(range("k1"))));
     Command future =
         new Command.Txn(
@@ -128,7 +116,7 @@ final class ScanApplyTest {
 
   @Test
   void respondingMemberReturnsTheResultOfALongSearch() throws Exception {
-    fill(FeatureLevel.LEVEL_2);
+    fill();
     RangeRequest last =
         range("k", "l").toBuilder()
             .setLimit(1)
@@ -147,9 +135,9 @@ final class ScanApplyTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"1, k, l, true", "2, k, l, false", "2, big, '', false", "2, k1, '', true"})
-  void comparesOfATransactionAreLimited(int level, String key, String rangeEnd, boolean succeeds) {
-    fill(level == 1 ? FeatureLevel.LEVEL_1 : FeatureLevel.LEVEL_2);
+  @CsvSource({"k, l, false", "big, '', false", "k1, '', true"})
+  void comparesOfATransactionAreLimited(String key, String rangeEnd, boolean succeeds) {
+    fill();
     responding.apply(new Command.Put(put("big", "v".repeat(2 << 20))));
     TxnRequest.Builder nested = TxnRequest.newBuilder();
     TxnRequest.Builder all = txn(op(put("a", "v"))).toBuilder();
@@ -190,7 +178,7 @@ final class ScanApplyTest {
   @ParameterizedTest
   @MethodSource("longScans")
   void aLongScanIsTheLastScanOfItsEntry(Command scan) {
-    fill(FeatureLevel.LEVEL_2);
+    fill();
     for (StateMachineFixture member : List.of(responding, other)) {
       List<CommandResult> results = apply(member, scan, scan, PUT);
       assertInstanceOf(CommandResult.Success.class, results.get(0));

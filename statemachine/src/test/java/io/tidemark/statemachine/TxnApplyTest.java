@@ -79,10 +79,12 @@ final class TxnApplyTest {
     fixture.put("large", "v".repeat(1 << 20));
     List<RequestOp> reads = new ArrayList<>(List.of(op(put("k", "1"))));
     reads.addAll(Collections.nCopies(70, op(range("large"))));
-    assertEquals(EtcdError.REQUEST_TOO_LARGE, txnError(txn(reads.toArray(RequestOp[]::new))));
+    assertEquals(
+        EtcdError.WRITE_RESPONSE_TOO_LARGE, txnError(txn(reads.toArray(RequestOp[]::new))));
     List<RequestOp> readsBack = new ArrayList<>(List.of(op(put("k", "v".repeat(1 << 20)))));
     readsBack.addAll(Collections.nCopies(70, op(range("k"))));
-    assertEquals(EtcdError.REQUEST_TOO_LARGE, txnError(txn(readsBack.toArray(RequestOp[]::new))));
+    assertEquals(
+        EtcdError.WRITE_RESPONSE_TOO_LARGE, txnError(txn(readsBack.toArray(RequestOp[]::new))));
     assertEquals(2, fixture.store().revision());
   }
 
@@ -97,7 +99,7 @@ final class TxnApplyTest {
             .setKeysOnly(true)
             .setSortTarget(RangeRequest.SortTarget.VALUE)
             .build();
-    assertEquals(EtcdError.REQUEST_TOO_LARGE, txnError(txn(op(put("k", "1")), op(byValue))));
+    assertEquals(EtcdError.WRITE_RESPONSE_TOO_LARGE, txnError(txn(op(put("k", "1")), op(byValue))));
     assertEquals(51, fixture.store().revision());
   }
 
@@ -107,42 +109,42 @@ final class TxnApplyTest {
     String large = "v".repeat(1 << 20);
     fixture.put("k", large);
     Command request = new Command.Txn(txn(op(put("other", "")), op(range("k"))));
-    List<CommandResult> results = fixture.apply(Collections.nCopies(33, request)).results();
-    assertEquals(33, fixture.store().revision());
-    for (int i = 0; i < 31; i++) {
+    List<CommandResult> results = fixture.apply(Collections.nCopies(17, request)).results();
+    assertEquals(17, fixture.store().revision());
+    for (int i = 0; i < 15; i++) {
       assertEquals(i + 3, ((CommandResult.Success) results.get(i)).revision());
     }
-    assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(31)));
-    assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(32)));
+    assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(15)));
+    assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(16)));
   }
 
   /** The request is tiny, but its puts hold the stored values. */
   @Test
   void limitsValuesKeptByIgnoreValue() {
     TxnRequest.Builder request = TxnRequest.newBuilder();
-    for (int key = 0; key < 18; key++) {
+    for (int key = 0; key < 6; key++) {
       fixture.put("k" + key, "v".repeat(1 << 20));
       request.addSuccess(op(put("k" + key, "").toBuilder().setIgnoreValue(true).build()));
     }
-    assertEquals(EtcdError.REQUEST_TOO_LARGE, txnError(request.build()));
-    assertEquals(17, fixture.txn(request.removeSuccess(0).build()).getResponsesCount());
+    assertEquals(EtcdError.TXN_KEEPS_TOO_MUCH, txnError(request.build()));
+    assertEquals(5, fixture.txn(request.removeSuccess(0).build()).getResponsesCount());
   }
 
   /** Overwritten values are moved to the history in the same write batch. */
   @Test
-  void entryEndsAfterReplacing16MiB() {
+  void entryEndsAfterReplacing4MiB() {
     String large = "v".repeat(1 << 20);
     fixture.put("k", large);
     List<CommandResult> results =
-        fixture.apply(Collections.nCopies(17, new Command.Put(put("k", large)))).results();
-    assertEquals(18, ((CommandResult.Success) results.get(15)).revision());
-    assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(16)));
+        fixture.apply(Collections.nCopies(5, new Command.Put(put("k", large)))).results();
+    assertEquals(6, ((CommandResult.Success) results.get(3)).revision());
+    assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(4)));
   }
 
   /** etcd's duplicate key check allows a put into the range of an open-ended deletion. */
   @Test
   void transactionReadsAndPutsAfterDeferredDeletion() {
-    for (int key = 10; key < 30; key++) {
+    for (int key = 15; key < 30; key++) {
       fixture.put("k" + key, "v".repeat(1 << 20));
     }
     TxnRequest request =
@@ -154,13 +156,13 @@ final class TxnApplyTest {
     List<CommandResult> results =
         fixture.apply(new Command.Txn(request), new Command.Put(put("k29", ""))).results();
     TxnResponse response = StateMachineFixture.parse(results.get(0), TxnResponse::parseFrom);
-    assertEquals(20, response.getResponses(0).getResponseDeleteRange().getDeleted());
+    assertEquals(15, response.getResponses(0).getResponseDeleteRange().getDeleted());
     KeyValue again =
         KeyValue.newBuilder()
             .setKey(bytes("k27"))
             .setValue(bytes("again"))
-            .setCreateRevision(22)
-            .setModRevision(22)
+            .setCreateRevision(17)
+            .setModRevision(17)
             .setVersion(1)
             .build();
     assertEquals(List.of(again), response.getResponses(2).getResponseRange().getKvsList());

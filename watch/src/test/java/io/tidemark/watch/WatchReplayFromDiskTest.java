@@ -240,7 +240,6 @@ final class WatchReplayFromDiskTest {
   }
 
   private static void putLargeValue(WriteTxn entry) {
-    entry.separateLargeValues();
     entry.put(WatchTestHarness.bytes("key"), largeValue(entry.revision() + 1), 0);
     entry.finishCommand();
   }

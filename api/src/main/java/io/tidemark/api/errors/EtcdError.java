@@ -101,51 +101,44 @@ public enum EtcdError {
   DEADLINE_EXCEEDED(63, Code.DEADLINE_EXCEEDED, "etcdserver: context deadline exceeded"),
 
   // The following errors are Tidemark's own.
-  POLICY_NOT_FOUND(64, Code.NOT_FOUND, "etcdserver: policy not found"),
-  TOO_MANY_POLICIES(
-      65, Code.FAILED_PRECONDITION, "etcdserver: too many policies; delete one first"),
   READ_REPLICA_NOT_PROMOTABLE(
-      66,
+      64,
       Code.FAILED_PRECONDITION,
       "etcdserver: a read replica cannot be promoted; remove it and add a voter or a learner"),
-  READ_REPLICA_NOT_SUPPORTED(
-      67,
-      Code.FAILED_PRECONDITION,
-      "etcdserver: read replicas need feature level 2; finish the upgrade of all members first"),
   WRITE_RESPONSE_TOO_LARGE(
-      68,
+      65,
       Code.INVALID_ARGUMENT,
       "etcdserver: request is too large: it would return too much data; omit prev_kv, or read the ranges separately"),
   TXN_KEEPS_TOO_MUCH(
-      69,
+      66,
       Code.INVALID_ARGUMENT,
       "etcdserver: request is too large: it keeps too much data with ignore_value; split the transaction"),
   TXN_REPLACES_TOO_MUCH(
-      70,
+      67,
       Code.INVALID_ARGUMENT,
       "etcdserver: request is too large: it overwrites too much data; split the transaction"),
   TXN_SCANS_TOO_MUCH(
-      71,
+      68,
       Code.INVALID_ARGUMENT,
       "etcdserver: request is too large: its ranges scan too many keys; read them separately"),
   LEASE_CHECK_TOO_LARGE(
-      72,
+      69,
       Code.INVALID_ARGUMENT,
       "etcdserver: request is too large: its leases have too many keys to check permissions; use another lease"),
   LEASE_QUOTA_EXCEEDED(
-      73,
+      70,
       Code.RESOURCE_EXHAUSTED,
       "etcdserver: memory quota for leases exceeded; revoke leases, or give the members more memory"),
   AUTH_QUOTA_EXCEEDED(
-      74,
+      71,
       Code.RESOURCE_EXHAUSTED,
       "etcdserver: memory quota for users and roles exceeded; delete some, or give the members more memory"),
   MEMBER_QUOTA_EXCEEDED(
-      75,
+      72,
       Code.RESOURCE_EXHAUSTED,
       "etcdserver: memory quota for members and alarms exceeded; use fewer URLs, or remove members or alarms"),
   LONG_KEY_QUOTA_EXCEEDED(
-      76,
+      73,
       Code.RESOURCE_EXHAUSTED,
       "etcdserver: memory quota for keys above 1 KiB exceeded; delete some, compact and defragment, or give the members more memory");
 

@@ -15,6 +15,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HexFormat;
@@ -131,9 +132,12 @@ public final class Archive implements Closeable {
   /** Lists at most {@code limit} objects that end at or after an index, by their last index. */
   List<ArchiveObject> list(Kind kind, String timeline, long fromIndex, int limit)
       throws IOException {
-    return store.list(kind.prefix(timeline), kind.before(timeline, fromIndex), limit).stream()
-        .flatMap(item -> ArchiveObject.parse(item).stream())
-        .toList();
+    List<ArchiveObject> objects = new ArrayList<>();
+    for (ObjectStore.Item item :
+        store.list(kind.prefix(timeline), kind.before(timeline, fromIndex), limit)) {
+      ArchiveObject.parse(item).ifPresent(objects::add);
+    }
+    return objects;
   }
 
   /** Returns whether the given keys, or their absence, fit an object. */

@@ -2,7 +2,9 @@ package io.tidemark.backup.archive;
 
 import io.tidemark.backup.SnapshotFileWriter;
 import io.tidemark.backup.storage.ObjectStore;
+import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.statemachine.stamp.LogDigest;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -56,7 +58,8 @@ public record ArchiveObject(
           "(snapshots|log)/(?<timeline>[0-9TZ.]{20}-[0-9a-f]{1,16}(\\.\\d{1,9})?)"
               + "/0(?<last>\\d{18})-(?<first>\\d{1,18})-r(?<revision>\\d{1,18})"
               + "-(?<time>[0-9TZ.]{20})(?<unordered>u)?-e(?<elapsed>\\d{1,18})"
-              + "-(?<start>[0-9a-f]{16})-(?<end>[0-9a-f]{16})\\.gz(\\.(?<key>[0-9a-f]{8})\\.enc)?");
+              + "-(?<start>[0-9a-f]{16})-(?<end>[0-9a-f]{16})(?<format>\\.v2)?"
+              + "\\.gz(\\.(?<key>[0-9a-f]{8})\\.enc)?");
 
   /** The two kinds of objects, each with its own top-level prefix. */
   public enum Kind {
@@ -102,29 +105,38 @@ public record ArchiveObject(
     }
   }
 
-  /** Returns the object with a listed name, or empty for a file that is not part of an archive. */
-  static Optional<ArchiveObject> parse(ObjectStore.Item item) {
+  /**
+   * Returns the object with a listed name, or empty for a file that is not part of an archive.
+   *
+   * @throws IOException if the name has no format version. Every restore, upload and deletion
+   *     follows a listing, so such an archive stays as it is, and no key is needed to tell.
+   */
+  static Optional<ArchiveObject> parse(ObjectStore.Item item) throws IOException {
     Matcher name = NAME.matcher(item.name());
+    if (!name.matches()) {
+      return Optional.empty();
+    }
+    if (name.group("format") == null) {
+      throw new IOException(TidemarkVersion.earlierRelease("the archive"));
+    }
     try {
-      return !name.matches()
-          ? Optional.empty()
-          : Optional.of(
-              new ArchiveObject(
-                  item.name().startsWith(Kind.SNAPSHOT.prefix) ? Kind.SNAPSHOT : Kind.SEGMENT,
-                  name.group("timeline"),
-                  new State(
-                      Long.parseLong(name.group("first")) - 1,
-                      Long.parseUnsignedLong(name.group("start"), 16)),
-                  new State(
-                      Long.parseLong(name.group("last")),
-                      Long.parseUnsignedLong(name.group("end"), 16)),
-                  Long.parseLong(name.group("revision")),
-                  TIME.parse(name.group("time"), Instant::from),
-                  name.group("unordered") == null,
-                  Long.parseLong(name.group("elapsed")),
-                  Objects.requireNonNullElse(name.group("key"), ""),
-                  item.size(),
-                  item.version()));
+      return Optional.of(
+          new ArchiveObject(
+              item.name().startsWith(Kind.SNAPSHOT.prefix) ? Kind.SNAPSHOT : Kind.SEGMENT,
+              name.group("timeline"),
+              new State(
+                  Long.parseLong(name.group("first")) - 1,
+                  Long.parseUnsignedLong(name.group("start"), 16)),
+              new State(
+                  Long.parseLong(name.group("last")),
+                  Long.parseUnsignedLong(name.group("end"), 16)),
+              Long.parseLong(name.group("revision")),
+              TIME.parse(name.group("time"), Instant::from),
+              name.group("unordered") == null,
+              Long.parseLong(name.group("elapsed")),
+              Objects.requireNonNullElse(name.group("key"), ""),
+              item.size(),
+              item.version()));
     } catch (DateTimeParseException e) {
       return Optional.empty();
     }
@@ -144,7 +156,7 @@ public record ArchiveObject(
   public String name() {
     return String.format(
         Locale.ROOT,
-        "%s-%d-r%d-%s%s-e%d-%016x-%016x.gz%s",
+        "%s-%d-r%d-%s%s-e%d-%016x-%016x.v2.gz%s",
         kind.before(timeline, lastIndex()),
         firstIndex(),
         revision,

@@ -9,7 +9,6 @@ import io.tidemark.clusterconfig.model.BackupConfig;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.statemachine.feature.ClusterVersion;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CancellationException;
@@ -191,10 +190,6 @@ public final class ContinuousBackup implements AutoCloseable {
   private void uploadSegment(Leadership current) throws IOException {
     long startNanos = System.nanoTime();
     Run run = current.run;
-    if (run == null && !entriesHaveTimes()) {
-      current.nextUploadNanos = startNanos;
-      return;
-    }
     if (run == null || startNanos - current.nextResumeNanos >= 0) {
       TimelineWriter writer =
           run == null ? TimelineWriter.open(archive, member) : run.writer.resume();
@@ -214,14 +209,6 @@ public final class ContinuousBackup implements AutoCloseable {
               ? new Point(view.revision(), startNanos)
               : new Point(0, current.restorable.nanos);
     }
-  }
-
-  private boolean entriesHaveTimes() throws IOException {
-    ClusterVersion version = member.store().clusterVersion();
-    if (!version.level().stampsEntries() && version.downgrade().getEnabled()) {
-      throw new IOException("the continuous backup needs feature level 2; cancel the downgrade");
-    }
-    return version.level().stampsEntries();
   }
 
   private Run begin(TimelineWriter writer) throws IOException {

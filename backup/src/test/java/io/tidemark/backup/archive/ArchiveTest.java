@@ -11,6 +11,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.backup.archive.ArchiveObject.Kind;
 import io.tidemark.backup.archive.ArchiveObject.State;
 import io.tidemark.backup.storage.ObjectStore;
+import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.raftcore.ratis.LogReader;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -32,6 +33,7 @@ import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -126,7 +128,7 @@ final class ArchiveTest {
     ArchiveObject segment = segment(5, 6);
     String name =
         "log/20270115T080000.000Z-abc/0000000000000000006-5-r12-20270115T080006.123Z-e77"
-            + "-0000000000000a04-0000000000000a06.gz";
+            + "-0000000000000a04-0000000000000a06.v2.gz";
     assertEquals(name, segment.name());
     assertEquals(Optional.of(segment), ArchiveObject.parse(new ObjectStore.Item(name, 0, "")));
     assertEquals(Optional.empty(), ArchiveObject.parse(new ObjectStore.Item(name + ".bak", 0, "")));
@@ -137,7 +139,7 @@ final class ArchiveTest {
         index -> new LogReader.Entry(2, ByteString.copyFromUtf8(index == 5 ? "" : "x")),
         out);
     assertEquals(
-        "010074"
+        "010077"
             + HexFormat.of().formatHex(name.getBytes(StandardCharsets.US_ASCII))
             + "0000000000000002"
             + "00000000"
@@ -145,6 +147,24 @@ final class ArchiveTest {
             + "00000001"
             + "78",
         HexFormat.of().formatHex(out.toByteArray()));
+  }
+
+  @Test
+  void anArchiveOfAnEarlierReleaseIsNotListed() throws IOException {
+    for (ArchiveObject object : List.of(snapshot(state(4)), segment(5, 6))) {
+      upload(plainArchive(), object, "");
+      Files.move(
+          directory.resolve(object.name()), directory.resolve(object.name().replace(".v2", "")));
+    }
+    for (Executable listing :
+        List.<Executable>of(
+            () -> plainArchive().timelines(),
+            () -> plainArchive().catalog(TIMELINE, "--timeline"),
+            () -> plainArchive().list(Kind.SEGMENT, TIMELINE, 0, 1))) {
+      assertEquals(
+          TidemarkVersion.earlierRelease("the archive"),
+          assertThrows(IOException.class, listing).getMessage());
+    }
   }
 
   @ParameterizedTest

@@ -320,7 +320,7 @@ final class CertificateVerifier {
   /**
    * Returns the root as a name and a key. Given its certificate, the validator also compares the
    * authority key identifier, which Go does not and which a renewed root can fail. Only paths with
-   * policy constraints are held to that, as in earlier releases.
+   * policy constraints are held to that.
    */
   private static TrustAnchor trustAnchor(List<X509Certificate> path, X509Certificate root) {
     return hasPolicyConstraints(path)

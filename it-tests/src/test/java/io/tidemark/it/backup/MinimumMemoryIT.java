@@ -37,7 +37,6 @@ import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -70,7 +69,7 @@ final class MinimumMemoryIT {
    */
   private static final Duration ARCHIVE_TIMEOUT = Duration.ofMinutes(6);
 
-  private static final ApplyLimits LIMITS = FeatureLevel.LEVEL_3.limits();
+  private static final ApplyLimits LIMITS = FeatureLevel.BASELINE.limits();
   private static final int REQUEST_BYTES = 1_550_000;
   private static final int MAX_WORK_PER_SORTED_KEY = 3;
   private static final long LEASE = 7;
@@ -78,10 +77,7 @@ final class MinimumMemoryIT {
 
   /** How the data got into the store. */
   enum Form {
-    /** Written at feature level 2, which separates large values. */
-    SEPARATED,
-    /** Written at level 1, as release 0.1.0 writes and restores it. */
-    INLINE,
+    WRITTEN,
     RESTORED
   }
 
@@ -101,14 +97,13 @@ final class MinimumMemoryIT {
   @Timeout(value = 25, unit = TimeUnit.MINUTES)
   @ParameterizedTest
   @CsvSource({
-    "SEPARATED, 128, 8, 1500000",
-    "INLINE, 128, 8, 1500000",
+    "WRITTEN, 128, 8, 1500000",
     "RESTORED, 128, 8, 1500000",
-    "INLINE, 32000, 8, 8191",
-    "SEPARATED, 32000, 8, 2047",
+    "WRITTEN, 32000, 8, 8191",
+    "WRITTEN, 32000, 8, 2047",
     "RESTORED, 32000, 8, 8191",
-    "SEPARATED, 300000, 8, 8",
-    "SEPARATED, 8000, 4000, 8"
+    "WRITTEN, 300000, 8, 8",
+    "WRITTEN, 8000, 4000, 8"
   })
   void largestWrites(Form form, int keyCount, int keySize, int valueSize) throws Exception {
     start(form, keyCount, keySize, valueSize);
@@ -149,7 +144,6 @@ final class MinimumMemoryIT {
       abort("cannot create a cgroup: " + e);
     }
     archive = ArchiveFixture.create(directory.resolve("archive").toString(), directory);
-    String level = "-Dtidemark.unsafeMaxLevel=" + (form == Form.INLINE ? 1 : 2);
     cluster =
         clusters.register(
             ClusterSpec.of(1)
@@ -158,7 +152,7 @@ final class MinimumMemoryIT {
                     member -> {
                       spec = member.spec();
                       member.setCgroup(cgroup);
-                      member.setSpec(spec.withEnvironment(Map.of("TIDEMARK_JVM_FLAGS", level)));
+                      member.setSpec(spec.withEnvironment(Map.of("TIDEMARK_JVM_FLAGS", "")));
                     }));
     client = cluster.client(0).withTimeout(TIMEOUT);
     var granted =
@@ -293,10 +287,6 @@ final class MinimumMemoryIT {
     member.start();
     member.awaitReadyLine(readyTimeout);
     cluster.awaitServing(0);
-    Await.until(
-        "feature level 2",
-        TIMEOUT,
-        () -> Files.exists(spec.dataDir().resolve("member/feature-level")));
   }
 
   /** Returns OK or the error. As in etcd, a large write may time out and still be applied. */

@@ -88,16 +88,16 @@ class JvmRemediesIT {
     }
   }
 
-  /** At level 1, a deletion may return 32 MiB of previous values, whatever the memory budget. */
+  /** A deletion may return 16 MiB of previous values, whatever the memory budget. */
   @Test
   void aMemberThatRanOutOfMemoryRestartsWithALargerHeap() {
-    String flags = "-XX:-ExitOnOutOfMemoryError -Dtidemark.unsafeMaxLevel=1 -Xms32m -Xmx";
+    String flags = "-XX:-ExitOnOutOfMemoryError -Xms32m -Xmx";
     cluster.eraseData(0);
     setJvmFlags(spec, flags + "512m");
     cluster.restart(0);
     MemberClient client = cluster.client(0);
     client.put("key", "value").orThrow();
-    for (int i = 0; i < 60; i++) {
+    for (int i = 0; i < 33; i++) {
       client.put("large" + i, "v".repeat(500_000)).orThrow();
     }
     member.terminate();

@@ -24,7 +24,6 @@ import io.tidemark.tools.client.WatchProbe;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Await;
-import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.Product;
 import java.io.InputStream;
@@ -32,7 +31,6 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -95,19 +93,6 @@ final class ReadReplicaIT {
 
     voter.memberRemove(id).orThrow();
     assertEquals(0, cluster.member(1).awaitExit(TIMEOUT));
-  }
-
-  @Test
-  @Tag("long")
-  void needsFeatureLevelTwo() {
-    assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd has no read replicas");
-    Map<String, String> levelOne =
-        Map.of("TIDEMARK_JVM_FLAGS", MemberProcess.JVM_FLAGS + " -Dtidemark.unsafeMaxLevel=1");
-    ProcessCluster cluster =
-        clustersExtension.register(ClusterSpec.of(1).start(spec -> spec.withEnvironment(levelOne)));
-    assertRejected(
-        EtcdError.READ_REPLICA_NOT_SUPPORTED.message(),
-        cluster.client(0).withHeader("tidemark-read-replica", "true").memberAdd(UNUSED_URL, true));
   }
 
   private static void assertWatchersAreListed(ProcessCluster cluster) {

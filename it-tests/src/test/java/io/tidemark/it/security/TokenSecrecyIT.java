@@ -15,7 +15,6 @@ import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Await;
-import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.Product;
 import io.tidemark.tools.process.TimeoutScale;
 import java.io.ByteArrayInputStream;
@@ -27,7 +26,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Tag;
@@ -35,10 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Searches everything that a member writes for tokens and passwords, and its log for values, at
- * both feature levels.
- */
+/** Searches everything that a member writes for tokens and passwords, and its log for values. */
 @Tag("security")
 final class TokenSecrecyIT {
   private static final Duration TIMEOUT = TimeoutScale.scale(Duration.ofSeconds(60));
@@ -76,8 +71,7 @@ final class TokenSecrecyIT {
                 "--audit-log-level=all",
                 "--backup-url=" + archive,
                 "--backup-interval=100ms");
-    ProcessCluster cluster =
-        clustersExtension.register(spec.startAfter(member -> supportLevel(member, 1)));
+    ProcessCluster cluster = clustersExtension.start(spec);
     MemberClient client = cluster.client(0);
     AuthFixtures.addUser(client, "root", "root");
     var added =
@@ -95,18 +89,11 @@ final class TokenSecrecyIT {
                     .build());
     AuthFixtures.enableAuth(client);
     List<String> secrets = new ArrayList<>(List.of(FIRST_PASSWORD, PASSWORD));
-    secrets.add(loginAndPut(client, "at-level-1"));
-    assertEquals(1, cluster.metrics(0).get("tidemark_feature_level"));
-    assertAbsent(secrets, read(cluster.directory()) + cluster.logs(), "at-level-1");
-
-    cluster.kill(0);
-    supportLevel(cluster.member(0), 2);
-    cluster.member(0).start();
-    cluster.member(0).awaitReadyLine(TIMEOUT);
-    client.resetConnectBackoff();
-    Await.until("the first backup", TIMEOUT, () -> read(archive).contains("at-level-1"));
-    secrets.add(loginAndPut(client, "at-level-2"));
-    Await.until("the backup of the login", TIMEOUT, () -> read(archive).contains("at-level-2"));
+    secrets.add(loginAndPut(client, "first-login"));
+    // The next login is then in a log segment of the archive.
+    Await.until("the first backup", TIMEOUT, () -> read(archive).contains("first-login"));
+    secrets.add(loginAndPut(client, "second-login"));
+    Await.until("the backup of the login", TIMEOUT, () -> read(archive).contains("second-login"));
     assertEquals(
         0,
         TidemarkctlRunner.of("--endpoints=" + cluster.endpoint(0), "--user=root:" + PASSWORD)
@@ -115,15 +102,10 @@ final class TokenSecrecyIT {
             .exitCode());
     cluster.member(0).terminate();
     assertEquals(0, cluster.member(0).awaitExit(TIMEOUT));
-    assertAbsent(secrets, read(cluster.directory()) + cluster.logs(), "at-level-2");
-    assertAbsent(secrets, read(directory), "at-level-2");
+    assertAbsent(secrets, read(cluster.directory()) + cluster.logs(), "second-login");
+    assertAbsent(secrets, read(directory), "second-login");
     Path log = cluster.member(0).spec().home().resolve(cluster.member(0).spec().name() + ".log");
-    assertAbsent(List.of(VALUE), read(log), "at-level-2");
-  }
-
-  private static void supportLevel(MemberProcess member, int level) {
-    String flags = MemberProcess.JVM_FLAGS + " -Dtidemark.unsafeMaxLevel=" + level;
-    member.setSpec(member.spec().withEnvironment(Map.of("TIDEMARK_JVM_FLAGS", flags)));
+    assertAbsent(List.of(VALUE), read(log), "second-login");
   }
 
   /** Returns the secret of the token: the letters of a simple one, or the signature of a JWT. */

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfigReader;
 import io.tidemark.server.Member;
-import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
 import java.io.IOException;
@@ -50,7 +49,6 @@ final class EmbeddedProcess extends Process {
       if (!(config instanceof ConfigResult.Valid valid)) {
         throw new IllegalArgumentException(config.toString());
       }
-      out.println("\"max-feature-level\":" + SupportedLevels.IMPLEMENTED.max().number() + ",");
       Member member = Member.start(valid.config());
       try {
         var unused = member.ready().thenRun(() -> out.println(MemberProcess.READY_LINE));

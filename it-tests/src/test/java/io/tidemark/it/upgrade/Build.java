@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
@@ -33,27 +34,16 @@ record Build(Path root, String version, OptionalInt simulatedLevel) {
     return of(Product.repositoryRoot());
   }
 
-  /** Returns the build of a version in the file {@code RELEASES}, like {@link #ofRevision}. */
-  static Build release(String version) throws IOException {
-    return ofRevision(
-        releases().stream()
-            .filter(release -> release.version().equals(version))
-            .findFirst()
-            .orElseThrow(() -> new AssertionError("RELEASES does not list " + version))
-            .commit());
-  }
-
   /** Returns the last release of an earlier minor version than the build under test. */
-  static Release previousRelease() throws IOException {
+  static Optional<Release> previousRelease() throws IOException {
     String current = current().version();
     String minor = current.substring(0, current.lastIndexOf('.') + 1);
     return releases().stream()
         .filter(release -> !release.version().startsWith(minor))
-        .reduce((earlier, later) -> later)
-        .orElseThrow(() -> new AssertionError("RELEASES lists no earlier release"));
+        .reduce((earlier, later) -> later);
   }
 
-  private static List<Release> releases() throws IOException {
+  static List<Release> releases() throws IOException {
     return Files.readAllLines(Product.repositoryRoot().resolve("RELEASES")).stream()
         .filter(line -> !line.isBlank() && !line.startsWith("#"))
         .map(line -> line.split(" ", -1))

@@ -15,6 +15,7 @@ import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.ExternalCommand.Result;
 import io.tidemark.tools.process.Product;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,6 +24,7 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,6 +50,21 @@ final class DataDirArchiveGenerator {
             .resolve(DataDirArchiveTest.archiveName(LEVEL));
     assertFalse(Files.exists(archive), archive + " exists; a released level's data never changes");
 
+    byte[] zip = record(dataDir);
+    try (ZipInputStream entries = new ZipInputStream(new ByteArrayInputStream(zip))) {
+      for (ZipEntry entry = entries.getNextEntry(); entry != null; entry = entries.getNextEntry()) {
+        String content = new String(entries.readAllBytes(), ISO_8859_1);
+        assertTrue(
+            !entry.getName().endsWith(".sst") || content.contains("host.identitylocalhost"),
+            entry + " contains the host name; use the command in this class's Javadoc");
+      }
+    }
+    Files.createDirectories(archive.getParent());
+    Files.write(archive, zip, StandardOpenOption.CREATE_NEW);
+  }
+
+  /** Runs a member in an empty directory, and returns that directory as a ZIP file. */
+  static byte[] record(Path dataDir) throws Exception {
     ArchiveFixture backup = DataDirArchiveTest.backupIn(dataDir);
     String[] flags =
         Stream.concat(Stream.of(backup.memberFlags()), Stream.of("--snapshot-count=10"))
@@ -58,14 +75,13 @@ final class DataDirArchiveGenerator {
       run(member, "put leased/1 x --lease=1", "user add root:root", "user grant-role root root");
       run(member, "role add reader", "role grant-permission reader read a");
       run(member, "user add alice:alice", "user grant-role alice reader");
-      run(member, "policy set --for-user alice --priority high");
       backup.awaitRevision(7);
       Await.until("a snapshot", Duration.ofSeconds(60), () -> hasSnapshot(dataDir));
     }
     // The following changes are only in the Raft log.
     try (Member member = DataDirArchiveTest.start(dataDir, backup.memberFlags())) {
       grantLease(member, 2, 7200);
-      run(member, "put leased/2 y --lease=2", "policy set --for-user bob --priority low");
+      run(member, "put leased/2 y --lease=2");
       run(member, "role add writer", "role grant-permission writer readwrite b");
       run(member, "user add bob:bob", "user grant-role bob writer", "auth enable");
       run(member, "put a 4 --user=root:root");
@@ -79,12 +95,11 @@ final class DataDirArchiveGenerator {
     try (MvccStore store = MvccStore.open(current, MvccLimits.defaults())) {
       assertEquals(7, store.revision(), "the store must lack the end of the Raft log");
     }
-    Files.createDirectories(archive.getParent());
-    Files.write(archive, zip, StandardOpenOption.CREATE_NEW);
+    return zip;
   }
 
   private static void run(Member member, String... commands) {
-    for (String command : DataDirArchiveTest.withLargeValues(LEVEL, commands)) {
+    for (String command : DataDirArchiveTest.withLargeValues(commands)) {
       Result result = DataDirArchiveTest.tidemarkctl(member).with(command.split(" ")).run();
       assertEquals(0, result.exitCode(), result::describe);
     }
@@ -119,9 +134,6 @@ final class DataDirArchiveGenerator {
         } else if (!name.matches(".*(/LOG(\\.old\\.\\d+)?|\\.lock)")) {
           String content = Files.readString(path, ISO_8859_1);
           assertFalse(content.contains(dataDir.toString()), name + " contains a path");
-          assertTrue(
-              !name.endsWith(".sst") || content.contains("host.identitylocalhost"),
-              name + " contains the host name; use the command in this class's Javadoc");
           zip.putNextEntry(new ZipEntry(name));
           Files.copy(path, zip);
         }

@@ -23,6 +23,7 @@ import io.tidemark.tools.client.WatchProbe;
 import io.tidemark.tools.harness.ReplicaStates;
 import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.ExternalCommand.Result;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -36,60 +37,62 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Starts a member on the data directory that was checked in for each feature level. Each is that of
- * a killed single member: revisions up to 7 are in the store, and later changes only in the Raft
- * log. From level 2 on, it comes with an encrypted continuous backup of the same changes. {@link
- * DataDirArchiveGenerator} writes the archive of a new level.
+ * Starts a member on the data directory that was checked in for each released feature level, and on
+ * one that this build writes. Each is that of a killed single member: revisions up to 7 are in the
+ * store, and later changes only in the Raft log. It comes with an encrypted continuous backup of
+ * the same changes. {@link DataDirArchiveGenerator} writes the archive of a new level.
  */
 @Tag("slow")
 final class DataDirArchiveTest {
   private static final ByteString ALL_KEYS = ByteString.copyFrom(new byte[] {0});
   private static final String DENIED = "PERMISSION_DENIED etcdserver: permission denied";
 
-  static IntStream levels() {
-    return SupportedLevels.IMPLEMENTED.levels().stream().mapToInt(level -> level.number());
+  @Test
+  void readsTheDataOfThisBuild(@TempDir Path directory) throws Exception {
+    Path written = Files.createDirectory(directory.resolve("written"));
+    assertReads(DataDirArchiveGenerator.record(written), directory.resolve("unpacked"));
   }
 
-  @ParameterizedTest(name = "level {0}")
-  @MethodSource("levels")
-  void opensTheDataDirectory(int level, @TempDir Path dataDir) throws Exception {
-    unzip(archiveName(level), dataDir);
-    assertServesTheRecordedState(level, dataDir);
+  static IntStream releasedLevels() throws IOException {
+    return Build.releases().stream().mapToInt(Build.Release::maxLevel).distinct();
   }
 
-  static IntStream levelsWithBackup() {
-    return levels().filter(level -> level >= 2);
+  @ParameterizedTest(name = "level {0}", allowZeroInvocations = true)
+  @MethodSource("releasedLevels")
+  void readsTheDataOfARelease(int level, @TempDir Path directory) throws Exception {
+    try (InputStream archive = DataDirArchiveTest.class.getResourceAsStream(archiveName(level))) {
+      assertNotNull(archive, archiveName(level) + " is missing; see DataDirArchiveGenerator");
+      assertReads(archive.readAllBytes(), directory);
+    }
   }
 
-  @ParameterizedTest(name = "level {0}")
-  @MethodSource("levelsWithBackup")
-  void restoresTheContinuousBackup(int level, @TempDir Path directory) throws Exception {
-    unzip(archiveName(level), directory);
+  private static void assertReads(byte[] archive, Path directory) throws Exception {
+    unzip(archive, directory);
     Path dataDir = directory.resolve("restored");
     Result restored = backupIn(directory).run("restore", "--latest", "--data-dir=" + dataDir);
     assertEquals(0, restored.exitCode(), restored::describe);
-    assertServesTheRecordedState(level, dataDir);
+    assertServesTheRecordedState(dataDir);
+    assertServesTheRecordedState(directory);
   }
 
-  private static void assertServesTheRecordedState(int level, Path dataDir) throws Exception {
+  private static void assertServesTheRecordedState(Path dataDir) throws Exception {
     try (Member member = start(dataDir);
         MemberClient anonymous = MemberClient.connect(member.clientPorts().get(0))) {
       MemberClient root = anonymous.login("root", "root");
-      assertKeysAndHistory(root, level);
+      assertKeysAndHistory(root);
       HashKVResponse hash = root.hashKv(0).orThrow();
       assertEquals(9, hash.getHashRevision());
       assertEquals(3, hash.getCompactRevision());
-      assertEquals(level == 1 ? 1330764013 : -1267876426, hash.getHash());
+      assertEquals(-1267876426, hash.getHash());
       assertLease(root, 1, 3600);
       assertLease(root, 2, 7200);
-      if (level >= 2) {
-        assertPoliciesAndAuthors(member);
-      }
+      assertAuthors(member);
 
       assertEquals(
           List.of("alice", "bob", "root"),
@@ -105,17 +108,16 @@ final class DataDirArchiveTest {
     }
   }
 
-  private static void assertKeysAndHistory(MemberClient client, int level) {
+  private static void assertKeysAndHistory(MemberClient client) {
     assertEquals(
         withLargeValues(
-            level,
             "a=4 create=2 mod=9 version=4 lease=0",
             "leased/1=x create=7 mod=7 version=1 lease=1",
             "leased/2=y create=8 mod=8 version=1 lease=2"),
         keysAt(client, 0));
     assertEquals(
         withLargeValues(
-            level, "a=2 create=2 mod=3 version=2 lease=0", "b=1 create=4 mod=4 version=1 lease=0"),
+            "a=2 create=2 mod=3 version=2 lease=0", "b=1 create=4 mod=4 version=1 lease=0"),
         keysAt(client, 4));
     assertEquals(
         "OUT_OF_RANGE etcdserver: mvcc: required revision has been compacted",
@@ -125,7 +127,6 @@ final class DataDirArchiveTest {
       watch.awaitRevision(0, 9);
       assertEquals(
           withLargeValues(
-              level,
               "PUT b=1 create=4 mod=4 version=1 lease=0",
               "PUT a=3 create=2 mod=5 version=3 lease=0",
               "DELETE b= create=0 mod=6 version=0 lease=0",
@@ -136,11 +137,8 @@ final class DataDirArchiveTest {
     }
   }
 
-  private static void assertPoliciesAndAuthors(Member member) {
+  private static void assertAuthors(Member member) {
     TidemarkctlRunner root = tidemarkctl(member).with("--user=root:root");
-    assertEquals(
-        List.of("KIND  SUBJECT  PRIORITY", "user  \"alice\"  high", "user  \"bob\"    low"),
-        root.with("policy", "list").run().out().lines().toList());
     assertLinesMatch(
         List.of(
             "REVISION +TIME +USER .*", "9 +\\S+Z +\"root\" .*", "5 +\\S+Z +- .*", "3 +\\S+Z +- .*"),
@@ -182,11 +180,11 @@ final class DataDirArchiveTest {
   }
 
   /**
-   * Pads the values of the keys {@code a} and {@code b} in commands or results. From level 2 on,
-   * they are large enough to be stored separately.
+   * Pads the values of the keys {@code a} and {@code b} in commands or results. They are then large
+   * enough to be stored separately.
    */
-  static List<String> withLargeValues(int level, String... lines) {
-    String padding = level == 1 ? "" : "x".repeat(8 << 10);
+  static List<String> withLargeValues(String... lines) {
+    String padding = "x".repeat(8 << 10);
     return Stream.of(lines).map(line -> line.replaceAll("\\b[ab][= ]\\d", "$0" + padding)).toList();
   }
 
@@ -230,10 +228,9 @@ final class DataDirArchiveTest {
     return member;
   }
 
-  private static void unzip(String name, Path directory) throws IOException {
-    InputStream archive = DataDirArchiveTest.class.getResourceAsStream(name);
-    assertNotNull(archive, name + " is missing; write it with DataDirArchiveGenerator");
-    try (ZipInputStream zip = new ZipInputStream(archive)) {
+  private static void unzip(byte[] archive, Path directory) throws IOException {
+    Files.createDirectories(directory);
+    try (ZipInputStream zip = new ZipInputStream(new ByteArrayInputStream(archive))) {
       for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
         if (entry.isDirectory()) {
           Files.createDirectories(directory.resolve(entry.getName()));

@@ -1,11 +1,11 @@
 package io.tidemark.it.upgrade;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.JsonObject;
@@ -38,7 +38,6 @@ import io.tidemark.tools.process.Product;
 import io.tidemark.tools.process.TimeoutScale;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -49,7 +48,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -82,19 +80,11 @@ class RollingUpgradeIT {
   private int leader;
   private long term;
 
-  /** This build stands for both release 0.2.0 and the next release. */
+  /** This build stands for both its own release and the next one. */
   @Tag("operations")
   @Test
   void upgradesToASimulatedRelease() throws Exception {
-    startCluster(Build.current().upTo(FeatureLevel.LEVEL_2));
-    upgrade(1, Duration.ofMillis(80));
-  }
-
-  /** Release 0.2.0 can still be held at level 1. The stores then also change their format. */
-  @Tag("long")
-  @Test
-  void upgradesFromTheFirstLevel() throws Exception {
-    startCluster(Build.current().upTo(FeatureLevel.LEVEL_1));
+    startCluster(Build.current().upTo(SupportedLevels.IMPLEMENTED.max()));
     upgrade(1, Duration.ofMillis(80));
   }
 
@@ -109,7 +99,8 @@ class RollingUpgradeIT {
     if (revision != null) {
       startCluster(Build.ofRevision(revision));
     } else {
-      Build.Release release = Build.previousRelease();
+      Build.Release release =
+          Build.previousRelease().orElseGet(() -> abort("RELEASES lists no earlier release"));
       startCluster(Build.ofRevision(release.commit()));
       assertEquals(release.version(), oldBuild.version());
       assertEquals(release.maxLevel(), oldLevel.number());
@@ -178,18 +169,10 @@ class RollingUpgradeIT {
     awaitLog(leader, blocker + " did not respond");
     load.awaitWrites();
     assertEquals(oldLevel.number(), level(leader));
-    assertStoreFormat(oldLevel);
 
     start(third, newBuild);
     awaitLevel(newLevel);
-    // A member postpones the new format to a later large value if it is flushing or compacting.
-    Await.until(
-        "every store to have the new format",
-        TIMEOUT,
-        () -> {
-          putLargeValue();
-          return IntStream.range(0, 3).allMatch(this::separatesLargeValues);
-        });
+    putLargeValue();
     load.awaitWrites();
     assertLevel(newLevel);
     for (int member = 0; member < 3; member++) {
@@ -200,7 +183,6 @@ class RollingUpgradeIT {
       restartFromSnapshot(second, newBuild); // in the format of the new level
     }
     assertLargeValues();
-    assertStoreFormat(newLevel);
     load.stopAndCheck();
     assertNoElection();
 
@@ -209,7 +191,7 @@ class RollingUpgradeIT {
     assertOldBuildRejectsTheDataDirectories();
   }
 
-  /** Overwrites a value that is large enough to be stored separately from level 2 on. */
+  /** Overwrites a value that is large enough to be stored separately. */
   private void putLargeValue() {
     String value = (largeValues.size() + ",").repeat(8 << 10);
     largeValues.put(
@@ -229,25 +211,6 @@ class RollingUpgradeIT {
                       .orThrow()
                       .getKvs(0)
                       .getValue()));
-    }
-  }
-
-  /** Asserts that each store has the column family for large values only if the level allows it. */
-  private void assertStoreFormat(FeatureLevel level) {
-    for (int member = 0; member < 3; member++) {
-      assertEquals(level.separatesLargeValues(), separatesLargeValues(member), "m" + member);
-    }
-  }
-
-  private boolean separatesLargeValues(int member) {
-    try {
-      Path stores = cluster.member(member).spec().dataDir().resolve("member/kv");
-      Path store = stores.resolve(Files.readString(stores.resolve("CURRENT")).strip());
-      Path manifest = store.resolve(Files.readString(store.resolve("CURRENT")).strip());
-      // The manifest records the name of a column family after its length.
-      return Files.readString(manifest, ISO_8859_1).contains("\6values");
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
     }
   }
 

@@ -1,6 +1,5 @@
 package io.tidemark.member.lease;
 
-import io.tidemark.statemachine.feature.ClusterVersion;
 import io.tidemark.statemachine.lease.LeaseTable;
 
 /** Read access to the applied lease state. Thread-safe. */
@@ -13,7 +12,4 @@ public interface LeaseState {
    * alarm. The lessor then proposes no expiries, since they would fail repeatedly.
    */
   boolean isExpiryBlocked();
-
-  /** Returns the applied feature level, which determines the format of new entries. */
-  ClusterVersion clusterVersion();
 }

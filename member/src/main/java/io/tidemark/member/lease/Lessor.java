@@ -374,7 +374,7 @@ public final class Lessor {
     ByteString entry =
         EntryCodec.encode(
             new BatchId(incarnationId.memberId(), incarnationId.incarnation(), sent.sequence),
-            state.clusterVersion().level().stampsEntries() ? StepoutClock.nowMillis() : 0,
+            StepoutClock.nowMillis(),
             commands);
     Futures.logFailure(
         log.submit(entry)

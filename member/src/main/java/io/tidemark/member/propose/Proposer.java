@@ -607,9 +607,8 @@ public final class Proposer implements Proposals {
     } finally {
       lock.unlock();
     }
-    long timeMillis = featureLevel.get().stampsEntries() ? StepoutClock.nowMillis() : 0;
     return EntryCodec.encode(
-        new BatchId(memberId, incarnation, batch.sequence), timeMillis, encoded);
+        new BatchId(memberId, incarnation, batch.sequence), StepoutClock.nowMillis(), encoded);
   }
 
   private void onSubmitResult(ProposalBatch batch, int attempt, SubmitResult result) {

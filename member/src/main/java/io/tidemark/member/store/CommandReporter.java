@@ -25,7 +25,6 @@ final class CommandReporter implements CommandObserver {
           Map.entry(Command.RaiseAlarm.class, "Alarm"),
           Map.entry(Command.Downgrade.class, "DowngradeInfoSet"),
           Map.entry(Command.RaiseFeatureLevel.class, "ClusterVersionSet"),
-          Map.entry(Command.ChangePolicy.class, "PolicyChange"),
           Map.entry(Command.LeaseGrant.class, "LeaseGrant"),
           Map.entry(Command.LeaseRevoke.class, "LeaseRevoke"),
           Map.entry(Command.ExpireLease.class, "LeaseRevoke"),

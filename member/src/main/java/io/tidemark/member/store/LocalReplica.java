@@ -27,7 +27,6 @@ import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.statemachine.cluster.ActiveAlarms;
 import io.tidemark.statemachine.cluster.InitialCluster;
 import io.tidemark.statemachine.cluster.MemberTable;
-import io.tidemark.statemachine.cluster.PolicyTable;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.feature.ClusterVersion;
@@ -270,11 +269,6 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
   @Override
   public ActiveAlarms alarms() {
     return stateMachine.alarms();
-  }
-
-  @Override
-  public PolicyTable policies() {
-    return stateMachine.policies();
   }
 
   @Override

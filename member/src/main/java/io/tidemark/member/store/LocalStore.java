@@ -4,7 +4,6 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.mvcc.model.StorageStats;
 import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.statemachine.cluster.ActiveAlarms;
-import io.tidemark.statemachine.cluster.PolicyTable;
 import io.tidemark.statemachine.feature.ClusterVersion;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.lease.LeaseTable;
@@ -40,9 +39,6 @@ public interface LocalStore extends HistorySource {
 
   /** Returns the active alarms as of the last applied entry. */
   ActiveAlarms alarms();
-
-  /** Returns the policies as of the last applied entry. */
-  PolicyTable policies();
 
   /** Returns the feature level and the downgrade status as of the last applied entry. */
   ClusterVersion clusterVersion();

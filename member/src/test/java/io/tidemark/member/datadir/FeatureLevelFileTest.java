@@ -3,7 +3,7 @@ package io.tidemark.member.datadir;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.tidemark.statemachine.feature.FeatureLevel;
+import io.tidemark.statemachine.feature.SupportedLevels;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +21,7 @@ final class FeatureLevelFileTest {
         assertThrows(IOException.class, () -> FeatureLevelFile.open(directory)).getMessage());
 
     Files.delete(file);
-    FeatureLevelFile.open(directory).update(FeatureLevel.LEVEL_2);
-    assertEquals("2 0.2\n", Files.readString(file));
+    FeatureLevelFile.open(directory).update(SupportedLevels.IMPLEMENTED.withTestLevel().max());
+    assertEquals("2 99.0\n", Files.readString(file));
   }
 }

@@ -18,7 +18,6 @@ import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.command.EntryCodec;
-import io.tidemark.statemachine.feature.ClusterVersion;
 import io.tidemark.statemachine.lease.LeaseExpiry;
 import io.tidemark.statemachine.lease.LeaseTable;
 import java.nio.file.Path;
@@ -206,11 +205,6 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
   @Override
   public LeaseTable leases() {
     return stateMachine.leases();
-  }
-
-  @Override
-  public ClusterVersion clusterVersion() {
-    return stateMachine.clusterVersion();
   }
 
   @Override

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 final class FeatureLevelMonitorTest {
   private static final SupportedLevels LEVELS =
-      new SupportedLevels(List.of(FeatureLevel.LEVEL_1)).withTestLevel();
+      new SupportedLevels(List.of(FeatureLevel.BASELINE)).withTestLevel();
   private static final List<Command> RAISE = List.of(new Command.RaiseFeatureLevel(2, "99.0"));
   private static final MemberView OLD = member(1);
   private static final MemberView NEW = member(2);

@@ -249,23 +249,6 @@ final class PeerPortLimitsTest {
             .getDescription());
   }
 
-  @Test
-  void raftMethodNamesOfRelease02AreServed() throws Exception {
-    var method = RaftServerProtocolServiceGrpc.getRequestVoteMethod();
-    var renamed =
-        method.toBuilder().setFullMethodName(method.getFullMethodName() + "OnTimeline").build();
-    RequestVoteRequestProto request =
-        RequestVoteRequestProto.newBuilder()
-            .setServerRequest(header(group, id(1), id(0)))
-            .setPreVote(true)
-            .build();
-    assertTrue(
-        PeerClient.call(channel, renamed, request, CALL_TIMEOUT_NANOS)
-            .get()
-            .getServerReply()
-            .getSuccess());
-  }
-
   /** Through these services, anyone could append raw entries or change the configuration. */
   @Test
   void servesNeitherClientsNorAdministratorsOfRatis() {

@@ -120,11 +120,11 @@ class LargeProposalsTest {
     // An invalid client request must be accepted here; it is rejected individually at apply time.
     Command badUrl = new Command.ChangeMembers(new MemberChange.Update(7, List.of("no url")));
     // A leader that has stepped down forwards its raise like any other proposal.
-    Command raise = new Command.RaiseFeatureLevel(1, "0.1");
+    Command raise = new Command.RaiseFeatureLevel(1, "0.4");
     ByteString valid =
         EntryCodec.encode(id, List.of(badUrl.encode(), raise.encode(), put(1).encode()));
     Command leaderOnly = new Command.RenewLeases(new LeaseRenewals(1, -1, List.of()));
-    Command unsupported = new Command.RaiseFeatureLevel(4, "99.0");
+    Command unsupported = new Command.RaiseFeatureLevel(2, "99.0");
     List<ByteString> invalid =
         List.of(
             ByteString.copyFromUtf8("garbage"),

@@ -53,7 +53,7 @@ class ProposerTest {
   private final FakeLeader fakeLeader = new FakeLeader();
   private final BlockingQueue<Throwable> errors = new LinkedBlockingQueue<>();
   private @Nullable Proposer proposer;
-  private FeatureLevel level = FeatureLevel.LEVEL_1;
+  private FeatureLevel level = FeatureLevel.BASELINE;
   private volatile double compactionPressure;
   private final AtomicBoolean tickRequested = new AtomicBoolean();
 
@@ -70,13 +70,13 @@ class ProposerTest {
     Command put = new Command.Put(PutRequest.getDefaultInstance());
     Command authenticated = new Command.Authenticated(new AuthInfo("user", 1), put);
     ProposalResult rejected = new ProposalResult.NotStarted(EtcdError.NOT_CAPABLE);
-    level = new FeatureLevel(0, "0.0", Set.of(CommandKind.AUTHENTICATED), level.limits(), false);
+    level = new FeatureLevel(0, "0.0", Set.of(CommandKind.AUTHENTICATED), level.limits());
     assertEquals(rejected, proposer.propose(put).get());
     assertEquals(rejected, proposer.propose(authenticated).get());
-    level = new FeatureLevel(0, "0.0", Set.of(CommandKind.PUT), level.limits(), false);
+    level = new FeatureLevel(0, "0.0", Set.of(CommandKind.PUT), level.limits());
     assertEquals(rejected, proposer.propose(authenticated).get());
 
-    level = FeatureLevel.LEVEL_1;
+    level = FeatureLevel.BASELINE;
     CompletableFuture<ProposalResult> result = proposer.propose(authenticated);
     SentEntry entry = fakeLeader.next();
     assertEquals(List.of(authenticated), entry.commandBatch.commands());

@@ -32,7 +32,6 @@ import io.tidemark.raftcore.fixtures.LocalCluster;
 import io.tidemark.statemachine.cluster.MemberTable;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
-import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.watch.model.WatchLimits;
 import java.io.IOException;
 import java.net.URI;
@@ -120,12 +119,6 @@ public final class TestCluster extends LocalCluster {
         close();
         throw new AssertionError("not ready: " + member.statusReporter().status());
       }
-    }
-    // Otherwise the entry that raises the level could be appended during the test.
-    for (RaftMember member : runningMembers()) {
-      await(
-          "the highest feature level",
-          () -> member.store().clusterVersion().level().equals(SupportedLevels.OF_PROCESS.max()));
     }
     return this;
   }

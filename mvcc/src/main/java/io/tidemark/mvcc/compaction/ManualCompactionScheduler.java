@@ -101,9 +101,6 @@ final class ManualCompactionScheduler implements AutoCloseable {
       while (awaitRequest()) {
         running = takeForced();
         reclaimLongKeysIfDue(running != null);
-        if (running != null && backend.longKeys().expectedBytes() > 0) {
-          backend.longKeys().recount(options::canceled);
-        }
         boolean collected = collectGarbageIfDue(running != null);
         if (running != null && collected) {
           running.complete(null);

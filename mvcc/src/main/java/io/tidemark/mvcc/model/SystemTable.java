@@ -13,8 +13,6 @@ public enum SystemTable {
   BATCH(7),
   /** The IDs of removed members, kept permanently. */
   REMOVED_MEMBER(8),
-  /** The options of users, certificates and key prefixes. */
-  POLICY(9),
   /**
    * The time and user of revisions. A row's key is the last revision that it describes (8 bytes,
    * big-endian), and physical compaction deletes the rows below the compact revision.

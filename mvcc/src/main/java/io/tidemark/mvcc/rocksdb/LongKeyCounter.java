@@ -2,14 +2,10 @@ package io.tidemark.mvcc.rocksdb;
 
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.KeyCodec;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
-import java.util.function.BooleanSupplier;
-import org.rocksdb.Snapshot;
 
 /**
  * Sums the weights of the stored versions of long keys, in a metadata row. {@link FileBoundaries}
@@ -60,42 +56,10 @@ public final class LongKeyCounter {
       return;
     }
     synchronized (this) {
-      // Compaction also removes versions that release 0.2 wrote without counting them.
-      long next = Math.max(0, totalWeight + addedWeight);
+      long next = totalWeight + addedWeight;
       batch.put(backend.columnFamilyId(ColumnFamily.META), ROW_KEY, Longs.toByteArray(next));
       write.run();
       totalWeight = next;
     }
-  }
-
-  /**
-   * Corrects the total, which release 0.2 does not maintain, with a scan of all keys. Blocks the
-   * caller, but not writes. Calls must not overlap.
-   */
-  public void recount(BooleanSupplier cancelled) {
-    Snapshot snapshot;
-    long missing;
-    synchronized (this) {
-      snapshot = backend.takeSnapshot();
-      missing = -totalWeight;
-    }
-    try {
-      for (ColumnFamily family : List.of(ColumnFamily.KEYS, ColumnFamily.HISTORY)) {
-        try (RowIterator rows = backend.newIterator(family, snapshot, new byte[0], null, false)) {
-          for (; rows.isValid(); rows.next()) {
-            if (cancelled.getAsBoolean()) {
-              return;
-            }
-            byte[] key =
-                family == ColumnFamily.KEYS ? rows.key() : KeyCodec.historyUserKey(rows.key());
-            missing += weight(UnsafeByteOperations.unsafeWrap(key));
-          }
-        }
-      }
-    } finally {
-      backend.releaseSnapshot(snapshot);
-    }
-    SerializedWriteBatch batch = new SerializedWriteBatch(0);
-    write(batch, missing, () -> backend.write(batch.toBytes()));
   }
 }

@@ -14,16 +14,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.ReadWriteLock;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
@@ -67,23 +65,12 @@ public final class RocksDbBackend {
   private final FileBoundaries fileBoundaries;
   private final LongKeyCounter longKeys;
 
-  /** Replaced, never modified, when {@code values} is created. */
-  private volatile Map<ColumnFamily, ColumnFamilyHandle> handles;
-
-  /**
-   * Read-locked during calls that flush, and write-locked to create {@code values}. RocksDB chooses
-   * the column families at the start of such a call, so a later one would be missing from the
-   * atomic flush.
-   */
-  private final ReadWriteLock columnFamiliesLock = new ReentrantReadWriteLock();
-
-  /** Confined to the apply thread. */
-  private boolean formatUpgraded;
+  private final Map<ColumnFamily, ColumnFamilyHandle> handles;
 
   /** Saves a JNI call for each row. */
-  private final Map<ColumnFamily, Integer> ids = new ConcurrentHashMap<>();
+  private final Map<ColumnFamily, Integer> ids = new EnumMap<>(ColumnFamily.class);
 
-  private final Map<Integer, ColumnFamilyHandle> handlesById = new ConcurrentHashMap<>();
+  private final Map<Integer, ColumnFamilyHandle> handlesById = new HashMap<>();
   private final OffHeapWriteBatch offHeapBatch =
       new OffHeapWriteBatch(id -> Objects.requireNonNull(handlesById.get(id)));
   private final WriteOptions writeOptions;
@@ -111,7 +98,11 @@ public final class RocksDbBackend {
     this.indexConfig = indexConfig;
     this.db = db;
     this.handles = handles;
-    handles.forEach(this::registerId);
+    handles.forEach(
+        (family, handle) -> {
+          ids.put(family, handle.getID());
+          handlesById.put(handle.getID(), handle);
+        });
     this.fileBoundaries = new FileBoundaries(this);
     this.longKeys = new LongKeyCounter(this, limits);
     this.writeOptions = new WriteOptions().setDisableWAL(true);
@@ -138,15 +129,14 @@ public final class RocksDbBackend {
       }
       isNew = !StoreMetadata.checkFormat(directory);
       List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
-      Set<ColumnFamily> families = StoreMetadata.columnFamilies(directory);
-      for (ColumnFamily family : families) {
+      for (ColumnFamily family : ColumnFamily.values()) {
         descriptors.add(
             new ColumnFamilyDescriptor(family.nameBytes(), options.forColumnFamily(family)));
       }
       List<ColumnFamilyHandle> opened = new ArrayList<>();
       RocksDB db = RocksDB.open(options.db(), directory.toString(), descriptors, opened);
       Map<ColumnFamily, ColumnFamilyHandle> handles = new EnumMap<>(ColumnFamily.class);
-      for (ColumnFamily family : families) {
+      for (ColumnFamily family : ColumnFamily.values()) {
         handles.put(family, opened.get(handles.size()));
       }
       backend = new RocksDbBackend(options, limits, indexConfig, db, handles);
@@ -166,58 +156,11 @@ public final class RocksDbBackend {
 
   private void writeFormatVersion() {
     try {
-      db.put(writeOptions, StoreMetadata.FORMAT_KEY, StoreMetadata.FORMAT_4);
+      db.put(writeOptions, StoreMetadata.FORMAT_KEY, StoreMetadata.FORMAT);
     } catch (RocksDBException e) {
       release();
       throw storageException("write", e);
     }
-  }
-
-  /**
-   * Upgrades the store to format 5, which adds {@code values}. Called on the apply thread before
-   * each separated value is written; only the first call blocks on disk I/O.
-   *
-   * @return false if a flush or manual compaction prevents the upgrade for now
-   */
-  public boolean tryUpgradeFormat() {
-    try {
-      if (!formatUpgraded && (handles.containsKey(ColumnFamily.VALUES) || tryCreateValues())) {
-        db.put(writeOptions, StoreMetadata.FORMAT_KEY, StoreMetadata.FORMAT_5);
-        formatUpgraded = true;
-      }
-      return formatUpgraded;
-    } catch (RocksDBException e) {
-      throw storageException("upgrading the format", e);
-    }
-  }
-
-  private boolean tryCreateValues() throws RocksDBException {
-    if (!columnFamiliesLock.writeLock().tryLock()) {
-      return false;
-    }
-    try {
-      ColumnFamily family = ColumnFamily.VALUES;
-      Map<ColumnFamily, ColumnFamilyHandle> extended = new EnumMap<>(handles);
-      extended.put(
-          family,
-          db.createColumnFamily(
-              new ColumnFamilyDescriptor(family.nameBytes(), options.forColumnFamily(family))));
-      extended.forEach(this::registerId);
-      handles = extended;
-      return true;
-    } finally {
-      columnFamiliesLock.writeLock().unlock();
-    }
-  }
-
-  private void registerId(ColumnFamily family, ColumnFamilyHandle handle) {
-    ids.put(family, handle.getID());
-    handlesById.put(handle.getID(), handle);
-  }
-
-  /** Returns whether the column family exists; only {@code values} may not. */
-  public boolean hasColumnFamily(ColumnFamily family) {
-    return handles.containsKey(family);
   }
 
   List<ColumnFamilyHandle> handleList() {
@@ -496,15 +439,12 @@ public final class RocksDbBackend {
    */
   private void flush(FlushOptions opts) {
     long written = readAppliedIndex(readOptions);
-    columnFamiliesLock.readLock().lock();
     try (ReadOptions persistedOnly = new ReadOptions().setReadTier(ReadTier.PERSISTED_TIER)) {
       do {
         db.flush(opts, handleList());
       } while (readAppliedIndex(persistedOnly) < written);
     } catch (RocksDBException e) {
       throw storageException("flush", e);
-    } finally {
-      columnFamiliesLock.readLock().unlock();
     }
   }
 
@@ -536,7 +476,6 @@ public final class RocksDbBackend {
    */
   public boolean compactRange(
       ColumnFamily family, byte @Nullable [] from, byte @Nullable [] to, CompactRangeOptions opts) {
-    columnFamiliesLock.readLock().lock();
     try {
       manualCompactionBytes = db.getLongProperty(handle(family), "rocksdb.live-sst-files-size");
       db.compactRange(handle(family), from, to, opts);
@@ -551,7 +490,6 @@ public final class RocksDbBackend {
       return false;
     } finally {
       manualCompactionBytes = 0;
-      columnFamiliesLock.readLock().unlock();
     }
   }
 

@@ -223,8 +223,7 @@ final class RocksDbOptions implements AutoCloseable {
                 })
             .setCacheIndexAndFilterBlocks(true)
             .setCacheIndexAndFilterBlocksWithHighPriority(true)
-            // Pinned blocks ignore the capacity, and files of release 0.2 can have every long key
-            // in the top level.
+            // Pinned blocks ignore the capacity, and long keys can make a top level large.
             .setPinTopLevelIndexAndFilter(false)
             .setIndexType(partitioned ? IndexType.kTwoLevelIndexSearch : IndexType.kBinarySearch)
             .setIndexBlockRestartInterval(INDEX_RESTART_INTERVAL)

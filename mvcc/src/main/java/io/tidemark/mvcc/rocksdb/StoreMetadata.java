@@ -2,15 +2,12 @@ package io.tidemark.mvcc.rocksdb;
 
 import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.mvcc.model.StorageException;
-import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.StoreState;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.EnumSet;
 import java.util.HexFormat;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.Logger;
@@ -25,11 +22,7 @@ import org.rocksdb.RocksDBException;
 public final class StoreMetadata {
   static final byte[] FORMAT_KEY = "format".getBytes(StandardCharsets.US_ASCII);
 
-  /** The format of a new store. */
-  static final byte[] FORMAT_4 = {4};
-
-  /** The format of a store that may have separated values. */
-  static final byte[] FORMAT_5 = {5};
+  static final byte[] FORMAT = {6};
 
   private StoreMetadata() {}
 
@@ -62,26 +55,12 @@ public final class StoreMetadata {
     if (found == null && read(directory, StoreState.key()) == null) {
       return false;
     }
-    if (!Arrays.equals(found, FORMAT_4) && !Arrays.equals(found, FORMAT_5)) {
+    if (!Arrays.equals(found, FORMAT)) {
       throw new StorageException(
-          "the store in %s has format %s, and this build reads only formats 04 and 05; use the build that wrote it"
+          "the store in %s has format %s, and this build reads only format 06; use the build that wrote it"
               .formatted(directory, found == null ? "none" : HexFormat.of().formatHex(found)));
     }
     return true;
-  }
-
-  /** Returns the column families to open, which include {@code values} only if it exists. */
-  static Set<ColumnFamily> columnFamilies(Path directory) throws RocksDBException {
-    Set<ColumnFamily> families = EnumSet.complementOf(EnumSet.of(ColumnFamily.VALUES));
-    if (Files.exists(directory.resolve("CURRENT"))) {
-      try (Options options = new Options()) {
-        if (RocksDB.listColumnFamilies(options, directory.toString()).stream()
-            .anyMatch(name -> Arrays.equals(name, ColumnFamily.VALUES.nameBytes()))) {
-          families.add(ColumnFamily.VALUES);
-        }
-      }
-    }
-    return families;
   }
 
   private static byte @Nullable [] read(Path directory, byte[] key) throws RocksDBException {

@@ -31,7 +31,6 @@ public enum ColumnFamily {
   COUNT("count"),
   /**
    * Maps a revision and sub-revision to a {@linkplain VersionedValue#separated() separated} value.
-   * Exists only in a store that has held one.
    */
   VALUES("values");
 

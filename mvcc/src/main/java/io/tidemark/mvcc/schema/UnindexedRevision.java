@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The metadata row with the last revision that may have an event which {@code latest} and {@code
  * history} do not show: a key that is created and deleted in one revision has rows only in {@code
- * events}. Without this row, any revision may have such a key.
+ * events}. The row is absent until there is such a revision.
  */
 public final class UnindexedRevision {
   private UnindexedRevision() {}
@@ -17,7 +17,7 @@ public final class UnindexedRevision {
   }
 
   public static long decode(byte @Nullable [] row) {
-    return row == null ? Long.MAX_VALUE : BigEndian.getLong(row, 0);
+    return row == null ? 0 : BigEndian.getLong(row, 0);
   }
 
   public static byte[] encode(long revision) {

@@ -309,15 +309,18 @@ class CompactionTest {
    */
   @Test
   @Timeout(30)
-  void reclaimsDiskSpaceOfLargeValues() throws Exception {
+  void reclaimsDiskSpaceOfValuesThatAreNotSeparated() throws Exception {
     MvccLimits limits = withCompactionThresholds(MvccLimits.defaults(), 1000, 1 << 20);
     Path db = directory.resolve("db");
-    byte[] value = new byte[100_000];
+    byte[] value = new byte[2_000];
+    Random random = new Random(1);
     try (MvccStore store = MvccStore.open(db, limits)) {
       for (int i = 1; i <= 40; i++) {
-        new Random(i).nextBytes(value);
         try (WriteTxn txn = store.begin(1, i)) {
-          txn.put(utf8("k" + i), ByteString.copyFrom(value), 0);
+          for (int n = 0; n < 50; n++) {
+            random.nextBytes(value);
+            txn.put(utf8("k" + i + "/" + n), ByteString.copyFrom(value), 0);
+          }
           txn.finishCommand();
           txn.commit();
         }
@@ -418,7 +421,6 @@ class CompactionTest {
 
   private static void putSeparated(MvccStore store, long index, String key, byte[] value) {
     try (WriteTxn txn = store.begin(1, index)) {
-      txn.separateLargeValues();
       txn.put(utf8(key), ByteString.copyFrom(value), 0);
       txn.finishCommand();
       txn.commit();

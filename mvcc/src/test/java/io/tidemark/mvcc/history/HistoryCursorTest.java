@@ -64,16 +64,23 @@ class HistoryCursorTest {
 
   @Test
   void nonMatchingScanYieldsEmptyBatchesWithBytesRead() {
-    int rowBytes = HistoryCursor.MAX_SKIPPED_BYTES / 4;
+    int revisionBytes = HistoryCursor.MAX_SKIPPED_BYTES / 4;
+    ByteString value = utf8("v".repeat(revisionBytes / 8 - RevisionRow.HEADER_BYTES - 2));
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
       for (int index = 1; index <= 12; index++) {
-        StoreTestUtils.put(store, index, "a", "v".repeat(rowBytes - RevisionRow.HEADER_BYTES - 1));
+        try (WriteTxn txn = store.begin(1, index)) {
+          for (int n = 0; n < 8; n++) {
+            txn.put(utf8("a" + n), value, 0);
+          }
+          txn.finishCommand();
+          txn.commit();
+        }
       }
       try (ReadView view = store.view()) {
         assertEquals(
             List.of(
-                new RevisionBatch(6, List.of(), 5L * rowBytes),
-                new RevisionBatch(11, List.of(), 5L * rowBytes)),
+                new RevisionBatch(6, List.of(), 5L * revisionBytes),
+                new RevisionBatch(11, List.of(), 5L * revisionBytes)),
             replay(view, 2, KeyRange.single(utf8("b"))));
       }
     }
@@ -88,7 +95,6 @@ class HistoryCursorTest {
       long index = 0;
       for (int round = 0; round < 12; round++) {
         try (WriteTxn txn = store.begin(1, ++index)) {
-          txn.indexChanges();
           for (int left = 1 + random.nextInt(8); left > 0; left--) {
             ByteString key = KEYS.get(random.nextInt(KEYS.size()));
             if (random.nextInt(3) == 0) {
@@ -159,7 +165,6 @@ class HistoryCursorTest {
   /** Writes revisions that change none of {@link #KEYS}. */
   private static void putOtherKeys(MvccStore store, long index, int revisions) {
     try (WriteTxn txn = store.begin(1, index)) {
-      txn.indexChanges();
       for (int i = 0; i < revisions; i++) {
         txn.put(utf8("y"), utf8("v"), 0);
         txn.finishCommand();

@@ -22,7 +22,6 @@ import io.tidemark.raftcore.config.RaftNodeConfig;
 import io.tidemark.raftcore.ratis.handler.RaftService;
 import io.tidemark.raftcore.ratis.rpc.PeerCompression;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
-import io.tidemark.raftcore.ratis.transport.TimelineHeader;
 import io.tidemark.raftcore.ratis.workaround.PeerConnectionLimiter;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -137,7 +136,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
         // Reject the standard encodings, with which any client could bypass the limits on wire
         // bytes.
         .decompressorRegistry(DecompressorRegistry.emptyInstance().with(compression, false))
-        .fallbackHandlerRegistry(TimelineHeader.ignoringSuffix(services))
+        .fallbackHandlerRegistry(services)
         .directExecutor() // only looks up the method
         .callExecutor(this::executorOf)
         .build();

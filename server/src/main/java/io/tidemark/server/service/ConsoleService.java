@@ -1,7 +1,6 @@
 package io.tidemark.server.service;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnknownFieldSet;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.tidemarkpb.ChildrenRequest;
@@ -97,14 +96,10 @@ public record ConsoleService(
         .orElse(0);
   }
 
-  static MemberView redact(MemberView view) {
+  private static MemberView redact(MemberView view) {
     MemberView.Builder copy = view.toBuilder();
     if (view.hasStatus()) {
-      // A member of release 0.2 sends watched keys in a field that is unknown to this release.
-      copy.getStatusBuilder()
-          .clearClients()
-          .getWatchersBuilder()
-          .setUnknownFields(UnknownFieldSet.getDefaultInstance());
+      copy.getStatusBuilder().clearClients();
     }
     return copy.build();
   }

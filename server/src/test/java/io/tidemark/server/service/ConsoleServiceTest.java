@@ -280,16 +280,6 @@ class ConsoleServiceTest {
   }
 
   @Test
-  void redactsTheWatchedKeysThatAnOlderMemberSends() throws Exception {
-    MemberView.Builder view = MemberView.newBuilder();
-    view.getStatusBuilder().getWatchersBuilder().setVictims(1);
-    MemberView withoutKeys = view.build();
-    // Field 9 of release 0.2, with one watcher of the key "k".
-    view.getStatusBuilder().getWatchersBuilder().mergeFrom(new byte[] {0x4a, 3, 0x1a, 1, 'k'});
-    assertEquals(withoutKeys, ConsoleService.redact(view.build()));
-  }
-
-  @Test
   void servesSameResponseAsJson() throws Exception {
     put("a/b", "1");
     HttpResponse<String> response =

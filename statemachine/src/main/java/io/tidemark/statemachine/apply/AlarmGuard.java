@@ -70,12 +70,6 @@ record AlarmGuard(ActiveAlarms activeAlarms) implements Command.Visitor<Optional
     return Optional.empty();
   }
 
-  /** Allows the change like one of users and roles, because the size of the table is bounded. */
-  @Override
-  public Optional<EtcdError> changePolicy(Command.ChangePolicy change) {
-    return Optional.empty();
-  }
-
   @Override
   public Optional<EtcdError> leaseGrant(Command.LeaseGrant grant) {
     return checkGrowth();

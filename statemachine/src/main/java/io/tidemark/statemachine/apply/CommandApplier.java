@@ -15,13 +15,11 @@ import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.PermissionChecker;
 import io.tidemark.statemachine.cluster.AlarmApplier;
 import io.tidemark.statemachine.cluster.MemberApplier;
-import io.tidemark.statemachine.cluster.PolicyApplier;
 import io.tidemark.statemachine.command.ApplyWork;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.feature.ApplyLimits;
 import io.tidemark.statemachine.feature.ClusterVersionApplier;
-import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.kv.ApplyBudget;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.kv.KvView;
@@ -55,7 +53,6 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
    */
   private final KvView boundedView;
 
-  private final FeatureLevel level;
   private final ApplyBudget budget;
   private final LeaseTxn leases;
   private final LeaseApplier leaseApplier;
@@ -63,7 +60,6 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
   private final AlarmApplier alarms;
   private final ClusterVersionApplier clusterVersion;
   private final MemberApplier members;
-  private final PolicyApplier policies;
   private final KvApplier kvApplier;
   private final KvCounters counters;
   private long compactRevision;
@@ -72,7 +68,7 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
    * Creates the applier of one entry.
    *
    * @param responds whether this member sends the responses. If not, those that hold several keys
-   *     are incomplete, unless the feature level stores them.
+   *     are incomplete.
    */
   public CommandApplier(
       long term,
@@ -83,26 +79,21 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
       ClusterVersionApplier clusterVersion,
       KvCounters counters,
       boolean responds) {
-    this.level = clusterVersion.version().level();
-    ApplyLimits limits = level.limits();
+    ApplyLimits limits = clusterVersion.version().level().limits();
     this.clusterVersion = clusterVersion;
-    this.budget = new ApplyBudget(level);
-    if (level.countsWork()) {
-      txn.countWork(budget::addWork);
-    }
+    this.budget = new ApplyBudget(limits);
+    txn.countWork(budget::addWork);
     this.counters = counters;
     this.txn = txn;
     // Not every member reads the responses, so those reads must not count against the budget.
-    this.kvView = new WriteTxnKvView(txn, Long.MAX_VALUE, new ApplyBudget(level));
+    this.kvView = new WriteTxnKvView(txn, Long.MAX_VALUE, new ApplyBudget(limits));
     this.boundedView = new WriteTxnKvView(txn, limits.maxResponseBytes(), budget);
     this.leases = leases;
     this.leaseApplier = new LeaseApplier(term, limits, leases, kvView, counters, budget);
     this.auth = auth;
     this.alarms = alarms;
     this.members = new MemberApplier(txn);
-    this.policies = new PolicyApplier(txn);
-    this.kvApplier =
-        new KvApplier(txn, kvView, leases, budget, !responds && !level.storesRangeResponses());
+    this.kvApplier = new KvApplier(txn, kvView, leases, budget, !responds);
   }
 
   /** Applies one command and completes its revision, if it changed any keys. */
@@ -176,7 +167,7 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
 
   /** Returns whether every member has computed the same responses, so that they may be stored. */
   public boolean hasReplicatedResponses() {
-    return level.storesRangeResponses() || !kvApplier.hasRangeResponses();
+    return !kvApplier.hasRangeResponses();
   }
 
   /** Returns the compact revision set by a command of this entry, or 0 if none did. */
@@ -187,11 +178,6 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
   /** Returns the applier that holds this entry's membership changes. */
   public MemberApplier members() {
     return members;
-  }
-
-  /** Returns whether a command of this entry has changed the policy table. */
-  public boolean policiesChanged() {
-    return policies.hasChanges();
   }
 
   @Override
@@ -315,20 +301,13 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
   }
 
   @Override
-  public CommandResult changePolicy(Command.ChangePolicy change) {
-    return result(policies.apply(change.policy()), this::header);
-  }
-
-  @Override
   public CommandResult leaseGrant(Command.LeaseGrant command) {
     return leaseApplier.grant(command.request());
   }
 
   @Override
   public CommandResult leaseRevoke(Command.LeaseRevoke command) {
-    if (level.countsWork()) {
-      budget.recordScan(txn.changedAttachments(command.request().getID()), 0);
-    }
+    budget.recordScan(txn.changedAttachments(command.request().getID()), 0);
     return leaseApplier.revoke(command.request().getID());
   }
 

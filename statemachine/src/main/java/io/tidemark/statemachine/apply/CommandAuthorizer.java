@@ -53,11 +53,6 @@ public record CommandAuthorizer(PermissionChecker checker)
   }
 
   @Override
-  public Optional<EtcdError> changePolicy(Command.ChangePolicy change) {
-    return Optional.ofNullable(checker.checkAdmin());
-  }
-
-  @Override
   public Optional<EtcdError> leaseGrant(Command.LeaseGrant grant) {
     return Optional.ofNullable(checker.checkAuthenticated());
   }

@@ -129,8 +129,7 @@ public sealed interface AuthChange {
    * not applied yet.
    *
    * @param user the user being authenticated
-   * @param tokenPrefix the hash of the token's secret, or the secret itself in an entry that was
-   *     written while a member ran Tidemark 0.1
+   * @param tokenPrefix the hash of the token's secret
    * @param authRevision the auth revision at which the password was verified; if the revision has
    *     changed, the password must be verified again
    */

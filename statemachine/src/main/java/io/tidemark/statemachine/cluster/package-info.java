@@ -1,6 +1,5 @@
 /**
- * The replicated tables that describe the cluster: its ID and members, its active alarms, and the
- * policies that give priorities to clients.
+ * The replicated tables that describe the cluster: its ID and members, and its active alarms.
  *
  * <p>They change only through commands, on the apply thread. The Raft configuration follows the
  * member table. An alarm is proposed by the member that detects its condition.

@@ -11,11 +11,9 @@ import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
-import io.tidemark.api.tidemarkpb.Policy;
 import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.cluster.MemberChange;
-import io.tidemark.statemachine.cluster.PolicySchema;
 import io.tidemark.statemachine.lease.LeaseExpiry;
 import io.tidemark.statemachine.lease.LeaseRenewals;
 
@@ -55,8 +53,6 @@ public sealed interface Command {
     R downgrade(Downgrade downgrade);
 
     R raiseFeatureLevel(RaiseFeatureLevel raise);
-
-    R changePolicy(ChangePolicy change);
 
     R leaseGrant(LeaseGrant grant);
 
@@ -241,27 +237,6 @@ public sealed interface Command {
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.raiseFeatureLevel(this);
-    }
-  }
-
-  /**
-   * Creates or replaces the policy of a subject, or deletes it if no option is set.
-   *
-   * @param policy must pass {@link PolicySchema#validate}
-   */
-  record ChangePolicy(Policy policy) implements Command {
-    public ChangePolicy {
-      policy = PolicySchema.validate(policy);
-    }
-
-    @Override
-    public ByteString encode() {
-      return CommandCodec.encode(CommandKind.CHANGE_POLICY, policy);
-    }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.changePolicy(this);
     }
   }
 

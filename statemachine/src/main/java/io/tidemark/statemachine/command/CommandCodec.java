@@ -16,7 +16,6 @@ import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
-import io.tidemark.api.tidemarkpb.Policy;
 import io.tidemark.common.memory.MessageEncoder;
 import io.tidemark.statemachine.lease.LeaseExpiry;
 import io.tidemark.statemachine.lease.LeaseRenewals;
@@ -76,7 +75,6 @@ final class CommandCodec {
         case LEASE_REVOKE -> new Command.LeaseRevoke(parse(LeaseRevokeRequest.parser(), message));
         case RENEW_LEASES -> new Command.RenewLeases(LeaseRenewals.decode(message));
         case EXPIRE_LEASE -> new Command.ExpireLease(LeaseExpiry.decode(message));
-        case CHANGE_POLICY -> new Command.ChangePolicy(parse(Policy.parser(), message));
         case AUTHENTICATED -> AuthCommandCodec.decodeAuthenticated(message);
         default -> new Command.Auth(AuthCommandCodec.decodeChange(kind, message));
       };

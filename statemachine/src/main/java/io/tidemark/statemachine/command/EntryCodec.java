@@ -9,31 +9,24 @@ import java.util.List;
 /**
  * Encodes and decodes Raft log entries, as specified in {@code docs/internals/format.md}.
  *
- * <p>An entry is version (1 byte), member ID (8), incarnation (8), sequence (8), in version 2 a
- * time (8), and command count (4), followed by the kind (1), length (4) and message of each
- * command. Integers are big-endian.
+ * <p>An entry is version (1 byte), member ID (8), incarnation (8), sequence (8), time (8), and
+ * command count (4), followed by the kind (1), length (4) and message of each command. Integers are
+ * big-endian.
  *
  * <p>Decoding is strict: an unknown version or kind, an invalid length or a trailing byte throws
  * {@link EntryFormatException}, because lenient decoding could make members diverge.
  */
 public final class EntryCodec {
-  private static final byte VERSION_WITHOUT_TIME = 1;
-  private static final byte VERSION_WITH_TIME = 2;
+  private static final byte VERSION = 2;
 
   private static final int TIME_OFFSET = 1 + 3 * Long.BYTES;
-  private static final int MIN_HEADER_BYTES = TIME_OFFSET + Integer.BYTES;
-  private static final int MAX_HEADER_BYTES = MIN_HEADER_BYTES + Long.BYTES;
+  private static final int HEADER_BYTES = TIME_OFFSET + Long.BYTES + Integer.BYTES;
 
   private EntryCodec() {}
 
-  /** Returns the size of the largest header that precedes the encoded commands of an entry. */
+  /** Returns the size of the header that precedes the encoded commands of an entry. */
   public static int overheadBytes() {
-    return MAX_HEADER_BYTES;
-  }
-
-  /** Returns the offset of the first command in a non-empty entry. */
-  public static int headerBytes(ByteString entry) {
-    return entry.byteAt(0) == VERSION_WITH_TIME ? MAX_HEADER_BYTES : MIN_HEADER_BYTES;
+    return HEADER_BYTES;
   }
 
   /** Encodes a batch of commands as one entry without a time. */
@@ -44,23 +37,19 @@ public final class EntryCodec {
   /**
    * Encodes a batch of commands as one entry.
    *
-   * @param timeMillis the proposing member's clock in milliseconds since the epoch, or 0 for none,
-   *     which feature level 1 requires
+   * @param timeMillis the proposing member's clock in milliseconds since the epoch, or 0 for none
    * @param encodedCommands results of {@link Command#encode()}, in apply order
    */
   public static ByteString encode(BatchId id, long timeMillis, List<ByteString> encodedCommands) {
-    boolean hasTime = timeMillis > 0;
-    int size = hasTime ? MAX_HEADER_BYTES : MIN_HEADER_BYTES;
+    int size = HEADER_BYTES;
     for (ByteString command : encodedCommands) {
       size = Math.addExact(size, command.size());
     }
     byte[] bytes = new byte[size];
     ByteBuffer out = ByteBuffer.wrap(bytes);
-    out.put(hasTime ? VERSION_WITH_TIME : VERSION_WITHOUT_TIME);
+    out.put(VERSION);
     out.putLong(id.memberId()).putLong(id.incarnation()).putLong(id.sequence());
-    if (hasTime) {
-      out.putLong(timeMillis);
-    }
+    out.putLong(Math.max(0, timeMillis));
     out.putInt(encodedCommands.size());
     for (ByteString command : encodedCommands) {
       command.copyTo(out);
@@ -76,7 +65,7 @@ public final class EntryCodec {
   public static CommandBatch decode(ByteString entry) {
     ByteBuffer in = header(entry);
     BatchId id = readId(in);
-    int count = in.position(headerBytes(entry) - Integer.BYTES).getInt();
+    int count = in.position(HEADER_BYTES - Integer.BYTES).getInt();
     // Validate the count before using it to size an allocation.
     if (count < 0 || count > in.remaining() / CommandCodec.HEADER_BYTES) {
       throw new EntryFormatException("invalid command count in entry: " + count + " commands");
@@ -119,8 +108,7 @@ public final class EntryCodec {
    * @throws EntryFormatException if the header is malformed or has an unsupported version
    */
   public static long peekTimeMillis(ByteString entry) {
-    ByteBuffer in = header(entry);
-    return in.get(0) == VERSION_WITH_TIME ? in.getLong(TIME_OFFSET) : 0;
+    return header(entry).getLong(TIME_OFFSET);
   }
 
   /**
@@ -142,16 +130,16 @@ public final class EntryCodec {
   private static ByteBuffer header(ByteString entry) {
     // The buffer of a substring starts at its offset in the array; positions must start at 0.
     ByteBuffer in = entry.asReadOnlyByteBuffer().slice();
-    if (entry.isEmpty() || in.remaining() < headerBytes(entry)) {
+    if (in.remaining() < HEADER_BYTES) {
       throw new EntryFormatException(
           "entry header is truncated: only " + in.remaining() + " bytes");
     }
     byte version = in.get();
-    if (version != VERSION_WITHOUT_TIME && version != VERSION_WITH_TIME) {
+    if (version != VERSION) {
       throw new EntryFormatException(
-          "entry format version " + Byte.toUnsignedInt(version) + ", this build reads 1 and 2");
+          "entry format version " + Byte.toUnsignedInt(version) + ", this build reads " + VERSION);
     }
-    if (version == VERSION_WITH_TIME && in.getLong(TIME_OFFSET) <= 0) {
+    if (in.getLong(TIME_OFFSET) < 0) {
       throw new EntryFormatException("invalid time in entry: " + in.getLong(TIME_OFFSET));
     }
     return in;

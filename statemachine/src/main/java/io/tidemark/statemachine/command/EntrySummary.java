@@ -85,11 +85,6 @@ public final class EntrySummary {
     }
 
     @Override
-    public String changePolicy(Command.ChangePolicy change) {
-      return "policy change";
-    }
-
-    @Override
     public String leaseGrant(Command.LeaseGrant grant) {
       return "lease grant " + RequestSummary.of(grant.request());
     }

@@ -12,8 +12,8 @@ package io.tidemark.statemachine.feature;
  *     to the history blocks all other writes.
  * @param maxKeptValueBytes the total size of the values that one transaction keeps with {@code
  *     ignore_value}, which it holds on the heap
- * @param maxScannedKeys the number of keys that the ranges of one transaction may scan. A scan
- *     blocks all other writes. See also {@link FeatureLevel#countsWork}.
+ * @param maxScannedKeys the work that the reads of one command may do, in {@link
+ *     io.tidemark.mvcc.model.WorkUnits}. A scan blocks all other writes.
  * @param maxExpiredKeys once lease expiry has deleted this many keys in an entry, its remaining
  *     expiries must be proposed again
  * @param maxStoredResultBytes the size up to which an entry's results are stored for deduplication

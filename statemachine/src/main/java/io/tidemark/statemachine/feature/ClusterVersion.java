@@ -15,7 +15,7 @@ import io.tidemark.statemachine.command.Command;
  * @param downgrade while it is enabled, the level is not raised
  */
 public record ClusterVersion(FeatureLevel level, DowngradeInfo downgrade) {
-  /** The key of the command that last raised the level. The row is absent at level 1. */
+  /** The key of the command that last raised the level. The row is absent at the baseline. */
   static final ByteString LEVEL_KEY = ByteString.copyFromUtf8("feature_level");
 
   /** The key of the downgrade status. The row is absent if no downgrade was ever requested. */
@@ -30,7 +30,8 @@ public record ClusterVersion(FeatureLevel level, DowngradeInfo downgrade) {
     ByteString levelRow = view.tableGet(SystemTable.META, LEVEL_KEY);
     Command.RaiseFeatureLevel stored =
         levelRow == null
-            ? new Command.RaiseFeatureLevel(1, FeatureLevel.LEVEL_1.release())
+            ? new Command.RaiseFeatureLevel(
+                FeatureLevel.BASELINE.number(), FeatureLevel.BASELINE.release())
             : Command.RaiseFeatureLevel.decode(levelRow);
     FeatureLevel level = supported.require(stored.level(), stored.release());
     ByteString downgradeRow = view.tableGet(SystemTable.META, DOWNGRADE_KEY);

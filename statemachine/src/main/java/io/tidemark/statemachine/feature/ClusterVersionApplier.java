@@ -1,7 +1,6 @@
 package io.tidemark.statemachine.feature;
 
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.api.etcdserverpb.DowngradeInfo;
 import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.command.Command;
@@ -47,17 +46,6 @@ public final class ClusterVersionApplier {
         new ClusterVersion(supported.require(raise.level(), raise.release()), version.downgrade());
     txn.tablePut(SystemTable.META, ClusterVersion.LEVEL_KEY, raise.message());
     return Optional.empty();
-  }
-
-  /**
-   * Cancels a downgrade to release 0.1, whose members cannot take part in a new timeline. The level
-   * then rises, and that release refuses the data directories.
-   */
-  public void cancelDowngradeToFirstRelease() {
-    if (version.level().equals(FeatureLevel.LEVEL_1) && version.downgrade().getEnabled()) {
-      version = new ClusterVersion(version.level(), DowngradeInfo.getDefaultInstance());
-      txn.tableDelete(SystemTable.META, ClusterVersion.DOWNGRADE_KEY);
-    }
   }
 
   /** Enables or cancels a downgrade. */

@@ -12,8 +12,7 @@ import java.util.Optional;
 public record SupportedLevels(List<FeatureLevel> levels) {
   /** The levels that this build implements. */
   public static final SupportedLevels IMPLEMENTED =
-      new SupportedLevels(
-          List.of(FeatureLevel.LEVEL_1, FeatureLevel.LEVEL_2, FeatureLevel.LEVEL_3));
+      new SupportedLevels(List.of(FeatureLevel.BASELINE));
 
   /**
    * The levels that members in this JVM support. Upgrade tests set the system property {@code
@@ -87,8 +86,7 @@ public record SupportedLevels(List<FeatureLevel> levels) {
             max().number() + 1,
             "99.0",
             max().commandKinds(),
-            max().limits().withMaxLeaseTtlSeconds(86_400),
-            max().separatesLargeValues()));
+            max().limits().withMaxLeaseTtlSeconds(86_400)));
     return new SupportedLevels(extended);
   }
 }

@@ -4,7 +4,6 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.WorkUnits;
 import io.tidemark.statemachine.feature.ApplyLimits;
-import io.tidemark.statemachine.feature.FeatureLevel;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +24,6 @@ public final class ApplyBudget {
   /** An entry starts no further reads after this fraction of one command's limit. */
   private static final int ENTRY_WORK_DIVISOR = 4;
 
-  private final FeatureLevel level;
   private final ApplyLimits limits;
   private long responseBytes;
   private long operations;
@@ -37,13 +35,12 @@ public final class ApplyBudget {
   private boolean counting;
   private @Nullable EtcdError limitError;
 
-  public ApplyBudget(FeatureLevel level) {
-    this.level = level;
-    this.limits = level.limits();
+  public ApplyBudget(ApplyLimits limits) {
+    this.limits = limits;
   }
 
-  FeatureLevel level() {
-    return level;
+  ApplyLimits limits() {
+    return limits;
   }
 
   /**
@@ -93,7 +90,7 @@ public final class ApplyBudget {
 
   /** Runs a step that is the same on every member and must not fail, and counts its work. */
   public <T> T counted(Supplier<T> step) {
-    counting = level.countsWork();
+    counting = true;
     try {
       return step.get();
     } finally {
@@ -119,7 +116,7 @@ public final class ApplyBudget {
    * counting as another key. It throws {@link ScanLimitException} above the limit.
    */
   public Consumer<KeyValue> newCompareCounter() {
-    long[] remaining = {level.limitsTxnReads() ? limits.maxScannedKeys() : Long.MAX_VALUE};
+    long[] remaining = {limits.maxScannedKeys()};
     return kv -> {
       remaining[0] -= 1 + kv.getValue().size() / 1024;
       if (remaining[0] < 0) {
@@ -139,8 +136,7 @@ public final class ApplyBudget {
    * megabytes of reads each time.
    */
   public boolean tryReserveOperations(int count) {
-    if ((responseRejected && level.limitsTxnReads())
-        || (operations > 0 && operations + count > limits.maxOperations())) {
+    if (responseRejected || (operations > 0 && operations + count > limits.maxOperations())) {
       return false;
     }
     operations += count;
@@ -154,7 +150,7 @@ public final class ApplyBudget {
   public @Nullable EtcdError tryReserve(long bytes) {
     responseRejected |= responseBytes + bytes > limits.maxResponseBytes();
     if (bytes > limits.maxResponseBytes()) {
-      return level.tooLarge(EtcdError.WRITE_RESPONSE_TOO_LARGE);
+      return EtcdError.WRITE_RESPONSE_TOO_LARGE;
     }
     if (responseBytes + bytes > limits.maxResponseBytes()) {
       return EtcdError.TOO_MANY_REQUESTS;

@@ -15,7 +15,6 @@ import io.tidemark.mvcc.model.SortOrder;
 import io.tidemark.mvcc.model.SortTarget;
 import io.tidemark.mvcc.model.WorkUnits;
 import io.tidemark.statemachine.feature.ApplyLimits;
-import io.tidemark.statemachine.feature.FeatureLevel;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -46,9 +45,6 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
    */
   private static final long MAX_VALUE_BYTES = 16L << 20;
 
-  /** The cost of counting the keys between two deleted ranges, in scanned keys. */
-  private static final long GAP_SCAN_COST = 16;
-
   /** What a key that is not read counts toward the responses: the default limit on a request. */
   private static final long UNREAD_KV_BYTES = 1536 << 10;
 
@@ -56,7 +52,6 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
   private static final long DELETION_OVERHEAD_BYTES = 768;
 
   private final ApplyBudget budget;
-  private final FeatureLevel level;
   private final ApplyLimits limits;
   private final KvView before;
   private final LongPredicate leaseExists;
@@ -65,9 +60,8 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
   private @Nullable KeyRange widestOpenEndedDelete;
 
   private final KeyRangeSet deletedRanges = new KeyRangeSet();
-  private long scannedKeys;
   private long keptValueBytes;
-  private long deletes;
+  private boolean hasDeletes;
   private long responseBytes;
   private long putBytes;
   private final NavigableMap<ByteString, Long> putBytesByKey =
@@ -82,8 +76,7 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
 
   private TxnValidator(ApplyBudget budget, KvView before, LongPredicate leaseExists) {
     this.budget = budget;
-    this.level = budget.level();
-    this.limits = level.limits();
+    this.limits = budget.limits();
     this.before = before;
     this.leaseExists = leaseExists;
   }
@@ -114,12 +107,10 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
     RevisionException revisionError = RangeEvaluator.checkRevisionInTxn(request, before);
     error = revisionError == null ? null : RangeEvaluator.toEtcdError(revisionError);
     RangeQuery query = RangeEvaluator.toQuery(request);
-    if (error == null && level.countsWork() && query.revision() == 0) {
+    if (error == null && query.revision() == 0) {
       countOwnWrites(query.range(), query.countOnly());
     }
-    return error == null
-        && (level.countsWork() || checkScanLimit(query))
-        && (skipsLongSearch(query) || checkResponseSize(widen(query)));
+    return error == null && (skipsLongSearch(query) || checkResponseSize(widen(query)));
   }
 
   /**
@@ -131,10 +122,10 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
     if (query.limit() != 1 || !query.requiresFullScan() || !budget.allowsScans()) {
       return false;
     }
-    if (level.countsWork() && (query.revision() > 0 || query.target() == SortTarget.VALUE)) {
+    if (query.revision() > 0 || query.target() == SortTarget.VALUE) {
       return false; // The number of current keys does not bound the work of these.
     }
-    long keys = level.countsWork() ? count(query.range()) : scannedKeys;
+    long keys = count(query.range());
     if (keys < limits.maxVisitedKeys()) {
       return false;
     }
@@ -155,13 +146,10 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
     long bytes = KV_OVERHEAD_BYTES + request.getKey().size() + request.getValue().size();
     if (error == null && request.getIgnoreValue()) {
       // Check before adding, so that a single value of any size is allowed.
-      error =
-          keptValueBytes > limits.maxKeptValueBytes()
-              ? level.tooLarge(EtcdError.TXN_KEEPS_TOO_MUCH)
-              : null;
+      error = keptValueBytes > limits.maxKeptValueBytes() ? EtcdError.TXN_KEEPS_TOO_MUCH : null;
       long kept = before.valueBytes(request.getKey());
       keptValueBytes += kept;
-      bytes += level.boundsRangesAfterWrites() ? kept : 0;
+      bytes += kept;
     }
     boolean fits =
         error == null
@@ -178,11 +166,9 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
     if (range.isUnbounded() && !isDeleted(range.key())) {
       widestOpenEndedDelete = range;
     }
-    if (level.countsWork()) {
-      budget.addWork(range.isSingle() ? WorkUnits.SEEK : WorkUnits.ITERATOR);
-      countOwnWrites(range, /* countsKeys= */ false);
-    }
-    deletes++;
+    budget.addWork(range.isSingle() ? WorkUnits.SEEK : WorkUnits.ITERATOR);
+    countOwnWrites(range, /* countsKeys= */ false);
+    hasDeletes = true;
     deletedRanges.add(range);
     return (!request.getPrevKv() || checkResponseSize(RangeQuery.of(range, 0)));
   }
@@ -194,8 +180,7 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
    */
   private RangeQuery widen(RangeQuery query) {
     KeyRange range = query.range();
-    if (!level.boundsRangesAfterWrites()
-        || query.limit() == 0
+    if (query.limit() == 0
         || query.countOnly()
         || query.revision() > 0
         || range.isSingle()
@@ -203,7 +188,7 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
       return query;
     }
     long displaced = putsIn(range).size();
-    if (deletes > 0) {
+    if (hasDeletes) {
       displaced += count(range);
       for (KeyRange remaining : deletedRanges.complementIn(range)) {
         displaced -= count(remaining);
@@ -266,19 +251,6 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
     return before.range(RangeQuery.count(range)).count();
   }
 
-  /** Estimates the scans, for the feature levels that do not count them. */
-  private boolean checkScanLimit(RangeQuery query) {
-    if (query.requiresFullScan()) {
-      scannedKeys += count(query.range());
-    }
-    if (!query.range().isSingle()) {
-      scannedKeys += deletes * GAP_SCAN_COST;
-    }
-    error =
-        scannedKeys > limits.maxScannedKeys() ? level.tooLarge(EtcdError.TXN_SCANS_TOO_MUCH) : null;
-    return error == null;
-  }
-
   /** Reads the overwritten values only if there are enough puts to exceed the limit. */
   private void checkReplacedBytes() {
     long remaining = limits.maxReplacedBytes();
@@ -288,7 +260,7 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
     for (ByteString key : putBytesByKey.keySet()) {
       remaining -= before.valueBytes(key);
       if (remaining < 0) {
-        error = level.tooLarge(EtcdError.TXN_REPLACES_TOO_MUCH);
+        error = EtcdError.TXN_REPLACES_TOO_MUCH;
         return;
       }
     }
@@ -305,14 +277,13 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
       rangeReads++;
     }
     try {
-      responseBytes +=
-          query.countOnly() && !level.countsWork() ? 0 : before.range(query).kvs().size();
+      responseBytes += before.range(query).kvs().size();
     } catch (ResponseTooLargeException e) {
       responseBytes = Long.MAX_VALUE / 2;
     }
     error =
         responseBytes + rangeReads * putBytes > limits.maxResponseBytes()
-            ? level.tooLarge(EtcdError.WRITE_RESPONSE_TOO_LARGE)
+            ? EtcdError.WRITE_RESPONSE_TOO_LARGE
             : null;
     return error == null;
   }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>See also etcd's {@code checkPutRequest} and {@code checkTxnRequest}.
  */
 public final class AdmissionValidator {
-  /** The operations and compares that one entry may have at feature level 2. */
+  /** The operations and compares that one entry may have. */
   public static final int MAX_NESTED_OPERATIONS = 32_768;
 
   private final RequestLimits limits;

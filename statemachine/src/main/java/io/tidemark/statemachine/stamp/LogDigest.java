@@ -15,9 +15,8 @@ import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
 /**
- * Summarizes the entries that a store has applied at feature level 2 or later: a row of the META
- * table. A term and an index do not identify a history, because a cluster whose volumes are rolled
- * back uses both again.
+ * Summarizes the entries that a store has applied: a row of the META table. A term and an index do
+ * not identify a history, because a cluster whose volumes are rolled back uses both again.
  *
  * @param checksum the sum of {@link #checksumOf} for all entries with commands. The checksum at an
  *     earlier index follows by subtraction (Bellare and Micciancio, "A New Paradigm for

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 
 final class EntryCodecTest {
   private static final BatchId ID = new BatchId(0x0102030405060708L, -2, 3);
+  private static final long TIME_MILLIS = 0x19b76daa800L;
   private static final List<Command> COMMANDS =
       List.of(
           new Command.Put(TestRequests.put("k", "v")),
@@ -41,17 +42,18 @@ final class EntryCodecTest {
               new LeaseRenewals(3, 0x102, List.of(new LeaseRenewals.Renewal(9, 0x101)))),
           new Command.ExpireLease(new LeaseExpiry(3, 0x102, -2, 0x101)),
           new Command.Downgrade(
-              1, DowngradeInfo.newBuilder().setEnabled(true).setTargetVersion("0.1").build()),
+              1, DowngradeInfo.newBuilder().setEnabled(true).setTargetVersion("0.4").build()),
           new Command.RaiseFeatureLevel(0x102, "99.0"));
 
   /**
    * The encoding specified in docs/internals/format.md. Changing it requires a new format version.
    */
   private static final String GOLDEN =
-      "01" // version
+      "02" // version
           + "0102030405060708" // member id
           + "fffffffffffffffe" // incarnation
           + "0000000000000003" // sequence
+          + "0000019b76daa800" // time
           + "00000010" // count
           + "01" // put
           + "00000006"
@@ -99,7 +101,7 @@ final class EntryCodecTest {
           + "08" // downgrade
           + "0000000b"
           + "00000001" // level
-          + "08011203302e31"
+          + "08011203302e34"
           + "0e" // raise feature level
           + "00000008"
           + "00000102" // level
@@ -114,7 +116,7 @@ final class EntryCodecTest {
   }
 
   private static ByteString encoded() {
-    return EntryCodec.encode(ID, COMMANDS.stream().map(Command::encode).toList());
+    return EntryCodec.encode(ID, TIME_MILLIS, COMMANDS.stream().map(Command::encode).toList());
   }
 
   @Test
@@ -126,35 +128,20 @@ final class EntryCodecTest {
   void readsTheDocumentedBytes() {
     assertEquals(new CommandBatch(ID, COMMANDS), EntryCodec.decode(golden()));
     assertEquals(ID, EntryCodec.peekId(golden()));
+    assertEquals(TIME_MILLIS, EntryCodec.peekTimeMillis(golden()));
   }
 
   @Test
-  void version2HasATimeBeforeTheCount() {
-    ByteString stamped = stamped("0000019b76daa800");
-    assertEquals(
-        stamped,
-        EntryCodec.encode(ID, 0x19b76daa800L, COMMANDS.stream().map(Command::encode).toList()));
-    assertEquals(new CommandBatch(ID, COMMANDS), EntryCodec.decode(stamped));
-    assertEquals(0x19b76daa800L, EntryCodec.peekTimeMillis(stamped));
-    assertEquals(0, EntryCodec.peekTimeMillis(golden()));
-    assertEquals(EntryCodec.overheadBytes(), EntryCodec.encode(ID, 1, List.of()).size());
-    for (int size = 0; size < stamped.size(); size++) {
-      ByteString truncated = stamped.substring(0, size);
-      assertThrows(EntryFormatException.class, () -> EntryCodec.decode(truncated));
-    }
-    for (String invalid : List.of("0000000000000000", "ffffffffffffffff")) {
-      assertThrows(EntryFormatException.class, () -> EntryCodec.decode(stamped(invalid)));
-    }
-  }
-
-  private static ByteString stamped(String time) {
-    return hex("02" + GOLDEN.substring(2, 50) + time + GOLDEN.substring(50));
+  void theTimeMayBeAbsentButNotNegative() {
+    assertEquals(0, EntryCodec.peekTimeMillis(EntryCodec.encode(ID, List.of())));
+    ByteString negative = hex(GOLDEN.replace("0000019b76daa800", "ffffffffffffffff"));
+    assertThrows(EntryFormatException.class, () -> EntryCodec.decode(negative));
   }
 
   @Test
   void anEntryMayBeEmpty() {
     ByteString empty = EntryCodec.encode(ID, List.of());
-    assertEquals(EntryCodec.headerBytes(empty), empty.size());
+    assertEquals(EntryCodec.overheadBytes(), empty.size());
     assertEquals(new CommandBatch(ID, List.of()), EntryCodec.decode(empty));
   }
 
@@ -178,7 +165,7 @@ final class EntryCodecTest {
   @Test
   void versionMismatchErrorNamesBothVersions() {
     ByteString newer = hex("03").concat(golden().substring(1));
-    String expected = "entry format version 3, this build reads 1 and 2";
+    String expected = "entry format version 3, this build reads 2";
     assertEquals(
         expected,
         assertThrows(EntryFormatException.class, () -> EntryCodec.decode(newer)).getMessage());
@@ -199,7 +186,7 @@ final class EntryCodecTest {
 
   @Test
   void rejectsInvalidLengthsAndCounts() {
-    ByteString header = golden().substring(0, 25);
+    ByteString header = golden().substring(0, 33);
     for (String body :
         List.of(
             "ffffffff", // a negative count

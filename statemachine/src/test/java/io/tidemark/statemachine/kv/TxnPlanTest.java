@@ -170,7 +170,7 @@ final class TxnPlanTest {
         TxnPlan.of(txn(operations), keys),
         keys,
         id -> id == 7,
-        new ApplyBudget(FeatureLevel.LEVEL_1));
+        new ApplyBudget(FeatureLevel.BASELINE.limits()));
   }
 
   @Test
@@ -225,6 +225,7 @@ final class TxnPlanTest {
             txn(List.of(absent("a")), List.of(op(rangeAt("a", 99))), List.of(op(range("a")))),
             keys);
     assertNull(
-        TxnValidator.validate(plan, keys, id -> false, new ApplyBudget(FeatureLevel.LEVEL_1)));
+        TxnValidator.validate(
+            plan, keys, id -> false, new ApplyBudget(FeatureLevel.BASELINE.limits())));
   }
 }

@@ -79,7 +79,9 @@ public final class RandomCommands {
     };
   }
 
-  /** Each level is reached once per log. Most raises fail, so the first entries run at level 1. */
+  /**
+   * Each level is reached once per log. Most raises fail, so the first entries run at the baseline.
+   */
   private Command nextClusterVersionChange() {
     FeatureLevel level = LEVELS.get(random.nextInt(LEVELS.size()));
     return random.nextInt(3) == 0

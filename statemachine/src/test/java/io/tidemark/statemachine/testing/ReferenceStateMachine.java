@@ -162,12 +162,6 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
     throw new UnsupportedOperationException();
   }
 
-  /** Policies are not modeled; see PolicyApplyTest. */
-  @Override
-  public CommandResult changePolicy(Command.ChangePolicy change) {
-    throw new UnsupportedOperationException();
-  }
-
   /** Auth is not modeled; see AuthApplyTest. */
   @Override
   public CommandResult auth(Command.Auth auth) {

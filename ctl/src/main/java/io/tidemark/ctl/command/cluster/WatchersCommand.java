@@ -75,7 +75,7 @@ public final class WatchersCommand extends CliCommand implements Runnable {
       return connection.console().members(request.build());
     } catch (StatusRuntimeException e) {
       if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
-        throw CommandException.badFeature("listing watchers needs Tidemark 0.3 or later");
+        throw CommandException.badFeature("listing watchers needs a Tidemark server");
       }
       throw e;
     }
@@ -100,7 +100,7 @@ public final class WatchersCommand extends CliCommand implements Runnable {
   }
 
   private static String unknownCause(MemberView view) {
-    return view.hasStatus() ? "too busy, or it or the endpoint is older than 0.3" : "no response";
+    return view.hasStatus() ? "too busy" : "no response";
   }
 
   private static List<List<String>> rows(MembersResponse response) {

@@ -39,11 +39,10 @@ public final class HistoryClient {
               + TimeArgument.format(response.getNowMillis());
     } else if (millis < response.getOldestTimeMillis()) {
       cause =
-          "it has been compacted, or is from before feature level 2; the oldest available time is "
+          "it has been compacted, or is from etcd; the oldest available time is "
               + TimeArgument.format(response.getOldestTimeMillis());
     } else {
-      cause =
-          "revisions from before feature level 2, or from etcd, have no time; give a revision instead";
+      cause = "revisions from etcd have no time; give a revision instead";
     }
     throw CommandException.failure(
         "no revision is known for " + TimeArgument.format(millis) + ": " + cause);
@@ -70,7 +69,7 @@ public final class HistoryClient {
         throw e;
       }
       throw CommandException.badFeature(
-          "the server does not record the time of revisions, which needs Tidemark 0.2 or later;"
+          "the server does not record the time of revisions;"
               + " with etcd, use get --rev, watch --rev or revert --to-revision");
     }
   }

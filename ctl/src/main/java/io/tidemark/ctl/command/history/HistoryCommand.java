@@ -45,9 +45,7 @@ public final class HistoryCommand extends CliCommand implements Runnable {
     }
     out().flush();
     if (history.getVersionsList().stream().anyMatch(version -> version.getTimeMillis() == 0)) {
-      err()
-          .println(
-              "Revisions before the compact revision or before feature level 2 have no time and no user.");
+      err().println("Revisions before the compact revision or from etcd have no time and no user.");
     }
     if (history.getMore()) {
       err().println("There are older versions; raise --limit to see them.");

@@ -15,7 +15,6 @@ import io.tidemark.tools.process.PortAllocator;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -127,36 +126,12 @@ public final class ProcessCluster implements AutoCloseable {
       for (int i = 0; i < clusterSpec.members; i++) {
         cluster.awaitServing(i);
       }
-      if (clusterSpec.product == Product.TIDEMARK) {
-        cluster.members.forEach(cluster::awaitHighestFeatureLevel);
-      }
       return cluster;
     } catch (RuntimeException | Error e) {
       e.addSuppressed(new AssertionError(cluster.logs()));
       cluster.close();
       throw e;
     }
-  }
-
-  /**
-   * Keeps the entry that raises the level of a new cluster from being appended during a test. Reads
-   * files, because a first HTTP request would make each member load many classes.
-   */
-  private void awaitHighestFeatureLevel(MemberProcess member) {
-    String name = member.spec().name();
-    Await.until(
-        "the highest feature level on " + name,
-        READY_TIMEOUT,
-        () -> {
-          Path file = member.spec().dataDir().resolve("member/feature-level");
-          try {
-            String level = Files.exists(file) ? Files.readString(file).split(" ", -1)[0] : "1";
-            return Files.readString(directory.resolve(name + ".log"), StandardCharsets.ISO_8859_1)
-                .contains("\"max-feature-level\":" + level + ",");
-          } catch (IOException e) {
-            throw new UncheckedIOException(e);
-          }
-        });
   }
 
   public int size() {

@@ -104,8 +104,7 @@ public final class ElectionManager {
    * Decides on a vote or pre-vote. A vote must be requested within the {@link TermFence}, and is
    * durable when this method returns.
    *
-   * @return a response without a header, and without this member's last entry: release 0.2.0 would
-   *     disregard a voter whose log is empty
+   * @return a response without a header
    */
   public RequestVoteReplyProto.Builder onRequestVote(RequestVoteRequestProto request) {
     RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());

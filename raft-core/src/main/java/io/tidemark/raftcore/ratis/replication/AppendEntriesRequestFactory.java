@@ -1,7 +1,6 @@
 package io.tidemark.raftcore.ratis.replication;
 
 import io.tidemark.raftcore.ratis.rpc.RaftRpcHeaders;
-import io.tidemark.raftcore.ratis.workaround.FollowerProgressFix;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -33,21 +32,18 @@ final class AppendEntriesRequestFactory {
 
   private final LogAppender appender;
   private final RaftLog log;
-  private final FollowerProgressFix progressFix;
   private final RaftRpcRequestProto header;
   private final RaftRpcRequestProto headerWithHistory;
   private final RaftPeerProto self;
   private final long term;
 
-  AppendEntriesRequestFactory(
-      LogAppender appender, FollowerProgressFix progressFix, LeaderHistory history) {
+  AppendEntriesRequestFactory(LogAppender appender, LeaderHistory history) {
     AppendEntriesRequestProto template =
         appender
             .getLeaderState()
             .newAppendEntriesRequestProto(appender.getFollower(), List.of(), null, 0);
     this.appender = appender;
     this.log = appender.getRaftLog();
-    this.progressFix = progressFix;
     this.header = template.getServerRequest();
     this.self = RaftPeerProto.newBuilder().setId(header.getRequestorId()).build();
     this.term = template.getLeaderTerm();
@@ -116,8 +112,6 @@ final class AppendEntriesRequestFactory {
         AppendEntriesRequestProto.newBuilder()
             .setLeaderTerm(term)
             .setLeaderCommit(Math.min(committed, verifiedIndex))
-            // The flag keeps a new member of release 0.2.0 from campaigning; later ones ignore it.
-            .setInitializing(!progressFix.isVoter(appender.getFollowerId()))
             .addCommitInfos(CommitInfoProto.newBuilder().setServer(self).setCommitIndex(committed));
     if (previous != null) {
       request.setPreviousLog(

@@ -113,7 +113,7 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
   @Override
   public void run() throws IOException {
     AppendEntriesRequestFactory requests =
-        new AppendEntriesRequestFactory(this, progressFix, appenders.leaderHistory());
+        new AppendEntriesRequestFactory(this, appenders.leaderHistory());
     AppendEntriesMetrics metrics =
         AppendEntriesMetrics.of(id, grpcMetrics.getRegistry(), appenders.peerMetrics());
     ReplicationStream current = new ReplicationStream(this, requests, metrics);

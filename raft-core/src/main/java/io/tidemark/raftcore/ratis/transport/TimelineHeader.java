@@ -5,13 +5,11 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
-import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +30,6 @@ public record TimelineHeader(Supplier<String> timeline) implements ServerInterce
   /** The header of a process that has no timeline. */
   static final TimelineHeader NONE = new TimelineHeader(() -> "");
 
-  private static final String METHOD_SUFFIX = "OnTimeline";
   private static final Metadata.Key<String> KEY =
       Metadata.Key.of("tidemark-timeline", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -63,21 +60,6 @@ public record TimelineHeader(Supplier<String> timeline) implements ServerInterce
         ? "the members have not agreed on a timeline yet"
         : "timeline mismatch: the peer URL leads to a member of another cluster, on timeline "
             + recipient;
-  }
-
-  /**
-   * Returns a registry that ignores the suffix that release 0.2.0 adds to the names of the Raft
-   * methods. It can go once no supported peer runs that release.
-   */
-  public static HandlerRegistry ignoringSuffix(HandlerRegistry registry) {
-    return new HandlerRegistry() {
-      @Override
-      public @Nullable ServerMethodDefinition<?, ?> lookupMethod(
-          String name, @Nullable String authority) {
-        int suffix = name.endsWith(METHOD_SUFFIX) ? METHOD_SUFFIX.length() : 0;
-        return registry.lookupMethod(name.substring(0, name.length() - suffix), authority);
-      }
-    };
   }
 
   /** Returns the interceptor that adds the header to a member's calls. */

@@ -1,7 +1,6 @@
 package io.tidemark.raftcore.ratis.workaround;
 
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
-import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
@@ -36,14 +35,6 @@ public final class FollowerProgressFix {
 
   public FollowerProgressFix(RaftServer.Division division) {
     this.division = division;
-  }
-
-  /**
-   * Returns whether a member is a voter in the latest configuration, or in the old half of a joint
-   * configuration.
-   */
-  public boolean isVoter(RaftPeerId id) {
-    return division.getRaftConf().getPeer(id, RaftPeerRole.FOLLOWER) != null;
   }
 
   /**

@@ -27,9 +27,7 @@ import java.util.function.LongSupplier;
  * invalidated when it has been unused for its TTL, when its user is deleted or changes password,
  * and when authentication is disabled.
  *
- * <p>The Raft log and this class hold only the {@linkplain #hash hash} of the letters. A token that
- * Tidemark 0.1 wrote to the log in plaintext is never valid, because any reader of the log knows
- * it.
+ * <p>The Raft log and this class hold only the {@linkplain #hash hash} of the letters.
  *
  * <p>When full, it evicts expired tokens, and then the least recently used ones of the users that
  * have the most. Thread-safe.
@@ -38,9 +36,6 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
   private static final int TOKEN_BYTES = 192;
   static final long MAX_TOKENS = MemoryBudget.Heap.current().tokenBytes() / TOKEN_BYTES;
   private static final int EVICTION_INTERVAL_TOKENS = 256;
-
-  /** Starts a hash, and so distinguishes it from a plaintext token in an old log. */
-  private static final String HASH_MARKER = "\u00a7";
 
   private final long ttlNanos;
   private final LongSupplier clockNanos;
@@ -166,8 +161,6 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
     int dot = token.indexOf('.');
     String secret = dot < 0 ? token : token.substring(0, dot);
     byte[] hash = Hashing.sha256().hashString(secret, StandardCharsets.UTF_8).asBytes();
-    return HASH_MARKER
-        + Base64.getEncoder().encodeToString(hash)
-        + token.substring(secret.length());
+    return Base64.getEncoder().encodeToString(hash) + token.substring(secret.length());
   }
 }

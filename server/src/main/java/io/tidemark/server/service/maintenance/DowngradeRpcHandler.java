@@ -95,7 +95,7 @@ public final class DowngradeRpcHandler {
           responder,
           "cannot downgrade to etcd %s, which cannot read Tidemark's data; give a Tidemark release such as %s, or move to etcd by restoring a snapshot"
               .formatted(target, level.release()));
-    } else if (target.isBefore(MinorVersion.of(FeatureLevel.LEVEL_1.release()))
+    } else if (target.isBefore(MinorVersion.of(FeatureLevel.BASELINE.release()))
         || MinorVersion.of(TidemarkVersion.TIDEMARK).isBefore(target)) {
       responder.fail(EtcdError.INVALID_DOWNGRADE_TARGET_VERSION);
     } else if (target.isBefore(MinorVersion.of(level.release()))) {

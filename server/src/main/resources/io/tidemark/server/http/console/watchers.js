@@ -70,7 +70,7 @@ function row({ member, watcher }, leaderRevision) {
 }
 
 function unknownRow(member) {
-  const cause = member.reachable ? "Too busy, or older than release 0.3" : "No response";
+  const cause = member.reachable ? "Too busy" : "No response";
   const state = h("span", { class: "pill bad" }, "unknown");
   return h("tr", { class: "unknown" }, h("td", {}, member.name), h("td", { colspan: 3, class: "muted" }, cause), h("td", { colspan: 4 }, state));
 }

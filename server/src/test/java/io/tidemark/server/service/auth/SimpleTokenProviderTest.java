@@ -51,14 +51,6 @@ final class SimpleTokenProviderTest {
   }
 
   @Test
-  void plaintextTokenOfAnOldLogIsInvalid() {
-    issue("hashed.6", "ann");
-    tokens.onTokenIssued("plain.7", "ann");
-    assertEquals(INVALID, authenticate("plain.7"));
-    assertEquals(ANN, authenticate("hashed.6"));
-  }
-
-  @Test
   void usingTokenResetsItsTtl() {
     issue("abc.7", "ann");
     for (int i = 0; i < 5; i++) {
