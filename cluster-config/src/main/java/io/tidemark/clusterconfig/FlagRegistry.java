@@ -483,11 +483,7 @@ final class FlagRegistry {
         "enable-grpc-gateway",
         true,
         "Enable the gRPC gateway, which serves the v3 API as JSON over HTTP.");
-    boolFlag(
-        "enable-pprof",
-        false,
-        "Enable the thread, heap and profiling endpoints under /debug/pprof/. They"
-            + " require no authentication.");
+    ignored("enable-pprof", Kind.BOOL, "false");
     textFlag(
         "metrics",
         "basic",

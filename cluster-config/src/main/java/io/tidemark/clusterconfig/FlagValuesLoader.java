@@ -11,6 +11,13 @@ import java.util.TreeMap;
  * environment and the command line. Flags override environment variables.
  */
 final class FlagValuesLoader {
+  /** Ends the warning about an ignored flag whose purpose can be achieved in another way. */
+  private static final Map<String, String> ALTERNATIVES =
+      Map.of(
+          "enable-pprof",
+          "; use jcmd for thread dumps (Thread.print), heap histograms (GC.class_histogram) and"
+              + " profiles (JFR.start)");
+
   private static final Set<String> NON_FLAG_ENV_VARS =
       Set.of("ETCD_COMPAT_VERSION", "ETCD_UNSUPPORTED_ARCH");
 
@@ -103,7 +110,8 @@ final class FlagValuesLoader {
   private void reportUnsupportedFlags() {
     for (Flag flag : FlagRegistry.INSTANCE.all()) {
       if (flag.support() == Flag.Support.IGNORED && flags.differsFromDefault(flag.name())) {
-        flags.addWarning("--" + flag.name() + " is accepted but has no effect");
+        String alternative = ALTERNATIVES.getOrDefault(flag.name(), "");
+        flags.addWarning("--" + flag.name() + " is accepted but has no effect" + alternative);
       }
     }
   }

@@ -393,7 +393,6 @@ final class MemberConfigFactory {
         flags.list("cors"),
         flags.list("host-whitelist"),
         flags.bool("enable-grpc-gateway"),
-        flags.bool("enable-pprof"),
         metrics.equals("extensive"));
   }
 }

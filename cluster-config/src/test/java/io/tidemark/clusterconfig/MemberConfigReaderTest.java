@@ -91,7 +91,7 @@ class MemberConfigReaderTest {
         new SecurityConfig(
             plain, plain, List.of(), "TLS1.2", "", 1, "simple", Duration.ofSeconds(300), 10, null),
         config.security());
-    assertEquals(new HttpConfig(List.of("*"), List.of("*"), true, false, false), config.http());
+    assertEquals(new HttpConfig(List.of("*"), List.of("*"), true, false), config.http());
     assertEquals(
         new LoggingConfig(
             LoggingConfig.Level.INFO, LoggingConfig.Format.JSON, List.of("default"), null, null),
@@ -268,6 +268,15 @@ class MemberConfigReaderTest {
     assertEquals(
         List.of("--max-wals is accepted but has no effect"),
         ConfigTestUtils.warnings(Map.of(), "--max-wals=9"));
+  }
+
+  @Test
+  void warningAboutPprofNamesJcmd() {
+    assertEquals(
+        List.of(
+            "--enable-pprof is accepted but has no effect; use jcmd for thread dumps"
+                + " (Thread.print), heap histograms (GC.class_histogram) and profiles (JFR.start)"),
+        ConfigTestUtils.warnings(Map.of(), "--enable-pprof"));
   }
 
   @Test

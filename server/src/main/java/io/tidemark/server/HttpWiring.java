@@ -1,6 +1,5 @@
 package io.tidemark.server;
 
-import io.tidemark.clusterconfig.LoggingConfig;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.common.io.ResourceCloser;
 import io.tidemark.member.RaftMember;
@@ -11,7 +10,6 @@ import io.tidemark.server.http.gateway.GatewayHandler;
 import io.tidemark.server.http.monitoring.DebugVarsHandler;
 import io.tidemark.server.http.monitoring.HealthHandler;
 import io.tidemark.server.http.monitoring.MetricsHandler;
-import io.tidemark.server.http.monitoring.PprofHandler;
 import io.tidemark.server.http.monitoring.StatusHandler;
 import io.tidemark.server.http.monitoring.VersionHandler;
 import io.tidemark.server.metrics.ClientMetrics;
@@ -20,13 +18,9 @@ import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.ReadinessGate;
 import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Builds the HTTP endpoints of a member. */
 final class HttpWiring {
-  private static final Logger LOG = LoggerFactory.getLogger(HttpWiring.class);
-
   /** The endpoints of {@code --listen-metrics-urls}: only health and metrics. */
   final HttpRouter probeRouter = new HttpRouter();
 
@@ -89,10 +83,6 @@ final class HttpWiring {
     if (config.http().gateway()) {
       new GatewayHandler(methods).register(clientRouter);
       new ConsoleAssetHandler().register(clientRouter);
-    }
-    if (config.http().pprof() || config.logging().level() == LoggingConfig.Level.DEBUG) {
-      resources.add("pprof handler", new PprofHandler(config.name())).register(clientRouter);
-      LOG.atInfo().addKeyValue("path", "/debug/pprof").log("pprof is enabled");
     }
     clientRouter
         .addGet(

@@ -1,7 +1,6 @@
 /**
  * The HTTP endpoints for monitoring: health, liveness, readiness, metrics, status and version, and
- * {@code /debug/pprof} and {@code /debug/vars} with the JVM's equivalents of Go's profiles and
- * variables.
+ * {@code /debug/vars} with the JVM's equivalents of Go's variables.
  */
 @NullMarked
 package io.tidemark.server.http.monitoring;
