@@ -15,7 +15,8 @@ import io.tidemark.member.datadir.StorageOpener;
 import io.tidemark.member.monitor.RaftStatus;
 import io.tidemark.mvcc.rocksdb.RocksDbLibrary;
 import io.tidemark.raftcore.ratis.workaround.RatisVersion;
-import io.tidemark.server.audit.AuditLogWriter;
+import io.tidemark.server.audit.AuditLog;
+import io.tidemark.server.logging.BoundedLogWriter;
 import io.tidemark.server.logging.JulBridge;
 import io.tidemark.server.metrics.Scrape;
 import io.tidemark.server.request.Authorizer;
@@ -84,10 +85,10 @@ public final class Member implements AutoCloseable {
     // Closed last, after the calls that the shutdown cancels.
     AuditLogConfig audit = config.logging().audit();
     Counter auditDropped = metrics.counter("tidemark_audit_dropped_total");
-    AuditLogWriter auditWriter =
+    BoundedLogWriter auditWriter =
         audit == null
             ? null
-            : resources.add("audit log", AuditLogWriter.open(audit, auditDropped, name));
+            : resources.add("audit log", AuditLog.openWriter(audit, auditDropped, name));
     ReadExecutors readExecutors = resources.add("read executors", new ReadExecutors(name));
 
     // As in etcd, bind the ports and read the key files before writing to the data directory. A

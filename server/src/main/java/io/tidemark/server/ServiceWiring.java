@@ -13,7 +13,7 @@ import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.monitor.StatusReporter;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.server.audit.AuditLog;
-import io.tidemark.server.audit.AuditLogWriter;
+import io.tidemark.server.logging.BoundedLogWriter;
 import io.tidemark.server.request.Authenticator;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.BackendQuota;
@@ -93,7 +93,7 @@ record ServiceWiring(
       Authorizer authorizer,
       ReadinessGate readiness,
       CallTracer tracer,
-      @Nullable AuditLogWriter auditWriter) {
+      @Nullable BoundedLogWriter auditWriter) {
     MemberLimits limits = config.limits();
     StatusReporter status = raft.statusReporter();
     AuditLogConfig audit = config.logging().audit();

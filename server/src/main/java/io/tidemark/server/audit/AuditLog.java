@@ -1,5 +1,6 @@
 package io.tidemark.server.audit;
 
+import com.codahale.metrics.Counter;
 import com.google.protobuf.Message;
 import io.grpc.Grpc;
 import io.grpc.Status;
@@ -10,11 +11,13 @@ import io.tidemark.api.etcdserverpb.AuthenticateRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.clusterconfig.AuditLogConfig;
 import io.tidemark.common.io.JsonText;
+import io.tidemark.server.logging.BoundedLogWriter;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallAuditor;
 import io.tidemark.server.rpc.CompositeMessage;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.List;
@@ -53,14 +56,37 @@ public final class AuditLog implements CallAuditor {
 
   private static final List<EtcdError> ERRORS = List.of(EtcdError.values());
 
-  private final AuditLogWriter writer;
+  private static final int MAX_QUEUED_BYTES = 4 << 20;
+
+  private final BoundedLogWriter writer;
   private final boolean includeReads;
   private final Authorizer authorizer;
 
-  public AuditLog(AuditLogWriter writer, AuditLogConfig.Level level, Authorizer authorizer) {
+  public AuditLog(BoundedLogWriter writer, AuditLogConfig.Level level, Authorizer authorizer) {
     this.writer = writer;
     this.includeReads = level == AuditLogConfig.Level.ALL;
     this.authorizer = authorizer;
+  }
+
+  /**
+   * Opens the configured output and starts its writer.
+   *
+   * @param dropped counts the dropped lines
+   */
+  public static BoundedLogWriter openWriter(AuditLogConfig config, Counter dropped, String member)
+      throws IOException {
+    return startWriter(AuditLogFile.open(config, member), MAX_QUEUED_BYTES, dropped, member);
+  }
+
+  static BoundedLogWriter startWriter(
+      BoundedLogWriter.Output output, int maxQueuedBytes, Counter dropped, String member) {
+    return new BoundedLogWriter(
+        "audit log",
+        "tidemark-" + member + "-audit",
+        output,
+        maxQueuedBytes,
+        dropped::inc,
+        drops -> AuditLine.of(json -> json.name("dropped").value(drops)));
   }
 
   @Override
@@ -106,7 +132,7 @@ public final class AuditLog implements CallAuditor {
                   AuditLine.writeResponse(json, call.request(), response);
                 }
               });
-      writer.add(user.isEmpty() ? host : "user:" + user, line);
+      writer.addWithinShare(user.isEmpty() ? host : "user:" + user, line);
     }
   }
 

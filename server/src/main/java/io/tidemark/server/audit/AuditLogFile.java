@@ -1,9 +1,11 @@
 package io.tidemark.server.audit;
 
+import com.google.common.primitives.Bytes;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.tidemark.clusterconfig.AuditLogConfig;
 import io.tidemark.clusterconfig.LogRotationConfig;
 import io.tidemark.common.concurrent.DaemonThreads;
+import io.tidemark.server.logging.BoundedLogWriter;
 import io.tidemark.server.logging.LogFileRotator;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -17,13 +19,14 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Clock;
 import java.time.ZoneId;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The output of the audit log: a file that is rotated by size. Not thread-safe. */
-final class AuditLogFile implements AuditLogWriter.Output {
+final class AuditLogFile implements BoundedLogWriter.Output {
   private static final Logger LOG = LoggerFactory.getLogger(AuditLogFile.class);
 
   private final Path path;
@@ -49,12 +52,13 @@ final class AuditLogFile implements AuditLogWriter.Output {
   }
 
   /** Opens the configured output. */
-  static AuditLogWriter.Output open(AuditLogConfig config, String member) throws IOException {
+  static BoundedLogWriter.Output open(AuditLogConfig config, String member) throws IOException {
     if (config.output().equals("stdout") || config.output().equals("stderr")) {
       // The stream's lock keeps these lines apart from those of the member's log.
       PrintStream stream = config.output().equals("stdout") ? System.out : System.err;
       return lines -> {
-        stream.write(lines, 0, lines.length);
+        byte[] bytes = concat(lines);
+        stream.write(bytes, 0, bytes.length);
         if (stream.checkError()) {
           throw new IOException("failed to write to " + config.output());
         }
@@ -77,18 +81,24 @@ final class AuditLogFile implements AuditLogWriter.Output {
     return file;
   }
 
+  /** Joins lines, so that a batch takes one system call. */
+  private static byte[] concat(List<byte[]> lines) {
+    return Bytes.concat(lines.toArray(byte[][]::new));
+  }
+
   @Override
-  public void write(byte[] lines) throws IOException {
+  public void write(List<byte[]> lines) throws IOException {
+    byte[] bytes = concat(lines);
     try {
       FileChannel out = channel == null ? openChannel() : channel;
-      if (regular && out.size() + lines.length > maxBytes) {
+      if (regular && out.size() + bytes.length > maxBytes) {
         close();
         if (Files.exists(path)) {
           rotator.rotate();
         }
         out = openChannel();
       }
-      for (ByteBuffer buffer = ByteBuffer.wrap(lines); buffer.hasRemaining(); ) {
+      for (ByteBuffer buffer = ByteBuffer.wrap(bytes); buffer.hasRemaining(); ) {
         out.write(buffer);
       }
     } catch (IOException e) {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.codahale.metrics.Counter;
 import io.tidemark.clusterconfig.AuditLogConfig;
 import io.tidemark.clusterconfig.LogRotationConfig;
+import io.tidemark.server.logging.BoundedLogWriter;
 import io.tidemark.server.logging.LogFileRotator;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the queue, the failure handling and the rotation of the audit log. */
 @Timeout(60)
-final class AuditLogWriterTest {
+final class AuditLogOutputTest {
   private final Counter dropped = new Counter();
 
   private static byte[] line(String text) {
@@ -52,19 +53,19 @@ final class AuditLogWriterTest {
     ByteArrayOutputStream written = new ByteArrayOutputStream();
     Semaphore entered = new Semaphore(0);
     CompletableFuture<Boolean> unblocked = new CompletableFuture<>();
-    AuditLogWriter.Output blocking =
+    BoundedLogWriter.Output blocking =
         lines -> {
           entered.release();
           assertTrue(unblocked.join());
-          written.writeBytes(lines);
+          lines.forEach(written::writeBytes);
         };
-    try (AuditLogWriter writer = new AuditLogWriter(blocking, 900, dropped, "m")) {
-      writer.add("a", line("first"));
+    try (BoundedLogWriter writer = AuditLog.startWriter(blocking, 900, dropped, "m")) {
+      writer.addWithinShare("a", line("first"));
       entered.acquireUninterruptibly();
       for (int i = 0; i < 1000; i++) {
-        writer.add("a", line("123456789"));
+        writer.addWithinShare("a", line("123456789"));
       }
-      writer.add("b", line("other"));
+      writer.addWithinShare("b", line("other"));
       unblocked.complete(true);
     }
     assertEquals(920, dropped.getCount());
@@ -74,12 +75,45 @@ final class AuditLogWriterTest {
   }
 
   @Test
+  void writtenLinesNoLongerCountTowardTheShare() {
+    Semaphore written = new Semaphore(0);
+    try (BoundedLogWriter writer =
+        AuditLog.startWriter(lines -> written.release(), 900, dropped, "m")) {
+      for (int i = 0; i < 1000; i++) {
+        writer.addWithinShare("a", line("123456789"));
+        written.acquireUninterruptibly();
+      }
+    }
+    assertEquals(0, dropped.getCount());
+  }
+
+  @Test
+  void linesThatFailedAreReportedOnceTheOutputWorks() {
+    ByteArrayOutputStream written = new ByteArrayOutputStream();
+    CompletableFuture<Boolean> failed = new CompletableFuture<>();
+    BoundedLogWriter.Output failingOnce =
+        lines -> {
+          if (failed.complete(true)) {
+            throw new IOException("No space left on device");
+          }
+          lines.forEach(written::writeBytes);
+        };
+    try (BoundedLogWriter writer = AuditLog.startWriter(failingOnce, 900, dropped, "m")) {
+      writer.addWithinShare("a", line("lost"));
+      assertTrue(failed.join());
+      writer.addWithinShare("a", line("next"));
+    }
+    assertEquals(1, dropped.getCount());
+    assertEquals("{\"dropped\":1}\nnext\n", withoutTimes(written.toString(StandardCharsets.UTF_8)));
+  }
+
+  @Test
   void linesOfAFullDiskAreCounted() throws IOException {
     Path full = Path.of("/dev/full");
     assumeTrue(Files.exists(full), "needs /dev/full");
-    try (AuditLogWriter writer = AuditLogWriter.open(config(full, false), dropped, "m")) {
-      writer.add("a", line("one"));
-      writer.add("a", line("two"));
+    try (BoundedLogWriter writer = AuditLog.openWriter(config(full, false), dropped, "m")) {
+      writer.addWithinShare("a", line("one"));
+      writer.addWithinShare("a", line("two"));
     }
     assertEquals(2, dropped.getCount());
   }
@@ -87,8 +121,8 @@ final class AuditLogWriterTest {
   @Test
   void appendsAfterAnIncompleteLine(@TempDir Path directory) throws IOException {
     Path file = Files.writeString(directory.resolve("audit.log"), "whole\nha");
-    try (AuditLogWriter writer = AuditLogWriter.open(config(file, false), dropped, "m")) {
-      writer.add("a", line("next"));
+    try (BoundedLogWriter writer = AuditLog.openWriter(config(file, false), dropped, "m")) {
+      writer.addWithinShare("a", line("next"));
     }
     assertEquals("whole\nha\nnext\n", Files.readString(file));
   }
@@ -97,9 +131,9 @@ final class AuditLogWriterTest {
   void rotatedAndCompressedFilesArePrivate(@TempDir Path directory) throws IOException {
     Path file = directory.resolve("audit.log");
     String large = "x".repeat(600_000);
-    try (AuditLogWriter writer = AuditLogWriter.open(config(file, false), dropped, "m")) {
-      writer.add("a", line("1" + large));
-      writer.add("a", line("2" + large));
+    try (BoundedLogWriter writer = AuditLog.openWriter(config(file, false), dropped, "m")) {
+      writer.addWithinShare("a", line("1" + large));
+      writer.addWithinShare("a", line("2" + large));
     }
     new LogFileRotator(
             file, config(file, true).rotation(), Clock.systemUTC(), Runnable::run, Assertions::fail)
