@@ -31,6 +31,10 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-member</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
       <artifactId>tidemark-mvcc</artifactId>
     </dependency>
     <dependency>

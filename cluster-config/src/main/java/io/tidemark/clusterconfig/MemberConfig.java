@@ -65,7 +65,9 @@ public record MemberConfig(
    * the {@code --initial-*} flags are then ignored. Blocks on disk I/O.
    */
   public boolean isInitialized() {
-    return Files.exists(dataDir.resolve("member").resolve("identity"));
+    // The second file marks a directory that the start rejects, whatever the flags are.
+    return Files.exists(dataDir.resolve("member/metadata"))
+        || Files.exists(dataDir.resolve("member/identity"));
   }
 
   /** Returns a copy with another initial cluster, given as peer URLs by member name. */

@@ -37,6 +37,7 @@ import io.tidemark.ctl.command.lease.LeaseCommand;
 import io.tidemark.ctl.command.lease.LockCommand;
 import io.tidemark.ctl.command.snapshot.BackupCommand;
 import io.tidemark.ctl.command.snapshot.ImportCommand;
+import io.tidemark.ctl.command.snapshot.MetadataCommand;
 import io.tidemark.ctl.command.snapshot.SnapshotCommand;
 import io.tidemark.ctl.command.top.TopCommand;
 import java.io.BufferedOutputStream;
@@ -336,6 +337,7 @@ public final class CtlMain {
     commands.put("backup", BackupCommand::new);
     commands.put("snapshot", snapshot);
     commands.put("import", ImportCommand::new);
+    commands.put("metadata", group(MetadataCommand::new, "show", "clear-fence", "accept-log-loss"));
     commands.put("alarm", group(AlarmCommand::new, "list", "disarm"));
     commands.put("defrag", DefragCommand::new);
     commands.put("move-leader", MoveLeaderCommand::new);

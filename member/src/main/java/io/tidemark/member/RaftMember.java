@@ -10,12 +10,10 @@ import io.tidemark.member.apply.AppliedEntryDumper;
 import io.tidemark.member.apply.ApplyLatencyRecorder;
 import io.tidemark.member.apply.ApplyListener;
 import io.tidemark.member.apply.MemberStateMachine;
+import io.tidemark.member.bootstrap.TimelineMonitor;
 import io.tidemark.member.concurrent.MemberExecutors;
 import io.tidemark.member.config.MemberEnvironment;
 import io.tidemark.member.config.RaftMemberConfig;
-import io.tidemark.member.datadir.FenceFile;
-import io.tidemark.member.datadir.IncarnationFile;
-import io.tidemark.member.datadir.InstanceFile;
 import io.tidemark.member.datadir.MemberStorage;
 import io.tidemark.member.datadir.StorageOpener;
 import io.tidemark.member.lease.KeepAliveBatcher;
@@ -36,8 +34,6 @@ import io.tidemark.member.propose.WriteMetrics;
 import io.tidemark.member.read.ReadIndexBatcher;
 import io.tidemark.member.store.LocalReplica;
 import io.tidemark.member.store.LocalStore;
-import io.tidemark.member.timeline.PeerView;
-import io.tidemark.member.timeline.TimelineMonitor;
 import io.tidemark.raftcore.RaftEventListener;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.config.RaftNodeConfig;
@@ -128,7 +124,7 @@ public final class RaftMember implements AutoCloseable {
     this.config = config;
     this.errorHandler = errorHandler;
     this.resources = resources;
-    // Run the steps that a wrong flag can fail before writing the identity file, which all later
+    // Run the steps that a wrong flag can fail before writing the metadata record, which all later
     // starts must match.
     StorageOpener.probePeerPort(config);
     PeerTransport transport =
@@ -154,7 +150,7 @@ public final class RaftMember implements AutoCloseable {
         });
     this.appliedIndex = new AppliedIndexTracker(replica.applied().index(), executors.completion);
 
-    TimelineHeader timelineHeader = new TimelineHeader(storage.timelineFile()::timeline);
+    TimelineHeader timelineHeader = new TimelineHeader(() -> storage.metadata().get().timeline());
     this.log =
         resources.add(
             "replicated log",
@@ -173,7 +169,7 @@ public final class RaftMember implements AutoCloseable {
     OnDemandTimer requestTimer =
         new OnDemandTimer(executors.timer, tickInterval(), this::tickRequests);
     BatchId incarnationId =
-        new BatchId(config.memberId(), IncarnationFile.increment(config.memberDirectory()), 0);
+        new BatchId(config.memberId(), storage.metadata().get().fields().getIncarnation(), 0);
     WriteMetrics writeMetrics = new WriteMetrics(registry);
     this.leases =
         resources.add(
@@ -222,15 +218,15 @@ public final class RaftMember implements AutoCloseable {
                 node,
                 rpc,
                 executors,
-                storage.timelineFile(),
+                storage.metadata(),
+                this::probePeers,
                 this::terminateAfterRemoval));
     this.timelineMonitor =
         new TimelineMonitor(
             config,
-            storage.timelineFile(),
+            storage.metadata(),
             new TimelineMonitor.Dependencies(
                 membership::voters,
-                id -> node.group().confState().voters().contains(id),
                 membership::hasRemoved,
                 node::term,
                 () -> node.leader() != null,
@@ -238,13 +234,7 @@ public final class RaftMember implements AutoCloseable {
                 this::terminateAfterFence));
     this.prober =
         new PeerProber(
-            config,
-            membership::peers,
-            node,
-            timelineMonitor,
-            rpc,
-            log.peerMetrics(),
-            executors.prober);
+            config, membership, node, timelineMonitor, rpc, log.peerMetrics(), executors.prober);
     this.statusReporter =
         new StatusReporter(
             config,
@@ -475,12 +465,12 @@ public final class RaftMember implements AutoCloseable {
       compactionMetrics.onScheduled(replica.store(), replica.compactRevision());
     }
     if (config.isInitialMember() && config.initialMembers().size() == 1) {
-      timelineMonitor.check(Map.of()); // it needs no agreement, and campaigns at once
+      timelineMonitor.check(Map.of(), true, false); // it needs no agreement, and campaigns at once
     }
     watchableStore.start();
     proposer.start();
     resources.add("Raft server", this::stopLog);
-    StorageOpener.openLog(config, this::startLog);
+    StorageOpener.openLog(config, storage.metadata(), this::startLog);
     executors.schedulePeriodic(
         Math.min(tickInterval().toMillis(), config.heartbeatInterval().toMillis()),
         this::sampleLeadership);
@@ -492,7 +482,7 @@ public final class RaftMember implements AutoCloseable {
             config.electionTimeout().toNanos(),
             TimeUnit.NANOSECONDS);
     MemberExecutors.schedulePeriodic(
-        executors.prober, PeerProber.INTERVAL.toMillis(), prober::tick);
+        executors.prober, RaftMemberConfig.PROBE_INTERVAL.toMillis(), prober::tick);
     executors.schedulePeriodic(
         config.electionTimeout().toMillis() / 2,
         () -> log.maintainConnections(membership.peerIds()));
@@ -558,16 +548,13 @@ public final class RaftMember implements AutoCloseable {
   }
 
   /** Rejects requests first, because recording the fence waits for the disk. */
-  private void terminateAfterFence(PeerView survivor) {
-    String operation =
-        "probing " + survivor.peer().peerUrls() + " on timeline " + survivor.timeline();
+  private void terminateAfterFence(String operation, IOException error) {
     terminate(
         "fenced",
-        () ->
-            errorHandler.onFatalError(
-                config.name(),
-                operation,
-                FenceFile.record(config.memberDirectory(), statusReporter.timeline())));
+        () -> {
+          storage.metadata().recordFence(error);
+          errorHandler.onFatalError(config.name(), operation, error);
+        });
   }
 
   private <T extends Throwable> Consumer<T> fatal(String operation) {
@@ -610,6 +597,10 @@ public final class RaftMember implements AutoCloseable {
     leases.keepAlives().tick();
   }
 
+  private void probePeers() {
+    executors.prober.execute(prober::tick);
+  }
+
   /**
    * Probes the peers now, and again after each heartbeat interval until the bootstrap has ended.
    */
@@ -624,7 +615,7 @@ public final class RaftMember implements AutoCloseable {
 
   private void recordInstance() {
     try {
-      InstanceFile.update(config);
+      storage.metadata().update(stored -> stored.withInstanceId(config.instanceId()));
     } catch (IOException e) {
       onFatalError("writing the instance ID", e);
     }
@@ -644,10 +635,7 @@ public final class RaftMember implements AutoCloseable {
     @Override
     public void onGroupClosed() {
       if (groupClosed.compareAndSet(false, true)) {
-        executors.timer.execute(
-            () -> {
-              Futures.logFailure(membership.onGroupClosed().thenAccept(this::onGroupClosed));
-            });
+        executors.timer.execute(() -> onGroupClosed(membership.onGroupClosed()));
       }
     }
 

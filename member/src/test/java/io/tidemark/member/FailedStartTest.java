@@ -26,8 +26,7 @@ final class FailedStartTest {
 
   /** Each file is read by a different startup step; they are listed in startup order. */
   @ParameterizedTest
-  @ValueSource(
-      strings = {"identity", "kv/CURRENT", "kv/store-1/CURRENT", "raft-meta", "incarnation", "log"})
+  @ValueSource(strings = {"metadata", "kv/CURRENT", "kv/store-1/CURRENT", "raft-meta", "log"})
   void failedStartReleasesAllResources(String damaged) throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       long revision = cluster.putSync(0, "k", "1");

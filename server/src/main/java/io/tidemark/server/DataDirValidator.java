@@ -3,6 +3,8 @@ package io.tidemark.server;
 import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.member.bootstrap.RestoredDataDir;
+import io.tidemark.member.datadir.MemberMetadata;
+import io.tidemark.member.datadir.MetadataFile;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -34,17 +36,13 @@ final class DataDirValidator {
 
   /**
    * The files that an interrupted first start can leave in {@code <data-dir>/member} before it
-   * writes the file {@code identity}. They do not prevent another first start.
+   * records its IDs. They do not prevent another first start.
    */
   private static final Set<String> FILES_BEFORE_IDENTITY =
       Set.of(
-          "ancestors",
-          "ancestors.new",
-          "timeline",
-          "timeline.new",
-          "initial-cluster",
-          "initial-cluster.new",
-          "identity.new",
+          MetadataFile.PENDING_NAME,
+          MetadataFile.PENDING_NAME + ".new",
+          MetadataFile.NAME + ".new",
           "lost+found");
 
   private DataDirValidator() {}
@@ -72,7 +70,7 @@ final class DataDirValidator {
         }
       }
     }
-    if (config.isInitialized()) {
+    if (MetadataFile.read(member).filter(MemberMetadata::hasMember).isPresent()) {
       return;
     }
     Path wal = config.walDir();
@@ -89,7 +87,8 @@ final class DataDirValidator {
       throw invalidDataDir(
           dataDir, "was written by an etcd v2 proxy or by etcd 0.4", "Use an empty one.");
     }
-    if (Files.exists(dataDir.resolve("identity")) && Files.isDirectory(dataDir.resolve("kv"))) {
+    if (Files.exists(dataDir.resolve(MetadataFile.NAME))
+        && Files.isDirectory(dataDir.resolve("kv"))) {
       throw invalidDataDir(
           dataDir, "is the member directory of a Tidemark member", "Set --data-dir to its parent.");
     }
@@ -113,7 +112,7 @@ final class DataDirValidator {
     if (!unknown.isEmpty()) {
       throw invalidDataDir(
           dataDir,
-          "has no file member/identity, but member holds " + unknown,
+          "has no file member/metadata, but member holds " + unknown,
           "If it is a Tidemark member's, put that file back; if it was written by another program or a development build, use another --data-dir.");
     }
   }

@@ -6,7 +6,7 @@ import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.model.BootstrapConfig;
 import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.member.bootstrap.ClusterBootstrap;
-import io.tidemark.member.bootstrap.ForceNewCluster;
+import io.tidemark.member.bootstrap.StartupMode;
 import io.tidemark.member.config.MemberEnvironment;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.maintenance.BackgroundTasks;
@@ -16,7 +16,6 @@ import io.tidemark.server.transport.SelfSignedCertificates;
 import java.io.IOException;
 import java.net.URI;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -117,30 +116,27 @@ final class MemberBootstrap {
   private static RaftMemberConfig resolveIds(
       MemberConfig config, RaftMemberConfig configured, MemberEnvironment environment)
       throws IOException {
-    if (config.bootstrap().forceNewCluster()) {
-      Optional<RaftMemberConfig> singleMember = ForceNewCluster.apply(configured);
-      if (singleMember.isPresent()) {
-        return singleMember.get();
-      }
+    boolean force = config.bootstrap().forceNewCluster();
+    if (force && !config.isInitialized()) {
       LOG.atWarn()
           .addKeyValue("data-dir", configured.dataDirectory())
           .log("--force-new-cluster is ignored: the data directory holds no member");
     }
     return ClusterBootstrap.resolveConfig(
-        configured, bootstrapMode(config), environment.addressMapper());
+        configured, bootstrapMode(config), force, environment.addressMapper());
   }
 
-  private static ClusterBootstrap.Mode bootstrapMode(MemberConfig config) {
+  private static StartupMode bootstrapMode(MemberConfig config) {
     if (config.discovery() != null
         || (!config.bootstrap().srvDomain().isEmpty() && config.isInitialized())) {
-      return ClusterBootstrap.Mode.DISCOVERY;
+      return StartupMode.DISCOVERY;
     }
     if (config.bootstrap().readReplica()) {
-      return ClusterBootstrap.Mode.JOIN_AS_READ_REPLICA;
+      return StartupMode.JOIN_AS_READ_REPLICA;
     }
     return config.bootstrap().state() == BootstrapConfig.ClusterState.EXISTING
-        ? ClusterBootstrap.Mode.JOIN
-        : ClusterBootstrap.Mode.STATIC;
+        ? StartupMode.JOIN
+        : StartupMode.STATIC;
   }
 
   /**

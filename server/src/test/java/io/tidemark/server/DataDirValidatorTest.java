@@ -31,10 +31,12 @@ final class DataDirValidatorTest {
     "wal/0-0.wal, has no v3 backend",
     "proxy/cluster, etcd v2 proxy",
     "conf log, etcd 0.4",
-    "member/identity member/snap/db, both etcd and Tidemark",
-    "identity kv/CURRENT, Set --data-dir to its parent",
+    "member/metadata member/snap/db, both etcd and Tidemark",
+    "metadata kv/CURRENT, Set --data-dir to its parent",
     "member.restoring/kv/CURRENT, unfinished restore",
-    "member/kv/CURRENT member/initial-cluster, member holds [kv]",
+    "member/kv/CURRENT member/metadata.new, member holds [kv]",
+    "member/identity member/kv/CURRENT, Run `snapshot save` with that release",
+    "member/metadata member/kv/CURRENT, is corrupt or incomplete",
     "member/owner member/founders member/kv/CURRENT, 'member holds [founders, kv, owner]'",
     "member/other, member holds [other]"
   })
@@ -64,7 +66,7 @@ final class DataDirValidatorTest {
 
   @Test
   void leftoversOfAnInterruptedFirstStartAreNoState() throws Exception {
-    create("member/initial-cluster", "member/identity.new", "lost+found/1", "notes.txt");
+    create("member/metadata.pending.new", "member/metadata.new", "lost+found/1", "notes.txt");
     Files.createDirectories(data.resolve("member/raft"));
     SingleMemberCluster.start(data).close();
   }

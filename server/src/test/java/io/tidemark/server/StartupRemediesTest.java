@@ -70,15 +70,15 @@ final class StartupRemediesTest {
           """
           # Damage | Flags | Remedy in the error | Command | Other flags | Version of the key
           | --data-dir=@data/member | Set --data-dir to its parent | | | 2
-          mv data/member/identity . | | put that file back | mv identity data/member | | 2
+          mv data/member/metadata . | | put that file back | mv metadata data/member | | 2
           mkdir data/member/snap && touch data/member/snap/db | | Move either | mv data/member/snap . | | 2
-          echo >data/member/feature-level | | delete it | rm data/member/feature-level | | 2
+          cp data/member/metadata . && echo >data/member/metadata | | restore the exact same files | mv metadata data/member | | 2
           mkdir log && touch log/0-0.wal | --data-dir=@new --wal-dir=@log | use an empty --wal-dir | | --data-dir=@new --wal-dir=@empty | 0
           | --audit-log-path=@logs/audit | an existing, writable directory | mkdir logs | --audit-log-path=@logs/audit | 2
           echo short >key | --backup-url=@b --backup-key-file=@key | openssl rand -base64 32 | openssl rand -base64 32 >key | --backup-url=@b --backup-key-file=@key | 2
           | --backup-url=gs://b | use a directory | | --backup-url=@b | 2
           mkdir -p old/proxy && touch old/proxy/cluster | --data-dir=@old | Use an empty one | | --data-dir=@new | 0
-          rm data/member/identity | | use another --data-dir | | --data-dir=@new | 0
+          rm data/member/metadata | | use another --data-dir | | --data-dir=@new | 0
           | --auto-tls --listen-client-urls=http://127.0.0.1:0,https://127.0.0.2:0 --tls-max-version=TLS1.2 --cipher-suites=TLS_RSA_WITH_RC4_128_SHA | add an ECDHE suite with GCM | | --auto-tls --listen-client-urls=http://127.0.0.1:0,https://127.0.0.2:0 --tls-max-version=TLS1.2 --cipher-suites=TLS_RSA_WITH_RC4_128_SHA,TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256 | 2
           rm -r data && mkdir typo | --restore-url=@typo | check its URL | | --restore-url=@archive | 2
           """)

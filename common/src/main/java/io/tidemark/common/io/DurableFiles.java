@@ -17,8 +17,13 @@ public final class DurableFiles {
 
   /** Replaces a small file atomically and durably, by renaming a temporary file. */
   public static void writeAtomically(Path file, String text) throws IOException {
+    writeAtomically(file, text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** Like {@link #writeAtomically(Path, String)}, for binary content. */
+  public static void writeAtomically(Path file, byte[] content) throws IOException {
     Path temp = file.resolveSibling(file.getFileName() + ".new");
-    Files.writeString(temp, text, StandardCharsets.UTF_8);
+    Files.write(temp, content);
     fsyncFile(temp);
     move(temp, file);
   }

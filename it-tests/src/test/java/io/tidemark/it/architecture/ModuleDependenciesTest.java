@@ -101,7 +101,8 @@ final class ModuleDependenciesTest {
 
   @ArchTest
   static final ArchRule CTL_DEPENDENCIES =
-      dependsOnlyOn("ctl", "api", "common", "backup", "clusterconfig", "mvcc.model");
+      dependsOnlyOn(
+          "ctl", "api", "common", "backup", "member.datadir", "clusterconfig", "mvcc.model");
 
   @ArchTest
   static final ArchRule TESTKIT_DEPENDENCIES =

@@ -1,6 +1,7 @@
 package io.tidemark.it.chaos;
 
 import static io.tidemark.it.support.Remedies.awaitLog;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -57,7 +58,7 @@ final class AutopilotIT {
     cluster.member(0).start();
     for (int member : List.of(1, 2)) {
       awaitLog(cluster.member(member), "the cluster has no leader");
-      assertFalse(Files.exists(cluster.member(member).spec().dataDir().resolve("member/identity")));
+      assertFalse(Files.exists(cluster.member(member).spec().dataDir().resolve("member/metadata")));
     }
 
     // The runbook for a loss of quorum: the others join as soon as the survivor has a quorum.
@@ -115,12 +116,12 @@ final class AutopilotIT {
     cluster.kill(0);
     cluster.eraseData(0);
     Files.move(volume, data);
-    String incarnation = Files.readString(data.resolve("incarnation"));
+    byte[] metadata = Files.readAllBytes(data.resolve("metadata"));
 
     cluster.member(0).start();
     awaitLog(cluster.member(0), "but the other members belong to cluster");
     assertEquals(1, cluster.member(0).awaitExit(TIMEOUT));
-    assertEquals(incarnation, Files.readString(data.resolve("incarnation")));
+    assertArrayEquals(metadata, Files.readAllBytes(data.resolve("metadata")));
     cluster.eraseData(0);
     cluster.restart(0);
     assertEquals(0, cluster.client(0).get("old").orThrow().getCount());
@@ -199,7 +200,7 @@ final class AutopilotIT {
     cluster.awaitServing(2);
     assertEquals(1, cluster.client(2).get("key").orThrow().getCount());
     assertTrue(
-        Files.exists(surplus.spec().dataDir().resolve("member.removed-" + id + "/identity")));
+        Files.exists(surplus.spec().dataDir().resolve("member.removed-" + id + "/metadata")));
   }
 
   @Test

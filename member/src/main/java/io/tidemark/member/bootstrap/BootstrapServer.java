@@ -27,8 +27,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Serves the peer URLs while {@link AutopilotBootstrap} runs, so that the other members can tell a
- * member without data from one that is down. Opened and closed by the starting thread.
+ * Serves the peer URLs while a member with {@code --autopilot} has no identity, so that the other
+ * members can tell a member without data from one that is down. Opened and closed by the starting
+ * thread.
  */
 final class BootstrapServer implements AutoCloseable {
   private static final int MAX_MESSAGE_BYTES = 16 << 10;
@@ -87,7 +88,6 @@ final class BootstrapServer implements AutoCloseable {
     description =
         DescribeClusterResponse.newBuilder()
             .setClusterId(config.clusterId())
-            .setBootstrapping(true)
             .setDirectory(directory.toProto())
             .addAllPeerUrls(config.initialPeerUrls())
             .setJoiningId(joiningId)

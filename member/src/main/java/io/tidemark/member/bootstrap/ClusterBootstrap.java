@@ -1,147 +1,288 @@
 package io.tidemark.member.bootstrap;
 
-import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
-import io.tidemark.clusterconfig.types.PeerUrlMatcher;
+import io.tidemark.api.peerpb.JoinRequest;
+import io.tidemark.api.peerpb.JoinResponse;
+import io.tidemark.common.io.DurableFiles;
+import io.tidemark.member.config.AutopilotConfig;
 import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.member.config.RaftMemberConfig;
-import io.tidemark.member.datadir.FeatureLevelFile;
-import io.tidemark.member.datadir.MemberIdentityFile;
-import io.tidemark.member.datadir.MembersFile;
-import io.tidemark.member.timeline.PeerView;
-import io.tidemark.member.timeline.TimelineRules;
-import io.tidemark.raftcore.WrongClusterException;
+import io.tidemark.member.datadir.MemberMetadata;
+import io.tidemark.member.datadir.MetadataFile;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.PeerInfo;
-import io.tidemark.raftcore.ratis.transport.TimelineHeader;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Determines the member ID, cluster ID and initial cluster at startup: from the flags for a new
- * cluster, from the peers when joining an existing one, and from the data directory on a restart.
+ * Polls the peers and carries out the decisions of the {@link StartupPolicy}, until a member can
+ * open its data directory or has refused to start.
  *
  * <p>Used once, by the starting thread. Blocks for a few seconds, or for up to a minute while no
- * peer responds to a join. With {@code --autopilot}, {@link AutopilotBootstrap} decides instead.
- *
- * <p>Compare etcd's {@code bootstrapCluster}, {@code isMemberBootstrapped} and {@code
- * ValidateClusterAndAssignIDs}.
+ * peer responds to a join. With {@code --autopilot} and an empty directory it has no time limit,
+ * because a new cluster needs all initial members running at the same time.
  */
-public final class ClusterBootstrap {
+public final class ClusterBootstrap implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterBootstrap.class);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+  private static final int MAX_ANNOUNCEMENT_POLLS = 8;
 
-  /** Covers a restart of the other members, and DNS records that appear after the pod does. */
-  private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(1);
+  /** Delays a restart while a peer is unreachable, so it is short. */
+  private static final Duration RESTART_TIMEOUT = Duration.ofMillis(1500);
 
-  private static final Duration JOIN_BACKOFF = Duration.ofSeconds(1);
-
-  /** How a member with an empty data directory finds its cluster, according to the flags. */
-  public enum Mode {
-    /** A new cluster of the members in {@code --initial-cluster}. */
-    STATIC,
-    /** A new cluster from a discovery service, which is not contacted at a restart. */
-    DISCOVERY,
-    /** An existing cluster, through the members in {@code --initial-cluster}. */
-    JOIN,
-    /** Like {@link #JOIN}, as a read replica. Only with {@code --autopilot}. */
-    JOIN_AS_READ_REPLICA;
-
-    /** Returns whether the member may not bootstrap a cluster. */
-    public boolean joins() {
-      return this == JOIN || this == JOIN_AS_READ_REPLICA;
-    }
-  }
-
-  private final RaftMemberConfig configured;
+  private final RaftMemberConfig flags;
+  private final Path directory;
   private final InitialClusterClient client;
+  private final long startNanos = System.nanoTime();
+  private StartupPolicy policy;
+  private MemberMetadata metadata;
+  private @Nullable BootstrapServer server;
+  private String loggedReason = "";
 
-  private ClusterBootstrap(RaftMemberConfig configured, InitialClusterClient client) {
-    this.configured = configured;
-    this.client = client;
+  /** The ID under which a member with {@code --autopilot} asks to be added. */
+  private long newId = new SecureRandom().nextLong();
+
+  private ClusterBootstrap(StartupPolicy policy, PeerAddressMapper addressMapper)
+      throws IOException {
+    this.policy = policy;
+    this.flags = policy.flags();
+    this.directory = flags.memberDirectory();
+    // The ID of an empty directory counts only as long as it is to receive the same backup.
+    this.metadata =
+        MetadataFile.read(directory)
+            .filter(
+                stored ->
+                    stored.hasMember() || stored.directory().origin() == flags.directory().origin())
+            .orElse(MemberMetadata.empty(flags.directory()));
+    this.client = new InitialClusterClient(flags, addressMapper);
   }
 
   /**
    * Returns the configuration to start the member with.
    *
-   * @param configured the configuration from the flags; its initial cluster includes this member,
-   *     and its IDs are computed as for a new cluster
+   * @param flags the configuration from the flags; its initial cluster includes this member, and
+   *     its IDs are computed as for a new cluster
    * @param mode how the member finds its cluster at its first start
+   * @param force whether {@code --force-new-cluster} is set; it has no effect on an empty directory
    * @param addressMapper maps peer addresses to the addresses to dial
    * @throws IOException if the member cannot start; the message is etcd's where etcd has one
    */
   public static RaftMemberConfig resolveConfig(
-      RaftMemberConfig configured, Mode mode, PeerAddressMapper addressMapper) throws IOException {
-    Path directory = configured.memberDirectory();
-    FeatureLevelFile.requireSupported(directory);
-    Optional<MemberIdentityFile.Ids> storedIds = MemberIdentityFile.read(directory);
-    boolean autopilot = configured.backgroundTasks().autopilot() != null;
-    if (storedIds.isEmpty()) {
-      try (InitialClusterClient client = new InitialClusterClient(configured, addressMapper)) {
-        if (autopilot) {
-          return new AutopilotBootstrap(configured, client, mode).run();
-        }
-        ClusterBootstrap bootstrap = new ClusterBootstrap(configured, client);
-        return mode.joins() ? bootstrap.joinExistingCluster() : bootstrap.bootstrapNewCluster();
-      }
+      RaftMemberConfig flags, StartupMode mode, boolean force, PeerAddressMapper addressMapper)
+      throws IOException {
+    try (ClusterBootstrap bootstrap =
+        new ClusterBootstrap(new StartupPolicy(flags, mode, force), addressMapper)) {
+      return bootstrap.run();
     }
-    RaftMemberConfig stored =
-        MemberIdentityFile.storedConfig(directory, storedIds.get(), configured);
-    if (autopilot) {
-      try (InitialClusterClient client = new InitialClusterClient(configured, addressMapper)) {
-        if (!AutopilotRestart.checkDirectory(configured, stored, client)) {
-          return new AutopilotBootstrap(configured, client, mode.joins() ? mode : Mode.JOIN).run();
-        }
-      }
-    } else {
-      List<PeerInfo> members = MembersFile.open(directory, stored.initialMembers()).members();
-      warnAboutIgnoredFlags(configured, stored, members, mode);
-    }
-    return stored;
   }
 
   /**
    * Returns whether another member of {@code --initial-cluster} has a leader, in a cluster that
-   * this member could enter.
+   * this member could enter. The member then needs no backup.
    */
-  public static boolean isClusterRunning(
-      RaftMemberConfig configured, PeerAddressMapper addressMapper) throws IOException {
-    try (InitialClusterClient client = new InitialClusterClient(configured, addressMapper)) {
+  public static boolean isClusterRunning(RaftMemberConfig flags, PeerAddressMapper addressMapper)
+      throws IOException {
+    StartupPolicy policy = new StartupPolicy(flags, StartupMode.STATIC, false);
+    try (InitialClusterClient client = new InitialClusterClient(flags, addressMapper)) {
+      DescribeClusterRequest request = DescribeClusterRequest.getDefaultInstance();
       return client
-          .describe(client.peers(), DescribeClusterRequest.getDefaultInstance())
+          .describe(policy.listedPeers(), request, InitialClusterClient.RPC_TIMEOUT)
           .values()
           .stream()
           .filter(DescribeClusterResponse::getHasLeader)
-          .anyMatch(
-              response ->
-                  configured.backgroundTasks().autopilot() != null
-                      || response.getClusterId() == configured.clusterId());
+          .anyMatch(peer -> policy.hasAutopilot() || peer.getClusterId() == flags.clusterId());
     }
+  }
+
+  private RaftMemberConfig run() throws IOException {
+    PeerResponses peers = PeerResponses.NONE;
+    while (true) {
+      StartupDecision decision = policy.decide(metadata, peers, null);
+      switch (decision.action()) {
+        case BOOTSTRAP -> {
+          return bootstrap(Objects.requireNonNull(decision.directory()));
+        }
+        case JOIN -> {
+          return join(decision);
+        }
+        case RESUME -> {
+          return resume();
+        }
+        case FORCE -> {
+          return ForceNewCluster.apply(flags, metadata);
+        }
+        case REFUSE, FENCE -> throw new IOException(decision.reason());
+        case REJOIN -> {
+          startOver();
+          peers = PeerResponses.NONE;
+        }
+        case WAIT -> {
+          if (peers.rounds() > 0) {
+            logWait(decision.members().isEmpty() ? decision.reason() : askToJoin(decision));
+            client.backOff(POLL_INTERVAL);
+          }
+          peers = poll(peers.rounds() + 1);
+        }
+      }
+    }
+  }
+
+  private PeerResponses poll(int round) throws IOException {
+    List<PeerInfo> targets = new ArrayList<>(policy.listedPeers());
+    long subject = metadata.hasMember() ? metadata.fields().getMemberId() : flags.memberId();
+    Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+    boolean empty = !metadata.hasMember();
+    if (empty && policy.hasAutopilot()) {
+      BootstrapServer listening = listen();
+      elapsed = listening.idleTime();
+      targets.addAll(listening.callers());
+      subject = newId;
+    }
+    DescribeClusterRequest request =
+        DescribeClusterRequest.newBuilder()
+            .setMemberId(subject)
+            // A member that an operator has just added must see that addition.
+            .setLinearizable(empty && policy.mode().joins() && !policy.hasAutopilot())
+            .build();
+    Map<PeerInfo, DescribeClusterResponse> responses =
+        client.describe(
+            targets,
+            request,
+            empty || round > 1 ? InitialClusterClient.RPC_TIMEOUT : RESTART_TIMEOUT);
+    return new PeerResponses(responses, client.failures(), round, elapsed, subject);
+  }
+
+  /**
+   * Serves the peer URLs, so that the others can tell a member without data from one that is down.
+   */
+  private BootstrapServer listen() throws IOException {
+    if (server == null) {
+      if (!policy.mode().joins()) {
+        // A peer may begin a timeline with this directory's ID, so it must survive a restart.
+        MetadataFile.write(DurableFiles.createDirectories(directory), metadata);
+      }
+      server = new BootstrapServer(flags, metadata.directory(), newId, client.transport());
+    }
+    return server;
+  }
+
+  private RaftMemberConfig bootstrap(DirectoryIdentity identity) throws IOException {
+    if (server != null) {
+      // The others would otherwise wait while this member has closed its peer port to restore or
+      // open its store.
+      server.announce(identity, newId);
+      DescribeClusterRequest request = DescribeClusterRequest.getDefaultInstance();
+      for (int i = 0; i < MAX_ANNOUNCEMENT_POLLS; i++) {
+        if (PeerView.of(client.describe(policy.listedPeers(), request, POLL_INTERVAL)).stream()
+            .noneMatch(view -> view.timeline().isEmpty())) {
+          break;
+        }
+        client.backOff(POLL_INTERVAL.dividedBy(2));
+      }
+    }
+    return flags.withDirectory(identity);
+  }
+
+  private RaftMemberConfig join(StartupDecision decision) {
+    DescribeClusterResponse cluster = decision.members().get(0).response();
+    LOG.atInfo()
+        .addKeyValue("name", flags.name())
+        .addKeyValue("cluster-id", Long.toHexString(cluster.getClusterId()))
+        .addKeyValue("local-member-id", Long.toHexString(decision.memberId()))
+        .log("joining an existing cluster");
+    return flags
+        .withIdentity(
+            cluster.getClusterId(),
+            decision.memberId(),
+            MemberMetadata.toPeers(cluster.getInitialMembersList()))
+        .withDirectory(Objects.requireNonNull(decision.directory()));
+  }
+
+  /** Asks the members to add this one, and returns what it is waiting for. */
+  private String askToJoin(StartupDecision decision) throws IOException {
+    AutopilotConfig autopilot = Objects.requireNonNull(flags.backgroundTasks().autopilot());
+    JoinRequest.Builder request =
+        JoinRequest.newBuilder()
+            .setMemberId(newId)
+            .setTimeline(decision.members().get(0).timeline())
+            .setReadReplica(policy.mode() == StartupMode.JOIN_AS_READ_REPLICA)
+            .setClusterToken(autopilot.token())
+            .addAllPeerUrls(flags.initialPeerUrls());
+    request.setPasswordProof(autopilot.passwordProof(request.build()));
+    String reason = decision.reason();
+    List<PeerInfo> targets = decision.members().stream().map(PeerView::peer).toList();
+    for (JoinResponse response : client.join(targets, request.build())) {
+      if (!response.getStatus().isEmpty()) {
+        reason = "member %x: %s".formatted(response.getMemberId(), response.getStatus());
+      }
+    }
+    return reason;
+  }
+
+  private void startOver() throws IOException {
+    if (metadata.hasMember()) {
+      String id = Long.toHexString(metadata.fields().getMemberId());
+      Path aside = directory.resolveSibling("member.removed-" + id);
+      DurableFiles.move(directory, aside);
+      LOG.atWarn()
+          .addKeyValue("removed-member-id", id)
+          .addKeyValue("path", aside)
+          .log(
+              "set the data of a removed member aside; delete it once this member has joined again");
+      metadata = MemberMetadata.empty(flags.directory());
+      policy =
+          new StartupPolicy(flags, policy.mode().joins() ? policy.mode() : StartupMode.JOIN, false);
+    }
+    newId = new SecureRandom().nextLong();
+    listen().announce(metadata.directory(), newId);
+  }
+
+  private void logWait(String reason) {
+    if (reason.equals(loggedReason)) {
+      return;
+    }
+    loggedReason = reason;
+    if (metadata.hasMember()) {
+      LOG.info("too few peers responded to the check of the data directory; retrying once");
+    } else if (policy.hasAutopilot()) {
+      LOG.atInfo()
+          .addKeyValue("name", flags.name())
+          .addKeyValue("reason", reason)
+          .log("data directory is empty; waiting to bootstrap or join the cluster");
+    } else {
+      LOG.atWarn().addKeyValue("error", reason).log("failed to get cluster response; retrying");
+    }
+  }
+
+  private RaftMemberConfig resume() {
+    RaftMemberConfig stored = metadata.override(flags);
+    if (!policy.hasAutopilot()) {
+      warnAboutIgnoredFlags(stored);
+    }
+    return stored;
   }
 
   /**
    * Warns about {@code --initial-*} flags that differ from the data directory, which takes
    * precedence as in etcd.
    */
-  private static void warnAboutIgnoredFlags(
-      RaftMemberConfig configured, RaftMemberConfig stored, List<PeerInfo> members, Mode mode) {
-    Set<URI> advertised = peerUrls(configured.initialMembers(), configured.memberId());
+  private void warnAboutIgnoredFlags(RaftMemberConfig stored) {
+    List<PeerInfo> members = metadata.members();
+    Set<URI> advertised = peerUrls(flags.initialMembers(), flags.memberId());
     Set<URI> registered = peerUrls(members, stored.memberId());
     if (!registered.isEmpty() && !registered.equals(advertised)) {
       LOG.atWarn()
@@ -154,13 +295,14 @@ public final class ClusterBootstrap {
     }
     // The IDs of a member that joined are not derived from its flags, so compare peer URLs instead.
     boolean matches =
-        mode == Mode.DISCOVERY
-            || configured.clusterId() == stored.clusterId()
-            || (mode.joins() && peerUrls(configured.initialMembers()).equals(peerUrls(members)));
+        policy.mode() == StartupMode.DISCOVERY
+            || flags.clusterId() == stored.clusterId()
+            || (policy.mode().joins()
+                && peerUrls(flags.initialMembers()).equals(peerUrls(members)));
     if (!matches) {
       LOG.atWarn()
           .addKeyValue("cluster-id", Long.toHexString(stored.clusterId()))
-          .addKeyValue("initial-cluster", peerUrls(configured.initialMembers()))
+          .addKeyValue("initial-cluster", peerUrls(flags.initialMembers()))
           .addKeyValue("stored-cluster", peerUrls(members))
           .log(
               "--initial-cluster, --initial-cluster-state or --initial-cluster-token differs from"
@@ -178,188 +320,11 @@ public final class ClusterBootstrap {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /**
-   * Returns the configuration of an initial member. Fails if a peer reports that this member was
-   * removed or has started before: its log and its votes would then be lost.
-   */
-  private RaftMemberConfig bootstrapNewCluster() throws IOException {
-    DescribeClusterRequest request =
-        DescribeClusterRequest.newBuilder().setMemberId(configured.memberId()).build();
-    List<PeerView> views = PeerView.of(client.describe(client.peers(), request));
-    requireSupportedPeers(views.stream().map(PeerView::response).toList());
-    // The running member agrees on the timeline, because its peers cannot see it before.
-    TimelineRules.Decision decision =
-        new TimelineRules(configured.clusterId(), configured.memberId(), configured.directory())
-            .agree(
-                views, configured.initialMembers().size(), false, DirectoryIdentity::newTimeline);
-    if (decision.fatal()) {
-      throw new WrongClusterException(decision.reason());
+  @Override
+  public void close() {
+    if (server != null) {
+      server.close();
     }
-    return configured;
-  }
-
-  private RaftMemberConfig joinExistingCluster() throws IOException {
-    List<DescribeClusterResponse> responses = fetchCluster();
-    PeerUrlMatcher matcher = new PeerUrlMatcher(PeerUrlMatcher.FIRST_START_TIMEOUT);
-    // A peer that has just restarted may return a member list from before this member was added.
-    DescribeClusterResponse cluster =
-        responses.stream()
-            .filter(response -> matchMembers(response, matcher).containsKey(configured.name()))
-            .findFirst()
-            .orElse(responses.get(0));
-    Member self = findLocalMember(cluster, matcher);
-    requireSupportedLevel(responses);
-    return joined(configured, cluster, self.getID());
-  }
-
-  private static void requireSupportedPeers(Collection<DescribeClusterResponse> responses)
-      throws IOException {
-    if (!responses.stream().allMatch(DescribeClusterResponse::hasDirectory)) {
-      throw new IOException(TimelineHeader.UNSUPPORTED_PEER);
-    }
-  }
-
-  /**
-   * Fails if this build does not support a peer's release, or the highest feature level that a peer
-   * has applied.
-   */
-  static void requireSupportedLevel(Collection<DescribeClusterResponse> responses)
-      throws IOException {
-    requireSupportedPeers(responses);
-    DescribeClusterResponse newest =
-        Collections.max(responses, Comparator.comparing(DescribeClusterResponse::getFeatureLevel));
-    if (newest.getFeatureLevel() == 0) {
-      return; // The initial members have agreed on a timeline, but none has opened its store yet.
-    }
-    FeatureLevelFile.requireSupported(
-        "join cluster " + Long.toHexString(newest.getClusterId()),
-        newest.getFeatureLevel(),
-        newest.getFeatureLevelRelease());
-  }
-
-  /** Returns the configuration of a member that was added to an existing cluster. */
-  static RaftMemberConfig joined(
-      RaftMemberConfig configured, DescribeClusterResponse cluster, long memberId) {
-    LOG.atInfo()
-        .addKeyValue("name", configured.name())
-        .addKeyValue("cluster-id", Long.toHexString(cluster.getClusterId()))
-        .addKeyValue("local-member-id", Long.toHexString(memberId))
-        .log("joining an existing cluster");
-    List<PeerInfo> initialMembers = new ArrayList<>();
-    for (Member initialMember : cluster.getInitialMembersList()) {
-      initialMembers.add(
-          new PeerInfo(
-              initialMember.getID(),
-              Long.toHexString(initialMember.getID()),
-              initialMember.getPeerURLsList().stream().map(URI::create).toList()));
-    }
-    return configured
-        .withIdentity(cluster.getClusterId(), memberId, initialMembers)
-        .withDirectory(configured.directory().onTimelineOf(DirectoryIdentity.of(cluster)));
-  }
-
-  /**
-   * Requests the member list until a peer responds or the join times out. Logs each distinct
-   * failure of a peer once.
-   */
-  private List<DescribeClusterResponse> fetchCluster() throws IOException {
-    long deadline = System.nanoTime() + JOIN_TIMEOUT.toNanos();
-    while (true) {
-      Map<URI, String> logged = client.failures();
-      List<DescribeClusterResponse> responses =
-          describeFromPeers(DescribeClusterRequest.newBuilder().setLinearizable(true).build());
-      if (!responses.isEmpty()) {
-        return responses;
-      }
-      Map<URI, String> failures = client.failures();
-      if (failures.isEmpty() || System.nanoTime() - deadline > 0) {
-        throw new IOException(
-            "cannot fetch cluster info from peer urls: could not retrieve cluster information from"
-                + " the given URLs: "
-                + (failures.isEmpty() ? "--initial-cluster lists no other member" : failures));
-      }
-      failures.forEach(
-          (url, error) -> {
-            if (!error.equals(logged.get(url))) {
-              LOG.atWarn()
-                  .addKeyValue("peer-url", url)
-                  .addKeyValue("error", error)
-                  .log("failed to get cluster response; retrying");
-            }
-          });
-      client.backOff(JOIN_BACKOFF);
-    }
-  }
-
-  /**
-   * Finds this member in the response by its peer URLs, and checks that every other member is in
-   * {@code --initial-cluster}. The "already bootstrapped" check comes first, because a lost log is
-   * the most important error to report.
-   */
-  private Member findLocalMember(DescribeClusterResponse cluster, PeerUrlMatcher matcher)
-      throws IOException {
-    Map<String, Member> matched = matchMembers(cluster, matcher);
-    Member self = matched.get(configured.name());
-    if (self != null) {
-      failIfAlreadyBootstrapped(self);
-    }
-    if (cluster.getMembersCount() != configured.initialMembers().size()) {
-      throw peerUrlMismatch(cluster, "member count is unequal");
-    }
-    if (self == null || matched.size() != cluster.getMembersCount()) {
-      throw peerUrlMismatch(
-          cluster, "unmatched member while checking PeerURLs" + matcher.describeFailures());
-    }
-    return self;
-  }
-
-  /**
-   * Maps the names in the initial cluster to members by peer URLs. Identical URLs are matched
-   * first, so that the host name of a member that is down need not resolve.
-   */
-  private Map<String, Member> matchMembers(
-      DescribeClusterResponse cluster, PeerUrlMatcher matcher) {
-    Map<String, Member> matched = new LinkedHashMap<>();
-    List<BiPredicate<List<URI>, List<URI>>> comparisons =
-        List.of((a, b) -> Set.copyOf(a).equals(Set.copyOf(b)), matcher::matches);
-    for (BiPredicate<List<URI>, List<URI>> comparison : comparisons) {
-      for (Member member : cluster.getMembersList()) {
-        List<URI> urls = member.getPeerURLsList().stream().map(URI::create).toList();
-        configured.initialMembers().stream()
-            .filter(entry -> !matched.containsKey(entry.name()) && !matched.containsValue(member))
-            .filter(entry -> comparison.test(entry.peerUrls(), urls))
-            .findFirst()
-            .ifPresent(entry -> matched.put(entry.name(), member));
-      }
-    }
-    return matched;
-  }
-
-  private static IOException peerUrlMismatch(DescribeClusterResponse cluster, String reason) {
-    String members =
-        cluster.getMembersList().stream()
-            .map(m -> Long.toHexString(m.getID()) + "=" + String.join(",", m.getPeerURLsList()))
-            .collect(Collectors.joining(" "));
-    return new IOException(
-        "error validating peerURLs {ClusterID:"
-            + Long.toHexString(cluster.getClusterId())
-            + " Members:["
-            + members
-            + "]}: "
-            + reason);
-  }
-
-  private static void failIfAlreadyBootstrapped(Member member) throws IOException {
-    if (!member.getName().isEmpty()) {
-      throw new IOException(TimelineRules.alreadyBootstrapped(member.getID()));
-    }
-  }
-
-  /** Returns the responses of the peers that are members of a cluster. */
-  private List<DescribeClusterResponse> describeFromPeers(DescribeClusterRequest request) {
-    return client.describe(client.peers(), request).values().stream()
-        .filter(response -> response.getMemberId() != 0)
-        .filter(response -> DirectoryIdentity.of(response).hasTimeline())
-        .toList();
+    client.close();
   }
 }

@@ -4,28 +4,23 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.member.config.RaftMemberConfig;
-import io.tidemark.member.datadir.FeatureLevelFile;
-import io.tidemark.member.datadir.MemberIdentityFile;
+import io.tidemark.member.datadir.MemberMetadata;
+import io.tidemark.member.datadir.MetadataFile;
 import io.tidemark.member.datadir.StorageOpener;
-import io.tidemark.member.datadir.TimelineFile;
 import io.tidemark.member.datadir.WalDirectory;
 import io.tidemark.member.store.LocalReplica;
-import io.tidemark.member.timeline.PeerView;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.ratis.OfflineLog;
 import io.tidemark.raftcore.ratis.replication.AppliedPositionFile;
 import io.tidemark.raftcore.ratis.replication.LeaderHistory;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
-import io.tidemark.statemachine.cluster.InitialCluster;
 import io.tidemark.statemachine.cluster.MemberTable;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,7 +36,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Used once, by the starting thread. Blocks while the log is replayed.
  */
-public final class ForceNewCluster {
+final class ForceNewCluster {
   private static final Logger LOG = LoggerFactory.getLogger(ForceNewCluster.class);
 
   private ForceNewCluster() {}
@@ -49,80 +44,49 @@ public final class ForceNewCluster {
   /**
    * Rewrites the data directory as that of a single-member cluster.
    *
-   * @param configured the configuration from the flags
-   * @return the configuration to start with, or empty if the data directory holds no member
-   * @throws IOException if the member is running or was removed, if its files are unusable, if a
-   *     listed member has fenced it, or with {@code --autopilot}, if a listed member has a leader
+   * @param flags the configuration from the flags
+   * @param metadata the record of the directory, which holds a member
+   * @return the configuration to start with
+   * @throws IOException if the member is running or was removed, or if its files are unusable
    */
-  public static Optional<RaftMemberConfig> apply(RaftMemberConfig configured) throws IOException {
-    Path directory = configured.memberDirectory();
-    FeatureLevelFile.requireSupported(directory);
-    Optional<MemberIdentityFile.Ids> storedIds = MemberIdentityFile.read(directory);
-    if (storedIds.isEmpty()) {
-      return Optional.empty();
-    }
-    RaftMemberConfig stored =
-        MemberIdentityFile.storedConfig(directory, storedIds.get(), configured);
-    requireNoOtherCluster(configured, stored);
-    RaftMemberConfig config = singleMemberConfig(configured, storedIds.get());
-    // The store may not have applied the first log entry yet, which needs the initial cluster.
-    InitialCluster initialCluster = stored.initialCluster();
+  static RaftMemberConfig apply(RaftMemberConfig flags, MemberMetadata metadata)
+      throws IOException {
+    Path directory = flags.memberDirectory();
+    RaftMemberConfig stored = metadata.override(flags);
+    RaftMemberConfig config = singleMemberConfig(flags, stored);
 
-    try (WalDirectory wal = WalDirectory.lock(config)) {
+    try (WalDirectory wal = WalDirectory.lock(config, metadata)) {
       if (wal != null) {
         wal.link();
       }
-      StorageOpener.requireLog(directory, config.clusterId());
+      StorageOpener.requireLog(directory, metadata);
       try (OfflineLog log = OfflineLog.open(directory, config.clusterId())) {
         // The change is irreversible, so check first that the peer port and TLS flags allow a
         // start.
         StorageOpener.probePeerPort(config);
         new PeerTransport(config.name(), config.peerTls()).close();
+        // The store may not have applied the first log entry yet, which needs the initial cluster.
         LocalReplica replica =
-            LogReplayer.openStore(directory, initialCluster, config.mvccLimits(), config.name());
+            LogReplayer.openStore(
+                directory, stored.initialCluster(), config.mvccLimits(), config.name());
         AppliedPosition position = replayAndRemovePeers(log, stored, config, replica);
         log.resetToSingleMember(position, config.memberId());
-      }
-    }
-    config = config.withDirectory(TimelineFile.open(directory, config.clusterId()).identity());
-    MemberIdentityFile.write(directory, config);
-    return Optional.of(config);
-  }
-
-  /**
-   * Two forced members never call each other, so this is the only chance to prevent two clusters.
-   */
-  private static void requireNoOtherCluster(RaftMemberConfig configured, RaftMemberConfig stored)
-      throws IOException {
-    try (InitialClusterClient client =
-        new InitialClusterClient(configured, PeerAddressMapper.fromSystemProperty())) {
-      List<PeerView> views = AutopilotRestart.askAbout(stored, client, client.peers().size());
-      if (configured.backgroundTasks().autopilot() != null) {
-        AutopilotRestart.requireNoLeader(stored, views);
-      }
-      Optional<PeerView> survivor = AutopilotRestart.findFence(stored, views);
-      if (survivor.isPresent()) {
-        throw new IOException(
-            ("--force-new-cluster is refused, because member %s runs a cluster that was already"
-                    + " forced from this one; nothing was changed. Add this member to that cluster with"
-                    + " an empty data directory, or stop that cluster for good first")
-                .formatted(survivor.get().peer().name()));
+        MetadataFile file = MetadataFile.open(directory);
+        file.update(forked -> forked.withIdentity(config));
+        return config.withDirectory(file.get().directory());
       }
     }
   }
 
   /** Returns a configuration with the stored IDs and this member as the only initial member. */
   private static RaftMemberConfig singleMemberConfig(
-      RaftMemberConfig configured, MemberIdentityFile.Ids storedIds) {
+      RaftMemberConfig flags, RaftMemberConfig stored) {
     List<PeerInfo> self =
-        configured.initialMembers().stream()
-            .filter(initialMember -> initialMember.name().equals(configured.name()))
-            .map(
-                initialMember ->
-                    new PeerInfo(
-                        storedIds.memberId(), initialMember.name(), initialMember.peerUrls()))
+        flags.initialMembers().stream()
+            .filter(listed -> listed.name().equals(flags.name()))
+            .map(listed -> new PeerInfo(stored.memberId(), listed.name(), listed.peerUrls()))
             .toList();
-    return configured.withIdentity(storedIds.clusterId(), storedIds.memberId(), self);
+    return flags.withIdentity(stored.clusterId(), stored.memberId(), self);
   }
 
   /** Applies the log, removes all other members from the store, and closes the replica. */
@@ -149,7 +113,8 @@ public final class ForceNewCluster {
       }
       Path directory = config.memberDirectory();
       // Leave the timeline first, so that a changed store can never meet the old members.
-      TimelineFile.write(directory, fork(stored, members));
+      MetadataFile.open(directory)
+          .update(old -> old.withDirectory(fork(old.override(stored), members)));
       // The new timeline may reuse terms.
       Files.deleteIfExists(directory.resolve(LeaderHistory.FILE_NAME));
       Files.deleteIfExists(directory.resolve(AppliedPositionFile.FILE_NAME));

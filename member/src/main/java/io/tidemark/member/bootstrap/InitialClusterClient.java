@@ -10,7 +10,6 @@ import io.tidemark.api.peerpb.JoinResponse;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.datadir.RecoveryAdvice;
 import io.tidemark.member.peer.DiscoveryRpc;
-import io.tidemark.member.timeline.PeerView;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
@@ -27,40 +26,32 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests to the other members of {@code --initial-cluster} before this member has an
- * identity. Confined to the starting thread; blocks for up to {@value #RPC_TIMEOUT_SECONDS} s per
- * request.
+ * Sends requests to other members before this one has opened its data directory. Confined to the
+ * starting thread; blocks for up to {@link #RPC_TIMEOUT} per request.
  */
 final class InitialClusterClient implements AutoCloseable {
-  private static final long RPC_TIMEOUT_SECONDS = 5;
-  private static final long RPC_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(RPC_TIMEOUT_SECONDS);
+  static final Duration RPC_TIMEOUT = Duration.ofSeconds(5);
 
-  private final PeerTransport transport;
+  private final RaftMemberConfig config;
   private final PeerAddressMapper addressMapper;
-  private final List<PeerInfo> peers;
   private final Map<URI, String> failures = new LinkedHashMap<>();
+  private @Nullable PeerTransport transport;
 
-  InitialClusterClient(RaftMemberConfig config, PeerAddressMapper addressMapper)
-      throws IOException {
-    this.transport = new PeerTransport(config.name(), config.peerTls());
+  InitialClusterClient(RaftMemberConfig config, PeerAddressMapper addressMapper) {
+    this.config = config;
     this.addressMapper = addressMapper;
-    this.peers =
-        config.initialMembers().stream()
-            .filter(peer -> !peer.name().equals(config.name()))
-            .toList();
   }
 
-  /** Returns the other members of the initial cluster, with the IDs that follow from the flags. */
-  List<PeerInfo> peers() {
-    return peers;
-  }
-
-  PeerTransport transport() {
+  /** Creates the transport on first use, because an ordinary restart needs none. */
+  PeerTransport transport() throws IOException {
+    if (transport == null) {
+      transport = new PeerTransport(config.name(), config.peerTls());
+    }
     return transport;
   }
 
@@ -71,12 +62,8 @@ final class InitialClusterClient implements AutoCloseable {
 
   /** Returns the response of each target that responded, in the order of the targets. */
   Map<PeerInfo, DescribeClusterResponse> describe(
-      Collection<PeerInfo> targets, DescribeClusterRequest request) {
-    return describe(targets, request, Duration.ofNanos(RPC_TIMEOUT_NANOS));
-  }
-
-  Map<PeerInfo, DescribeClusterResponse> describe(
-      Collection<PeerInfo> targets, DescribeClusterRequest request, Duration timeout) {
+      Collection<PeerInfo> targets, DescribeClusterRequest request, Duration timeout)
+      throws IOException {
     Map<PeerInfo, DescribeClusterResponse> responses =
         callAll(targets, channel -> DiscoveryRpc.describe(channel, request, timeout.toNanos()));
     responses.forEach(
@@ -90,14 +77,16 @@ final class InitialClusterClient implements AutoCloseable {
     return responses;
   }
 
-  Collection<JoinResponse> join(Collection<PeerInfo> targets, JoinRequest request) {
-    return callAll(targets, channel -> DiscoveryRpc.join(channel, request, RPC_TIMEOUT_NANOS))
+  Collection<JoinResponse> join(Collection<PeerInfo> targets, JoinRequest request)
+      throws IOException {
+    return callAll(targets, channel -> DiscoveryRpc.join(channel, request, RPC_TIMEOUT.toNanos()))
         .values();
   }
 
   /** Uses new channels, so that no reconnect backoff delays a retry. */
   private <R> Map<PeerInfo, R> callAll(
-      Collection<PeerInfo> targets, Function<Channel, CompletableFuture<R>> call) {
+      Collection<PeerInfo> targets, Function<Channel, CompletableFuture<R>> call)
+      throws IOException {
     List<ManagedChannel> channels = new ArrayList<>();
     Map<URI, CompletableFuture<R>> inFlight = new HashMap<>();
     Map<PeerInfo, R> responses = new LinkedHashMap<>();
@@ -105,7 +94,7 @@ final class InitialClusterClient implements AutoCloseable {
     try {
       for (URI url :
           targets.stream().flatMap(peer -> peer.peerUrls().stream()).distinct().toList()) {
-        ManagedChannel channel = transport.openChannel(url, addressMapper);
+        ManagedChannel channel = transport().openChannel(url, addressMapper);
         channels.add(channel);
         inFlight.put(url, call.apply(channel));
       }
@@ -128,7 +117,7 @@ final class InitialClusterClient implements AutoCloseable {
   private static String describeFailure(Throwable failure) {
     Status status = Status.fromThrowable(failure);
     if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
-      return "no response within " + RPC_TIMEOUT_SECONDS + " s";
+      return "no response within " + RPC_TIMEOUT.toSeconds() + " s";
     }
     Throwable cause = status.getCause();
     return status.getCode()
@@ -147,6 +136,8 @@ final class InitialClusterClient implements AutoCloseable {
 
   @Override
   public void close() {
-    transport.close();
+    if (transport != null) {
+      transport.close();
+    }
   }
 }

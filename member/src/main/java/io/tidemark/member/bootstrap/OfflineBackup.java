@@ -1,10 +1,8 @@
 package io.tidemark.member.bootstrap;
 
 import io.tidemark.common.log.AppliedPosition;
-import io.tidemark.member.config.RaftMemberConfig;
-import io.tidemark.member.datadir.FeatureLevelFile;
-import io.tidemark.member.datadir.InitialClusterFile;
-import io.tidemark.member.datadir.MemberIdentityFile;
+import io.tidemark.member.datadir.MemberMetadata;
+import io.tidemark.member.datadir.MetadataFile;
 import io.tidemark.member.datadir.StorageOpener;
 import io.tidemark.member.datadir.WalDirectory;
 import io.tidemark.member.store.LocalReplica;
@@ -63,24 +61,18 @@ public final class OfflineBackup {
   public static Result write(Path dataDirectory, Path scratchParent, ViewWriter writer)
       throws IOException {
     Path member = dataDirectory.resolve("member");
-    FeatureLevelFile.requireSupported(member);
-    long clusterId =
-        MemberIdentityFile.read(member)
-            .orElseThrow(() -> new IOException(dataDirectory + " is not a Tidemark data directory"))
-            .clusterId();
-    InitialCluster initialCluster =
-        RaftMemberConfig.initialCluster(clusterId, InitialClusterFile.read(member));
-    StorageOpener.requireLog(member, clusterId);
+    MemberMetadata metadata = MetadataFile.open(member).get();
+    StorageOpener.requireLog(member, metadata);
     Path scratch = Files.createTempDirectory(scratchParent, "tidemark-backup");
     try {
       Path copy = scratch.resolve("member");
-      Path group = RatisNode.groupDirectory(member, clusterId);
+      Path group = RatisNode.groupDirectory(member, metadata.fields().getClusterId());
       try (FileChannel unused = lock(group.resolve("in_use.lock"), member);
           FileChannel unusedToo =
               lock(group.resolve("current").resolve(WalDirectory.LOCK_FILE), member)) {
         copy(member, copy);
       }
-      return replayAndWrite(copy, initialCluster, writer);
+      return replayAndWrite(copy, metadata.initialCluster(), writer);
     } finally {
       SnapshotFiles.delete(scratch);
     }

@@ -6,9 +6,9 @@ import io.tidemark.common.io.DurableFiles;
 import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.member.config.RaftMemberConfig;
-import io.tidemark.member.datadir.FeatureLevelFile;
-import io.tidemark.member.datadir.MemberIdentityFile;
-import io.tidemark.member.datadir.TimelineFile;
+import io.tidemark.member.datadir.MemberMetadata;
+import io.tidemark.member.datadir.MemberStorage;
+import io.tidemark.member.datadir.MetadataFile;
 import io.tidemark.member.store.StoreDirectory;
 import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.model.SystemTable;
@@ -69,23 +69,22 @@ public final class RestoredDataDir {
   public static <T> T create(RaftMemberConfig config, StoreLoader<T> loader) throws IOException {
     Path data = config.dataDirectory();
     Path member = data.resolve("member");
-    FeatureLevelFile.requireSupported(member);
-    if (MemberIdentityFile.read(member).isPresent()) {
+    if (MetadataFile.read(member).filter(MemberMetadata::hasMember).isPresent()) {
       throw new IOException(member + " already exists");
     }
     Path staging = DurableFiles.createDirectories(data.resolve(STAGING_DIRECTORY));
-    MemberIdentityFile.restrictPermissions(staging);
+    MemberStorage.restrictPermissions(staging);
     Path store = StoreDirectory.initialize(staging.resolve("kv"));
     Checksum contents = new CRC32C();
     T result = loader.load(store, config.initialCluster(), contents);
     DirectoryIdentity directory = config.directory();
-    MemberIdentityFile.write(
+    MetadataFile.write(
         staging,
-        directory.origin() != 0
-            ? config
-            : config.withDirectory(directory.restoredFrom(contents.getValue())));
+        MemberMetadata.of(config)
+            .withDirectory(
+                directory.origin() != 0 ? directory : directory.restoredFrom(contents.getValue())));
     // With --autopilot, the directory ID was stored before the restore began.
-    Files.deleteIfExists(member.resolve(TimelineFile.FILE_NAME));
+    Files.deleteIfExists(member.resolve(MetadataFile.PENDING_NAME));
     DurableFiles.move(staging, member);
     return result;
   }

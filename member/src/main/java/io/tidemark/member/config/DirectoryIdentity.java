@@ -1,7 +1,6 @@
 package io.tidemark.member.config;
 
 import io.tidemark.api.peerpb.DataDirectory;
-import io.tidemark.api.peerpb.DescribeClusterResponse;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -22,14 +21,11 @@ import java.util.random.RandomGenerator;
  * restored or forced into a new cluster. Compare PostgreSQL's system identifier and timeline, and
  * Kafka's directory ID (KIP-853).
  *
- * @param id random; 0 for a directory that release 0.1.0 created
+ * @param id random
  * @param origin a checksum of the backup from which the cluster was restored; 0 if it began empty
  * @param timeline the ID of the timeline; empty until the initial members have agreed on one
- * @param parent the ancestor whose members of release 0.2.0 must stop, or empty. That release knows
- *     no other ancestors.
  * @param ancestors the timelines that {@code --force-new-cluster} left on the way to this one,
- *     oldest first. Each maps to the ID of the voter that fenced it, {@link #NO_VOTER} or {@link
- *     #UNKNOWN_MEMBER}.
+ *     oldest first. Each maps to the ID of the voter that fenced it, or to {@link #NO_VOTER}.
  * @param initialDirectories the IDs of the directories that began the timeline, by member ID
  * @param admittedDirectories the same for the other initial members: the first directory of each
  *     that asked this one to be admitted
@@ -38,15 +34,11 @@ public record DirectoryIdentity(
     long id,
     long origin,
     String timeline,
-    String parent,
     Map<String, Long> ancestors,
     Map<Long, Long> initialDirectories,
     Map<Long, Long> admittedDirectories) {
   /** The forced member was a learner or a read replica, and has set no fence. */
   public static final long NO_VOTER = 0;
-
-  /** Release 0.2.0 forced the member, and recorded neither its ID nor whether it voted. */
-  public static final long UNKNOWN_MEMBER = -1;
 
   /**
    * Beyond this number, only timelines with other members are recorded, so that a flag that stays
@@ -55,51 +47,24 @@ public record DirectoryIdentity(
   private static final int ANCESTORS_ALWAYS_RECORDED = 16;
 
   public DirectoryIdentity {
-    ancestors = new LinkedHashMap<>(ancestors);
-    if (!parent.isEmpty()) {
-      ancestors.putIfAbsent(parent, UNKNOWN_MEMBER);
-    }
-    ancestors = Collections.unmodifiableMap(ancestors);
+    ancestors = Collections.unmodifiableMap(new LinkedHashMap<>(ancestors));
     initialDirectories = Collections.unmodifiableMap(new TreeMap<>(initialDirectories));
     admittedDirectories = Collections.unmodifiableMap(new TreeMap<>(admittedDirectories));
   }
 
   /** Returns the identity of a new, empty directory. */
   public static DirectoryIdentity create(RandomGenerator random) {
-    return new DirectoryIdentity(random.nextLong() | 1, 0, "", "", Map.of(), Map.of(), Map.of());
+    return new DirectoryIdentity(random.nextLong() | 1, 0, "", Map.of(), Map.of(), Map.of());
   }
 
-  /**
-   * Returns the identity of all directories of a cluster that release 0.1.0 bootstrapped. That
-   * release knows no timelines, so the cluster keeps a fixed one, which no later cluster can get.
-   */
-  public static DirectoryIdentity ofFirstRelease(long clusterId) {
-    return new DirectoryIdentity(
-        0,
-        0,
-        "19700101T000000.000Z-" + Long.toHexString(clusterId),
-        "",
-        Map.of(),
-        Map.of(),
-        Map.of());
-  }
-
-  /**
-   * Returns the identity of the directory of a responding process. One of release 0.1.0 reports
-   * none, but must not be mistaken for an empty directory.
-   */
-  public static DirectoryIdentity of(DescribeClusterResponse response) {
-    if (!response.hasDirectory()) {
-      return ofFirstRelease(response.getClusterId());
-    }
-    DataDirectory directory = response.getDirectory();
+  /** The inverse of {@link #toProto}. */
+  public static DirectoryIdentity of(DataDirectory directory) {
     Map<String, Long> ancestors = new LinkedHashMap<>();
     directory.getAncestorsList().forEach(a -> ancestors.put(a.getTimeline(), a.getFencedBy()));
     return new DirectoryIdentity(
         directory.getId(),
         directory.getOrigin(),
         directory.getTimeline(),
-        directory.getParentTimeline(),
         ancestors,
         toMap(directory.getInitialDirectoriesList()),
         toMap(directory.getAdmittedDirectoriesList()));
@@ -125,13 +90,7 @@ public record DirectoryIdentity(
   /** Returns a copy for a directory that is restored from the backup with this checksum. */
   public DirectoryIdentity restoredFrom(long checksum) {
     return new DirectoryIdentity(
-        id,
-        checksum | 1L << 63,
-        timeline,
-        parent,
-        ancestors,
-        initialDirectories,
-        admittedDirectories);
+        id, checksum | 1L << 63, timeline, ancestors, initialDirectories, admittedDirectories);
   }
 
   /** Returns a copy on the timeline of another directory. */
@@ -140,7 +99,6 @@ public record DirectoryIdentity(
         id,
         other.origin,
         other.timeline,
-        other.parent,
         other.ancestors,
         other.initialDirectories,
         other.admittedDirectories);
@@ -148,7 +106,7 @@ public record DirectoryIdentity(
 
   /** Returns a copy on a new timeline that begins with the given directories. */
   public DirectoryIdentity onNewTimeline(String newTimeline, Map<Long, Long> directories) {
-    return new DirectoryIdentity(id, origin, newTimeline, "", Map.of(), directories, Map.of());
+    return new DirectoryIdentity(id, origin, newTimeline, Map.of(), directories, Map.of());
   }
 
   /**
@@ -163,8 +121,7 @@ public record DirectoryIdentity(
     if (hasTimeline() && (!alone || left.size() < ANCESTORS_ALWAYS_RECORDED)) {
       left.put(timeline, fencedBy);
     }
-    String newParent = fencedBy != NO_VOTER && (!alone || ancestors.isEmpty()) ? timeline : parent;
-    return new DirectoryIdentity(id, origin, newTimeline, newParent, left, Map.of(), Map.of());
+    return new DirectoryIdentity(id, origin, newTimeline, left, Map.of(), Map.of());
   }
 
   /** Returns the oldest ancestor, or an empty string if there is none. */
@@ -176,8 +133,7 @@ public record DirectoryIdentity(
   public DirectoryIdentity admitting(long memberId, long directoryId) {
     Map<Long, Long> admitted = new TreeMap<>(admittedDirectories);
     admitted.put(memberId, directoryId);
-    return new DirectoryIdentity(
-        id, origin, timeline, parent, ancestors, initialDirectories, admitted);
+    return new DirectoryIdentity(id, origin, timeline, ancestors, initialDirectories, admitted);
   }
 
   /**
@@ -195,7 +151,6 @@ public record DirectoryIdentity(
         .setId(id)
         .setOrigin(origin)
         .setTimeline(timeline)
-        .setParentTimeline(parent)
         .addAllInitialDirectories(toEntries(initialDirectories))
         .addAllAdmittedDirectories(toEntries(admittedDirectories))
         .build();

@@ -11,6 +11,7 @@ import io.tidemark.watch.model.WatchLimits;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param clusterId the cluster ID
  * @param memberId the ID of this member
  * @param directory the identity of the data directory at the start; a running member has the
- *     current one in its {@code TimelineFile}
+ *     current one in its {@code MetadataFile}
  * @param name the name of this member
  * @param initialMembers the initial cluster; a member that is not listed joins an existing cluster
  * @param clientUrls the advertised client URLs
@@ -56,6 +57,9 @@ public record RaftMemberConfig(
     MvccLimits mvccLimits,
     WatchLimits watchLimits,
     BackgroundTasksConfig backgroundTasks) {
+  /** How often a running member probes each peer. */
+  public static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
+
   public RaftMemberConfig {
     initialMembers = List.copyOf(initialMembers);
     clientUrls = List.copyOf(clientUrls);
@@ -137,22 +141,24 @@ public record RaftMemberConfig(
     return Duration.ofSeconds(5).plus(electionTimeout.multipliedBy(2));
   }
 
-  /** Returns the cluster ID and the initial members, as the state machine records them. */
-  public InitialCluster initialCluster() {
-    return initialCluster(clusterId, initialMembers);
+  /** Returns the time within which a running member is expected to have probed each peer. */
+  public Duration silenceTimeout() {
+    return Collections.max(List.of(PROBE_INTERVAL, electionTimeout)).multipliedBy(3);
   }
 
-  /** Returns the state machine's record of a cluster with these initial members. */
-  public static InitialCluster initialCluster(long clusterId, List<PeerInfo> initialMembers) {
+  /** Returns the value of {@code --instance-id}, or an empty string. */
+  public String instanceId() {
+    AutopilotConfig autopilot = backgroundTasks.autopilot();
+    return autopilot == null ? "" : autopilot.instanceId();
+  }
+
+  /** Returns the cluster ID and the initial members, as the state machine records them. */
+  public InitialCluster initialCluster() {
     return new InitialCluster(
         clusterId,
         initialMembers.stream()
-            .map(
-                initialMember ->
-                    Member.newBuilder()
-                        .setID(initialMember.id())
-                        .addAllPeerURLs(initialMember.urlStrings())
-                        .build())
+            .map(peer -> Member.newBuilder().setID(peer.id()).addAllPeerURLs(peer.urlStrings()))
+            .map(Member.Builder::build)
             .toList());
   }
 }

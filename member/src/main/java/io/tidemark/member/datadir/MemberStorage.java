@@ -1,5 +1,6 @@
 package io.tidemark.member.datadir;
 
+import io.tidemark.api.metadatapb.MetadataRecord;
 import io.tidemark.common.io.DurableFiles;
 import io.tidemark.common.io.ResourceCloser;
 import io.tidemark.member.config.RaftMemberConfig;
@@ -7,15 +8,22 @@ import io.tidemark.member.store.LocalReplica;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.ratis.RatisNode;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Owns the open files of a member's data directory: the store and the lock on {@code --wal-dir}.
- * The replicated log opens its own. Thread-safe; opening and closing block.
+ * Owns the open files of a member's data directory: the metadata record, the store and the lock on
+ * {@code --wal-dir}. The replicated log opens its own. Thread-safe; opening and closing block.
  */
 public final class MemberStorage implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(MemberStorage.class);
+
   private final ResourceCloser opened = new ResourceCloser();
-  private final TimelineFile timelineFile;
+  private final MetadataFile metadata;
   private final LocalReplica replica;
   private volatile boolean flushOnClose = true;
   private volatile boolean inUse;
@@ -26,19 +34,25 @@ public final class MemberStorage implements AutoCloseable {
   public MemberStorage(RaftMemberConfig config, SnapshotMetrics metrics) throws IOException {
     Path member = config.memberDirectory();
     try {
-      WalDirectory wal = WalDirectory.lock(config);
+      Optional<MemberMetadata> stored = MetadataFile.read(member).filter(MemberMetadata::hasMember);
+      if (stored.isPresent()) {
+        requireSameIds(stored.get().fields(), config);
+      }
+      WalDirectory wal = WalDirectory.lock(config, stored.orElse(MemberMetadata.of(config)));
       if (wal != null) {
         opened.add("WAL directory", wal);
       }
       DurableFiles.createDirectories(RatisNode.storageDirectory(member));
-      MemberIdentityFile.verifyOrCreate(member, config);
-      this.timelineFile = TimelineFile.open(member, config.clusterId());
-      FenceFile.requireNotFenced(member, timelineFile.timeline());
+      restrictPermissions(member); // the store contains password hashes
+      if (stored.isEmpty()) {
+        MetadataFile.write(member, MemberMetadata.of(config));
+      }
       this.replica = openStore(member, config, metrics);
       opened.add("store", this::closeStore);
+      // Only the store's lock proves that no other member runs in this directory.
+      this.metadata = MetadataFile.open(member);
+      metadata.update(latest -> latest.withNextIncarnation(System.currentTimeMillis()));
       if (wal != null) {
-        // Link only now: holding the store's lock proves that no other member runs in this
-        // directory.
         wal.link();
       }
     } catch (IOException | RuntimeException | Error e) {
@@ -46,6 +60,41 @@ public final class MemberStorage implements AutoCloseable {
       throw e;
     }
     metrics.registerStoreGauges(replica::memoryBytes);
+  }
+
+  /** Under other IDs, a member would mix two logs in one store, and could vote twice in a term. */
+  private static void requireSameIds(MetadataRecord stored, RaftMemberConfig config)
+      throws IOException {
+    if (stored.getMemberId() != config.memberId() || stored.getClusterId() != config.clusterId()) {
+      throw new IOException(
+          "data directory %s belongs to member %x of cluster %x, not to member %x of cluster %x"
+              .formatted(
+                  config.dataDirectory(),
+                  stored.getMemberId(),
+                  stored.getClusterId(),
+                  config.memberId(),
+                  config.clusterId()));
+    }
+  }
+
+  /**
+   * Sets mode 0700 unless the mode is 0770, which Kubernetes' {@code fsGroup} uses to share a
+   * volume between user IDs. As in etcd, a failure does not prevent the start.
+   */
+  public static void restrictPermissions(Path directory) {
+    try {
+      String mode = PosixFilePermissions.toString(Files.getPosixFilePermissions(directory));
+      if (!mode.equals("rwx------") && !mode.equals("rwxrwx---")) {
+        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
+      }
+    } catch (UnsupportedOperationException noSuchPermissions) {
+      // The file system has no POSIX permissions.
+    } catch (IOException e) {
+      LOG.atWarn()
+          .addKeyValue("path", directory)
+          .addKeyValue("error", e.toString())
+          .log("failed to restrict the permissions of a directory; the recommended mode is 0700");
+    }
   }
 
   private static LocalReplica openStore(
@@ -62,8 +111,8 @@ public final class MemberStorage implements AutoCloseable {
     return replica;
   }
 
-  public TimelineFile timelineFile() {
-    return timelineFile;
+  public MetadataFile metadata() {
+    return metadata;
   }
 
   /** Makes {@link #close} discard the writes that are only in memory, as a crash does. */

@@ -2,7 +2,6 @@ package io.tidemark.member.datadir;
 
 import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.clusterconfig.types.Urls;
-import io.tidemark.common.io.DurableFiles;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.raftcore.CorruptDataException;
 import io.tidemark.raftcore.ratis.RatisNode;
@@ -20,12 +19,11 @@ import java.util.stream.Collectors;
 /**
  * Opens a member's Raft log, and adds {@link RecoveryAdvice} to failures.
  *
- * <p>A marker file records that the data directory has a Raft log. Without the marker, a member
- * that lost its log would start as a new member: it could vote twice in a term, and would count
- * toward the quorum for entries that it no longer has.
+ * <p>The metadata records that the data directory has a Raft log. Otherwise, a member that lost its
+ * log would start as a new member: it could vote twice in a term, and would count toward the quorum
+ * for entries that it no longer has.
  */
 public final class StorageOpener {
-  static final String LOG_CREATED_MARKER = "log-created";
   private static final String RAFT_META_FILE = "raft-meta";
 
   private StorageOpener() {}
@@ -36,16 +34,15 @@ public final class StorageOpener {
   }
 
   /**
-   * Starts the replicated log, which opens its files and joins the Raft group, and then writes the
-   * marker file.
+   * Starts the replicated log, which opens its files and joins the Raft group, and then records
+   * that it exists.
    */
-  public static void openLog(RaftMemberConfig config, LogStarter log) throws IOException {
+  public static void openLog(RaftMemberConfig config, MetadataFile metadata, LogStarter log)
+      throws IOException {
     Path member = config.memberDirectory();
     Path raft = RatisNode.storageDirectory(member);
-    Path marker = member.resolve(LOG_CREATED_MARKER);
-    boolean logCreated = Files.exists(marker);
     try {
-      requireLog(member, config.clusterId());
+      requireLog(member, metadata.get());
       log.start();
     } catch (IOException | RuntimeException e) {
       if (isBindFailure(e)) {
@@ -53,22 +50,37 @@ public final class StorageOpener {
       }
       throw RecoveryAdvice.openFailure("the log", raft, e);
     }
-    if (!logCreated) {
-      DurableFiles.writeAtomically(marker, "1\n");
-    }
+    metadata.update(stored -> stored.withLogCreated(true));
   }
 
   /** Fails if a {@code member} directory once had a Raft log and now has none. */
-  public static void requireLog(Path member, long clusterId) throws IOException {
-    Path group = RatisNode.groupDirectory(member, clusterId);
-    Path meta = group.resolve("current").resolve(RAFT_META_FILE);
+  public static void requireLog(Path member, MemberMetadata metadata) throws IOException {
+    Path meta = raftMetaFile(member, metadata);
     // Use notExists: !exists is also true for a file that is merely inaccessible.
-    if (Files.exists(member.resolve(LOG_CREATED_MARKER)) && Files.notExists(meta)) {
+    if (metadata.fields().getLogCreated() && Files.notExists(meta)) {
       throw new CorruptDataException(
           "the Raft log was created earlier, but is now missing: "
               + meta
               + " (if the member has a --wal-dir, set that flag)");
     }
+  }
+
+  /**
+   * Lets a stopped member whose Raft log is missing be used with its store alone.
+   *
+   * @throws IOException if the log is not missing
+   */
+  public static void acceptLogLoss(Path member) throws IOException {
+    MetadataFile metadata = MetadataFile.open(member);
+    if (!Files.notExists(raftMetaFile(member, metadata.get()))) {
+      throw new IOException("the Raft log in " + member + " is not missing; nothing was changed");
+    }
+    metadata.update(stored -> stored.withLogCreated(false));
+  }
+
+  private static Path raftMetaFile(Path member, MemberMetadata metadata) {
+    Path group = RatisNode.groupDirectory(member, metadata.fields().getClusterId());
+    return group.resolve("current").resolve(RAFT_META_FILE);
   }
 
   /**

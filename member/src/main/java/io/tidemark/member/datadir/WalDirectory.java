@@ -67,7 +67,8 @@ public final class WalDirectory implements AutoCloseable {
    * @return the locked directory, or null if {@code --wal-dir} is not set
    * @throws IOException if the log is elsewhere or in use, or its directory is not writable
    */
-  public static @Nullable WalDirectory lock(RaftMemberConfig config) throws IOException {
+  public static @Nullable WalDirectory lock(RaftMemberConfig config, MemberMetadata metadata)
+      throws IOException {
     Path member = config.memberDirectory();
     Path group = RatisNode.groupDirectory(member, config.clusterId());
     Path current = group.resolve("current");
@@ -89,7 +90,7 @@ public final class WalDirectory implements AutoCloseable {
         wal.toAbsolutePath().resolve("%x-%x".formatted(config.clusterId(), config.memberId()));
     boolean hasLog = Files.exists(target.resolve(RAFT_META_FILE));
     requireNoOtherLog(current, target, hasLog, config);
-    boolean logCreated = Files.exists(member.resolve(StorageOpener.LOG_CREATED_MARKER));
+    boolean logCreated = metadata.fields().getLogCreated();
     if (logCreated && !hasLog) {
       throw new IOException(
           "--wal-dir=%s does not contain the Raft log of this member (%s); check the flag and the mount%s"
@@ -217,7 +218,7 @@ public final class WalDirectory implements AutoCloseable {
       DurableFiles.writeAtomically(target.resolve(RAFT_META_FILE), INITIAL_META);
     }
     // Log entries contain keys, values and password hashes.
-    MemberIdentityFile.restrictPermissions(target);
+    MemberStorage.restrictPermissions(target);
   }
 
   /** Releases the lock. */

@@ -1,6 +1,6 @@
 /**
- * Reads, writes and validates the metadata in a member's data directory: member and cluster IDs,
- * member lists, the incarnation number and the {@code --wal-dir} link. Methods block on disk I/O.
+ * Opens and validates a member's data directory: its metadata record, the store, the Raft log and
+ * the {@code --wal-dir} link. Methods block on disk I/O.
  */
 @NullMarked
 package io.tidemark.member.datadir;

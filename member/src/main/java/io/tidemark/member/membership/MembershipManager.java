@@ -8,11 +8,8 @@ import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.concurrent.OnDemandTimer;
 import io.tidemark.member.concurrent.MemberExecutors;
-import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.member.config.RaftMemberConfig;
-import io.tidemark.member.datadir.FeatureLevelFile;
-import io.tidemark.member.datadir.MembersFile;
-import io.tidemark.member.datadir.TimelineFile;
+import io.tidemark.member.datadir.MetadataFile;
 import io.tidemark.member.peer.MemberRpc;
 import io.tidemark.member.store.LocalReplica;
 import io.tidemark.mvcc.ReadView;
@@ -20,7 +17,6 @@ import io.tidemark.raftcore.ReplicationGroup;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
-import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.raftcore.readindex.NotLeaderException;
 import io.tidemark.statemachine.cluster.MemberChange;
@@ -30,7 +26,7 @@ import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import java.io.IOException;
-import java.net.URI;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,12 +60,11 @@ public final class MembershipManager implements ClusterAdmin, AutoCloseable {
   private final ConfStateReconciler reconciler;
   private final SelfRemovalMonitor removalMonitor;
   private final ConfChangeWaiter confChangeWaiter;
-  private final MembersFile file;
-  private final TimelineFile timelineFile;
-  private final FeatureLevelFile levelFile;
+  private final MetadataFile metadata;
   private final MembershipLogger log;
   private final Set<Long> slowVoters = ConcurrentHashMap.newKeySet();
   private volatile List<Member> members = List.of();
+  private volatile List<PeerInfo> peers;
   private volatile List<Long> peerIds = List.of();
   private volatile Set<Long> readReplicas = Set.of();
   private volatile Set<Long> removedIds = Set.of();
@@ -83,6 +78,7 @@ public final class MembershipManager implements ClusterAdmin, AutoCloseable {
   /**
    * Creates the manager and loads the member table.
    *
+   * @param probePeers has the peers probed now; does not block
    * @param onRemoved called once when this member has been removed and may stop
    */
   public MembershipManager(
@@ -92,9 +88,9 @@ public final class MembershipManager implements ClusterAdmin, AutoCloseable {
       RatisNode node,
       MemberRpc rpc,
       MemberExecutors executors,
-      TimelineFile timelineFile,
-      Runnable onRemoved)
-      throws IOException {
+      MetadataFile metadata,
+      Runnable probePeers,
+      Runnable onRemoved) {
     this.config = config;
     this.replica = replica;
     this.appliedIndex = appliedIndex;
@@ -102,22 +98,14 @@ public final class MembershipManager implements ClusterAdmin, AutoCloseable {
     this.rpc = rpc;
     this.executors = executors;
     this.timer = new OnDemandTimer(executors.timer, TICK, this::tick);
-    this.timelineFile = timelineFile;
+    this.metadata = metadata;
     this.group = node.group();
     this.health = new PeerHealthTracker(group, config.electionTimeout(), System::nanoTime);
-    this.file = MembersFile.open(config.memberDirectory(), config.initialMembers());
-    this.levelFile = FeatureLevelFile.open(config.memberDirectory());
+    this.peers = metadata.get().members();
     long self = config.memberId();
     this.reconciler =
         new ConfStateReconciler(self, group, () -> members, this::isRunning, executors.timer);
-    this.removalMonitor =
-        new SelfRemovalMonitor(
-            self,
-            group,
-            new SelfRemovalMonitor.Dependencies(
-                this::peerIds, this::fetchRemovalStatus, () -> node.leader() == null, onRemoved),
-            2 * config.electionTimeout().toNanos(),
-            executors.timer);
+    this.removalMonitor = new SelfRemovalMonitor(self, group, probePeers, onRemoved);
     this.confChangeWaiter =
         new ConfChangeWaiter(
             self,
@@ -152,9 +140,7 @@ public final class MembershipManager implements ClusterAdmin, AutoCloseable {
       removedIds = MemberTable.removedIds(view);
     }
     Stream<Long> ids =
-        members.isEmpty()
-            ? file.members().stream().map(PeerInfo::id)
-            : members.stream().map(Member::getID);
+        members.isEmpty() ? peers.stream().map(PeerInfo::id) : members.stream().map(Member::getID);
     peerIds = ids.filter(id -> id != config.memberId()).toList();
     for (Member member : members) {
       if (member.getID() == config.memberId()) {
@@ -164,29 +150,25 @@ public final class MembershipManager implements ClusterAdmin, AutoCloseable {
   }
 
   /**
-   * Propagates the loaded table to the members file, the address book and the Ratis configuration,
-   * records the feature level, and starts the shutdown if this member was removed. Called on the
-   * apply thread; may block on disk I/O.
+   * Propagates the loaded table to the metadata record, the address book and the Ratis
+   * configuration, records the feature level, and starts the shutdown if this member was removed.
+   * Called on the apply thread; may block on disk I/O.
    */
   public void propagate() {
     if (removedIds.contains(config.memberId())) {
-      removalMonitor.markRemoved();
+      removalMonitor.markRemoved(/* inConfiguration= */ true);
     }
-    levelFile.update(replica.clusterVersion().level());
-    if (isLoaded()) {
-      file.update(
-          replica.applied().index(),
-          members.stream().flatMap(MembershipManager::toPeerInfo).toList());
+    FeatureLevel level = replica.clusterVersion().level();
+    long index = replica.applied().index();
+    try {
+      metadata.update(stored -> stored.withLevel(level).withMembers(index, members));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
-    file.members().forEach(m -> node.addressBook().put(RatisNode.peerId(m.id()), m.peerUrls()));
+    List<PeerInfo> recorded = metadata.get().members();
+    recorded.forEach(m -> node.addressBook().put(RatisNode.peerId(m.id()), m.peerUrls()));
+    peers = recorded;
     executors.timer.execute(this::reconcile);
-  }
-
-  private static Stream<PeerInfo> toPeerInfo(Member member) {
-    List<URI> urls = PeerAddressBook.dialableUrls(member.getPeerURLsList());
-    return urls.isEmpty()
-        ? Stream.of()
-        : Stream.of(new PeerInfo(member.getID(), RatisNode.peerId(member.getID()), urls));
   }
 
   /** Returns the IDs of the members that have started at least once, including this one. */
@@ -228,12 +210,18 @@ public final class MembershipManager implements ClusterAdmin, AutoCloseable {
     return fromTable == null ? node.isLearner() : fromTable;
   }
 
-  /**
-   * Handles Ratis closing the Raft group. The future completes with true if the cause is this
-   * member's removal.
-   */
-  public CompletableFuture<Boolean> onGroupClosed() {
+  /** Handles Ratis closing the Raft group. Returns whether the cause is this member's removal. */
+  public boolean onGroupClosed() {
     return removalMonitor.onGroupClosed();
+  }
+
+  /**
+   * Handles the response of a peer on the same timeline that has removed this member.
+   *
+   * @param inConfiguration whether this member is still in that peer's Raft configuration
+   */
+  public void onRemovalReported(boolean inConfiguration) {
+    removalMonitor.markRemoved(inConfiguration);
   }
 
   @Override
@@ -365,10 +353,9 @@ public final class MembershipManager implements ClusterAdmin, AutoCloseable {
     FeatureLevel level = replica.clusterVersion().level();
     try (ReadView view = replica.view()) {
       return DescribeClusterResponse.newBuilder()
-          .setBootstrapping(node.term() == 0 && !isLoaded())
           .setClusterId(config.clusterId())
           .setMemberId(config.memberId())
-          .setDirectory(timelineFile.identity().toProto())
+          .setDirectory(metadata.get().fields().getDirectory())
           .addAllPeerUrls(
               peers().stream()
                   .filter(peer -> peer.id() == config.memberId())
@@ -411,7 +398,7 @@ public final class MembershipManager implements ClusterAdmin, AutoCloseable {
   /** Records outages, for which Ratis has no events. Called on the timer thread. */
   public void sample() {
     health.sample(peerIds, node.leader() != null);
-    if (removalMonitor.needsTick()) {
+    if (removalMonitor.isRemoved()) {
       timer.arm();
     }
   }
@@ -434,7 +421,7 @@ public final class MembershipManager implements ClusterAdmin, AutoCloseable {
   }
 
   /**
-   * Returns the IDs of the other members, from the members file until the member table has been
+   * Returns the IDs of the other members, from the metadata record until the member table has been
    * loaded.
    */
   public List<Long> peerIds() {
@@ -443,7 +430,7 @@ public final class MembershipManager implements ClusterAdmin, AutoCloseable {
 
   /** Returns the members with their peer URLs, including this one. */
   public List<PeerInfo> peers() {
-    return file.members();
+    return peers;
   }
 
   /** Returns those of the {@link #peers} that are not known to be learners. */
@@ -461,7 +448,7 @@ public final class MembershipManager implements ClusterAdmin, AutoCloseable {
 
   /** Another cluster with the same flags has the same member IDs, but for other directories. */
   private boolean isOnSameTimeline(DescribeClusterResponse response) {
-    return DirectoryIdentity.of(response).timeline().equals(timelineFile.timeline());
+    return response.getDirectory().getTimeline().equals(metadata.get().timeline());
   }
 
   private CompletableFuture<Boolean> isRunning(long id) {
@@ -470,21 +457,5 @@ public final class MembershipManager implements ClusterAdmin, AutoCloseable {
         .handle(
             (response, failure) ->
                 failure == null && response.getMemberId() == id && isOnSameTimeline(response));
-  }
-
-  private CompletableFuture<SelfRemovalMonitor.RemovalStatus> fetchRemovalStatus(long peerId) {
-    return rpc.describe(
-            RatisNode.peerId(peerId),
-            DescribeClusterRequest.newBuilder().setMemberId(config.memberId()).build(),
-            RPC_TIMEOUT_NANOS)
-        .handle(
-            (response, failure) -> {
-              if (failure != null || !isOnSameTimeline(response) || !response.getRemoved()) {
-                return SelfRemovalMonitor.RemovalStatus.MEMBER;
-              }
-              return response.getInConfiguration()
-                  ? SelfRemovalMonitor.RemovalStatus.REMOVAL_PENDING
-                  : SelfRemovalMonitor.RemovalStatus.REMOVED;
-            });
   }
 }

@@ -2,18 +2,17 @@ package io.tidemark.member.monitor;
 
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
+import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.common.concurrent.Futures;
-import io.tidemark.member.config.DirectoryIdentity;
+import io.tidemark.member.bootstrap.TimelineMonitor;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.datadir.RecoveryAdvice;
+import io.tidemark.member.membership.MembershipManager;
 import io.tidemark.member.peer.MemberRpc;
-import io.tidemark.member.timeline.TimelineMonitor;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.ratis.transport.TimelineHeader;
-import java.time.Duration;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +21,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,13 +28,12 @@ import org.slf4j.LoggerFactory;
 /**
  * Probes the peer port of every other member, and logs and records which are reachable. Raft
  * traffic alone does not show this, because followers do not contact each other. At most one probe
- * per peer is in flight. The {@link TimelineMonitor} receives the responses. It may block for an
- * fsync. Confined to the prober thread, except where noted. Compare etcd's {@code addPeerToProber}.
+ * per peer is in flight. The {@link TimelineMonitor} receives the responses, and may block for an
+ * fsync. They also tell a member of its own removal. Confined to the prober thread, except where
+ * noted. Compare etcd's {@code addPeerToProber}.
  */
 public final class PeerProber {
   private static final Logger LOG = LoggerFactory.getLogger(PeerProber.class);
-
-  public static final Duration INTERVAL = Duration.ofSeconds(1);
 
   /**
    * The timeout of a probe, and the interval between warnings about an unreachable peer. Equals
@@ -45,7 +42,7 @@ public final class PeerProber {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final RaftMemberConfig config;
-  private final Supplier<List<PeerInfo>> members;
+  private final MembershipManager membership;
   private final RatisNode node;
   private final TimelineMonitor timelineMonitor;
   private final MemberRpc rpc;
@@ -57,21 +54,16 @@ public final class PeerProber {
   private boolean awaitsSilentPeers = true;
   private @Nullable Runnable onNotFenced;
 
-  /**
-   * Creates a prober.
-   *
-   * @param members supplies the members, which may include the local one
-   */
   public PeerProber(
       RaftMemberConfig config,
-      Supplier<List<PeerInfo>> members,
+      MembershipManager membership,
       RatisNode node,
       TimelineMonitor timelineMonitor,
       MemberRpc rpc,
       PeerMetrics peerMetrics,
       Executor executor) {
     this.config = config;
-    this.members = members;
+    this.membership = membership;
     this.node = node;
     this.timelineMonitor = timelineMonitor;
     this.rpc = rpc;
@@ -79,13 +71,8 @@ public final class PeerProber {
     this.executor = executor;
   }
 
-  /** Returns the time within which a running member is expected to have probed each peer. */
-  public static Duration silenceTimeout(RaftMemberConfig config) {
-    return Collections.max(List.of(INTERVAL, config.electionTimeout())).multipliedBy(3);
-  }
-
   public void tick() {
-    List<PeerInfo> all = members.get();
+    List<PeerInfo> all = membership.peers();
     List<PeerInfo> peers = all.stream().filter(peer -> peer.id() != config.memberId()).toList();
     List<Long> ids = peers.stream().map(PeerInfo::id).toList();
     probes.forEach(
@@ -100,8 +87,7 @@ public final class PeerProber {
   }
 
   private DescribeClusterRequest request(PeerInfo recipient, List<PeerInfo> all) {
-    DescribeClusterRequest.Builder request =
-        timelineMonitor.rules().newProbe(timelineMonitor.isBootstrapping());
+    DescribeClusterRequest.Builder request = timelineMonitor.newProbe();
     if (timeline().isEmpty()) {
       return request.build();
     }
@@ -110,7 +96,7 @@ public final class PeerProber {
             .setClusterId(config.clusterId())
             .setMemberId(config.memberId())
             .setTimeline(timeline())
-            .setFirstAncestor(timelineMonitor.rules().directory().firstAncestor())
+            .setFirstAncestor(timelineMonitor.directory().firstAncestor())
             .setHasLeader(node.leader() != null)
             .addAllRecipientUrls(recipient.urlStrings());
     all.stream()
@@ -133,7 +119,7 @@ public final class PeerProber {
   }
 
   private String timeline() {
-    return timelineMonitor.rules().directory().timeline();
+    return timelineMonitor.timeline();
   }
 
   /** Records a probe of this member by another one. Thread-safe; may block for an fsync. */
@@ -147,8 +133,8 @@ public final class PeerProber {
   }
 
   /**
-   * Returns whether a probe to or from a member has succeeded within the {@link #silenceTimeout}.
-   * Thread-safe.
+   * Returns whether a probe to or from a member has succeeded within the {@link
+   * RaftMemberConfig#silenceTimeout}. Thread-safe.
    */
   public boolean isActive(long id) {
     Probe probe = probes.get(id);
@@ -171,7 +157,7 @@ public final class PeerProber {
   }
 
   private boolean isRecent(long nanos) {
-    return System.nanoTime() - nanos < silenceTimeout(config).toNanos();
+    return System.nanoTime() - nanos < config.silenceTimeout().toNanos();
   }
 
   /**
@@ -193,7 +179,7 @@ public final class PeerProber {
   private void reportResponses() {
     boolean complete = true;
     Map<PeerInfo, DescribeClusterResponse> responses = new LinkedHashMap<>();
-    for (PeerInfo member : members.get()) {
+    for (PeerInfo member : membership.peers()) {
       Probe probe = probes.get(member.id());
       if (probe != null && probe.lastResponse != null) {
         responses.put(member, probe.lastResponse);
@@ -202,15 +188,12 @@ public final class PeerProber {
       }
     }
     boolean upToDate = onNotFenced != null || node.readyLeaderTerm() >= 0;
-    if ((!complete && awaitsSilentPeers) || timelineMonitor.checkFence(responses, upToDate)) {
+    if ((!complete && awaitsSilentPeers) || !timelineMonitor.check(responses, complete, upToDate)) {
       return;
     }
     if (onNotFenced != null) {
       onNotFenced.run();
       onNotFenced = null;
-    }
-    if (complete) {
-      timelineMonitor.check(responses);
     }
   }
 
@@ -218,7 +201,7 @@ public final class PeerProber {
     private final long id;
     private final String peerId;
     private final PeerMetrics.Peer peer;
-    private volatile long lastContactNanos = startNanos - silenceTimeout(config).toNanos();
+    private volatile long lastContactNanos = startNanos - config.silenceTimeout().toNanos();
     private volatile @Nullable DescribeClusterResponse lastResponse;
     private long heapBytes;
     private long longKeyBytes;
@@ -252,6 +235,8 @@ public final class PeerProber {
       reportResponses();
       if (response == null) {
         onFailure(RecoveryAdvice.rootCauseMessage(Objects.requireNonNull(failure)));
+      } else if (!response.hasDirectory()) {
+        onFailure(TidemarkVersion.earlierRelease("the peer"));
       } else if (response.getClusterId() != config.clusterId()) {
         onFailure(
             "cluster ID mismatch: the peer URL leads to cluster "
@@ -260,16 +245,17 @@ public final class PeerProber {
         onFailure(
             "member ID mismatch: the peer URL leads to member "
                 + Long.toHexString(response.getMemberId()));
-      } else if (!response.hasDirectory()) {
-        onFailure(TimelineHeader.UNSUPPORTED_PEER);
       } else if (timeline().isEmpty()
-          || !DirectoryIdentity.of(response).timeline().equals(timeline())) {
-        onFailure(TimelineHeader.mismatch(DirectoryIdentity.of(response).timeline(), timeline()));
+          || !response.getDirectory().getTimeline().equals(timeline())) {
+        onFailure(TimelineHeader.mismatch(response.getDirectory().getTimeline(), timeline()));
       } else {
         lastContactNanos = System.nanoTime();
         heapBytes = response.getHeapBytes();
         longKeyBytes = response.getLongKeyBytes();
         updateMemory();
+        if (response.getRemoved()) {
+          membership.onRemovalReported(response.getInConfiguration());
+        }
         if (peer.setActive(true)) {
           LOG.atInfo().addKeyValue("peer-id", peerId).log("peer became active");
         }

@@ -42,7 +42,8 @@ final class BootstrapSimulation {
     WIPE,
     EARLIER_VOLUME,
     RESIZE,
-    SECOND_PROCESS
+    SECOND_PROCESS,
+    FORCE_NEW_CLUSTER
   }
 
   final boolean autopilot;
@@ -61,6 +62,11 @@ final class BootstrapSimulation {
 
   /** Whether a resize updates the flags of all members, or only lists the new member in its own. */
   private final boolean sharedFlags;
+
+  /**
+   * Until a member is forced, nothing can stop one that has a leader, so its checks are skipped.
+   */
+  private boolean isForced;
 
   private int size;
   private int step;
@@ -163,8 +169,12 @@ final class BootstrapSimulation {
       case RESIZE -> resize(1 + random.nextInt(SLOTS));
       case SECOND_PROCESS -> {
         volumes[EXTRA_HOST] = new SimulatedVolume();
-        start(EXTRA_HOST, host);
+        start(EXTRA_HOST, host, false, false);
         names[host] = random.nextBoolean() ? EXTRA_HOST : names[host];
+      }
+      case FORCE_NEW_CLUSTER -> {
+        isForced = true;
+        start(host, host, true, false);
       }
     }
   }
@@ -193,21 +203,30 @@ final class BootstrapSimulation {
     }
   }
 
-  private void start(int host, int slot) {
+  private void start(int host, int slot, boolean force, boolean mustJoin) {
     int listed = sharedFlags ? size : Math.max(initialSize, slot + 1);
     SimulatedProcess process =
         new SimulatedProcess(
-            host, slot, listed, slot >= initialSize && !sharedFlags, volumes[host]);
+            host, slot, listed, mustJoin || (slot >= initialSize && !sharedFlags), volumes[host]);
     process.joiningId = random.nextLong();
+    process.instanceId = "pod" + (process.joiningId & 1);
+    process.force = force;
     process.lastCallStep = step;
     processes[host] = process;
     if (process.volume.directory == null) {
       process.volume.directory = DirectoryIdentity.create(random);
       creators.put(process.volume.directory.id(), process.self);
     }
-    if (!autopilot && !process.isMember()) {
-      process.bootstrap();
+    logic.onStart(this, process);
+  }
+
+  /** Starts over under a new ID, and with an empty volume if the old one holds a member. */
+  void rejoin(SimulatedProcess process) {
+    boolean hadMember = process.volume.memberId != 0;
+    if (hadMember) {
+      volumes[process.host] = new SimulatedVolume();
     }
+    start(process.host, SimulatedProcess.slot(process.self), false, hadMember || process.mustJoin);
   }
 
   private void advance() {
@@ -219,33 +238,37 @@ final class BootstrapSimulation {
     int roll = random.nextInt(8);
     if (process == null) {
       if (roll < 2) {
-        start(host, host);
+        start(host, host, false, false);
       }
     } else if (roll < 3) {
       probe(process);
     } else if (!process.isMember()) {
-      logic.pollWithoutIdentity(this, process);
+      logic.poll(this, process);
     } else if (process.isLeader) {
       if (roll == 3) {
         raft.append(process, UnaryOperator.identity());
       }
       raft.replicate(process);
+      if (roll == 7 && isForced) {
+        logic.check(this, process, false);
+      }
     } else if (roll == 3 && (!process.hasLeader || random.nextInt(4) == 0)) {
       raft.campaign(process);
-    } else if (!process.hasLeader && process.probed.containsAll(targets(process))) {
-      logic.check(this, process);
+    } else if (!process.hasLeader || (roll == 7 && isForced)) {
+      logic.check(this, process, process.probed.containsAll(targets(process)));
     }
   }
 
   private static List<PeerInfo> targets(SimulatedProcess process) {
     List<PeerInfo> targets =
         new ArrayList<>(process.isMember() ? process.volume.peers() : process.listed());
-    targets.removeIf(peer -> peer.id() == process.volume.memberId);
+    targets.removeIf(peer -> process.isMember() && peer.id() == process.volume.memberId);
     targets.addAll(process.isMember() ? Set.of() : process.callers);
     return targets;
   }
 
   private void probe(SimulatedProcess process) {
+    process.rounds++;
     for (PeerInfo peer : targets(process)) {
       if (random.nextInt(4) == 0) {
         continue; // the response is still in flight
@@ -259,9 +282,16 @@ final class BootstrapSimulation {
       if (process.isMember()) {
         onCall(process, peer, reached);
       }
-      process.responses.put(
-          peer, reached.describe(process.isMember() ? process.volume.memberId : process.joiningId));
+      process.responses.put(peer, reached.describe(subject(process)));
     }
+  }
+
+  /** Returns the member ID that a process asks its peers about. */
+  long subject(SimulatedProcess process) {
+    if (process.volume.memberId != 0) {
+      return process.volume.memberId;
+    }
+    return autopilot ? process.joiningId : process.self.id();
   }
 
   private void onCall(SimulatedProcess caller, PeerInfo recipient, SimulatedProcess reached) {
@@ -287,7 +317,12 @@ final class BootstrapSimulation {
   /** Returns the process to which the URL of a peer leads, or null if none responds. */
   @Nullable SimulatedProcess dial(SimulatedProcess from, PeerInfo peer) {
     int host = names[SimulatedProcess.slot(peer)];
-    return blocked[from.host][host] ? null : processes[host];
+    SimulatedProcess reached = processes[host];
+    return blocked[from.host][host] || reached == null || !isListening(reached) ? null : reached;
+  }
+
+  private boolean isListening(SimulatedProcess process) {
+    return process.isMember() || (autopilot && process.volume.memberId == 0);
   }
 
   boolean isUnclaimed(SimulatedProcess process) {
@@ -313,7 +348,7 @@ final class BootstrapSimulation {
     return raft.follower(leader, memberId) != null
         || Arrays.stream(processes)
             .filter(Objects::nonNull)
-            .filter(process -> process.volume.memberId == memberId)
+            .filter(process -> process.isMember() && process.volume.memberId == memberId)
             .filter(process -> logic.accepts(process.volume, leader.volume))
             .anyMatch(process -> leader.equals(dial(process, leader.self)));
   }
@@ -323,7 +358,13 @@ final class BootstrapSimulation {
       for (SimulatedProcess process : processes) {
         assertFalse(
             process != null
+                && process.isMember()
                 && process.volume.memberId == remove.id()
+                && process
+                    .volume
+                    .identity()
+                    .ancestors()
+                    .equals(leader.volume.identity().ancestors())
                 && !process.volume.log.isEmpty()
                 && process.volume.log.get(0).equals(leader.volume.log.get(0))
                 && (leader.equals(dial(process, leader.self))

@@ -7,6 +7,7 @@ import static io.tidemark.member.bootstrap.BootstrapSimulation.Fault.RESIZE;
 import static io.tidemark.member.bootstrap.BootstrapSimulation.Fault.SECOND_PROCESS;
 import static io.tidemark.member.bootstrap.BootstrapSimulation.Fault.WIPE;
 import static io.tidemark.member.bootstrap.BootstrapSimulation.Fault.WRONG_NAME;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -23,6 +24,8 @@ import org.junit.jupiter.api.Test;
  */
 final class BootstrapSimulationTest {
   private static final int GATE_SCHEDULES = 1_000;
+
+  private final TimelineLogic logic = new TimelineLogic();
 
   @Test
   @Tag("simulation")
@@ -62,7 +65,7 @@ final class BootstrapSimulationTest {
     return false;
   }
 
-  private static void simulate(long firstSeed, int schedules) {
+  private void simulate(long firstSeed, int schedules) {
     Long fixed = Long.getLong("bootstrap.seed");
     if (fixed != null) {
       var unused = simulate(fixed);
@@ -77,10 +80,11 @@ final class BootstrapSimulationTest {
     }
     System.out.println(replacements + " replacements, " + rejections + " rejected directories");
     assertTrue(replacements > schedules / 10 && rejections > schedules / 10);
+    assertEquals(EnumSet.allOf(StartupDecision.Action.class), logic.actions);
   }
 
   /** Runs a seed with all faults, then without autopilot, and then without any loss of data. */
-  private static BootstrapSimulation simulate(long seed) {
+  private BootstrapSimulation simulate(long seed) {
     try {
       BootstrapSimulation all = run(seed, true, EnumSet.allOf(Fault.class));
       var unused = run(seed, false, EnumSet.complementOf(EnumSet.of(RESIZE, SECOND_PROCESS)));
@@ -91,9 +95,8 @@ final class BootstrapSimulationTest {
     }
   }
 
-  private static BootstrapSimulation run(long seed, boolean autopilot, Set<Fault> faults) {
-    BootstrapSimulation simulation =
-        new BootstrapSimulation(seed, new TimelineLogic(), autopilot, faults);
+  private BootstrapSimulation run(long seed, boolean autopilot, Set<Fault> faults) {
+    BootstrapSimulation simulation = new BootstrapSimulation(seed, logic, autopilot, faults);
     simulation.run();
     return simulation;
   }

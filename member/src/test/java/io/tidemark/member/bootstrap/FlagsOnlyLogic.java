@@ -18,7 +18,14 @@ final class FlagsOnlyLogic implements BootstrapLogic {
   }
 
   @Override
-  public void pollWithoutIdentity(BootstrapSimulation simulation, SimulatedProcess process) {
+  public void onStart(BootstrapSimulation simulation, SimulatedProcess process) {
+    if (process.volume.memberId != 0) {
+      process.open();
+    }
+  }
+
+  @Override
+  public void poll(BootstrapSimulation simulation, SimulatedProcess process) {
     Map<PeerInfo, DescribeClusterResponse> responses = new LinkedHashMap<>(process.responses);
     responses.keySet().retainAll(process.listed());
     Map<PeerInfo, DescribeClusterResponse> members = new LinkedHashMap<>();
@@ -27,7 +34,7 @@ final class FlagsOnlyLogic implements BootstrapLogic {
       PeerInfo peer = entry.getKey();
       DescribeClusterResponse response = entry.getValue();
       boolean sameCluster = response.getClusterId() == process.flagsClusterId();
-      if (!response.getBootstrapping()) {
+      if (response.getServingMillis() > 0) {
         members.put(peer, response);
         process.mayBootstrap &=
             sameCluster

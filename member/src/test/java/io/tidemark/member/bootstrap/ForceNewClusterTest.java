@@ -12,7 +12,6 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.config.RaftMemberConfig;
-import io.tidemark.member.datadir.TimelineFile;
 import io.tidemark.member.datadir.TornWriteTest;
 import io.tidemark.member.store.ClusterSnapshotTest;
 import io.tidemark.member.testing.TestCluster;
@@ -160,7 +159,7 @@ final class ForceNewClusterTest {
         cluster.abort(i);
       }
       RaftMemberConfig flags = cluster.initialMemberConfig(1);
-      assertTrue(ForceNewCluster.apply(flags).isPresent());
+      TestCluster.force(flags);
       assertTrue(cluster.forceNewCluster(1).awaitReady(READY));
       assertEquals(++revision, cluster.putSync(1, "k", "1"));
       cluster.abort(1);
@@ -185,9 +184,9 @@ final class ForceNewClusterTest {
       cluster.putSync(0, "k", "1");
       cluster.abort(0);
       RaftMemberConfig flags = cluster.initialMemberConfig(0);
-      assertTrue(ForceNewCluster.apply(flags).isPresent());
+      TestCluster.force(flags);
       logger.addAppender(appender);
-      assertTrue(ForceNewCluster.apply(flags).isPresent());
+      TestCluster.force(flags);
       assertEquals(
           List.of(
               flags.name()
@@ -228,17 +227,16 @@ final class ForceNewClusterTest {
       cluster.stop(2);
       assertEquals(
           "member %x has been permanently removed from the cluster".formatted(flags.memberId()),
-          assertThrows(IOException.class, () -> ForceNewCluster.apply(flags)).getMessage());
-      assertEquals(
-          Optional.of(flags.directory()),
-          TimelineFile.read(flags.dataDirectory().resolve("member")));
+          assertThrows(IOException.class, () -> TestCluster.force(flags)).getMessage());
+      assertEquals(flags.directory(), cluster.metadata(2).get().directory());
     }
   }
 
   @Test
   void ignoresEmptyDirectory() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1)) {
-      assertEquals(Optional.empty(), ForceNewCluster.apply(cluster.initialMemberConfig(0)));
+      RaftMemberConfig flags = cluster.initialMemberConfig(0);
+      assertEquals(flags, TestCluster.force(flags));
     }
   }
 
@@ -246,7 +244,7 @@ final class ForceNewClusterTest {
   void failsWhileMemberIsRunning() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       RaftMemberConfig flags = cluster.initialMemberConfig(0);
-      assertThrows(IOException.class, () -> ForceNewCluster.apply(flags));
+      assertThrows(IOException.class, () -> TestCluster.force(flags));
       cluster.putSync(0, "k", "undisturbed");
       assertEquals("undisturbed", cluster.read(0, "k"));
     }

@@ -3,16 +3,11 @@ package io.tidemark.member.bootstrap;
 import static io.tidemark.member.membership.ClusterMembershipTest.addUnchecked;
 import static io.tidemark.member.membership.ClusterMembershipTest.applyChange;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.api.peerpb.DataDirectory;
-import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.testing.TestCluster;
 import io.tidemark.raftcore.config.PeerInfo;
-import io.tidemark.raftcore.ratis.transport.TimelineHeader;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,9 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests that a member can join even if a peer has not applied its addition, or has not started yet.
- */
+/** Tests that a member can join even if a peer has not applied its addition. */
 @Timeout(120)
 @Tag("slow")
 final class JoinWithStalePeerTest {
@@ -50,41 +43,5 @@ final class JoinWithStalePeerTest {
       assertEquals(4, TestCluster.memberTable(joined).size());
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
-  }
-
-  @Test
-  void rejectsAPeerOfRelease01() {
-    DescribeClusterResponse old =
-        DescribeClusterResponse.newBuilder()
-            .setFeatureLevel(1)
-            .setFeatureLevelRelease("0.1")
-            .build();
-    IOException failure =
-        assertThrows(IOException.class, () -> ClusterBootstrap.requireSupportedLevel(List.of(old)));
-    assertEquals(TimelineHeader.UNSUPPORTED_PEER, failure.getMessage());
-  }
-
-  /** With autopilot, an initial member announces the timeline before it opens its store. */
-  @Test
-  void ignoresPeersWithoutFeatureLevel() throws Exception {
-    DescribeClusterResponse announcing =
-        DescribeClusterResponse.newBuilder()
-            .setDirectory(DataDirectory.getDefaultInstance())
-            .setBootstrapping(true)
-            .build();
-    ClusterBootstrap.requireSupportedLevel(List.of(announcing));
-    DescribeClusterResponse newer =
-        DescribeClusterResponse.newBuilder()
-            .setDirectory(DataDirectory.getDefaultInstance())
-            .setFeatureLevel(77)
-            .setFeatureLevelRelease("77.0")
-            .build();
-    IOException failure =
-        assertThrows(
-            IOException.class,
-            () -> ClusterBootstrap.requireSupportedLevel(List.of(announcing, newer)));
-    assertTrue(
-        String.valueOf(failure.getMessage()).contains("the cluster is at feature level 77"),
-        failure::getMessage);
   }
 }

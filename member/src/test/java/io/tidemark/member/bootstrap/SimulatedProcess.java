@@ -2,8 +2,17 @@ package io.tidemark.member.bootstrap;
 
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
+import io.tidemark.member.config.AutopilotConfig;
+import io.tidemark.member.config.BackgroundTasksConfig;
+import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.member.config.WalConfig;
+import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.watch.model.WatchLimits;
 import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -20,6 +29,10 @@ final class SimulatedProcess {
               i -> new PeerInfo(i + 1, "m" + i, List.of(URI.create("http://m" + i + ":2380"))))
           .toList();
 
+  private static final RaftLimits RAFT_LIMITS = RaftLimits.defaults(1 << 20);
+  private static final MvccLimits MVCC_LIMITS = MvccLimits.defaults();
+  private static final WatchLimits WATCH_LIMITS = WatchLimits.defaults();
+
   final int host;
   final PeerInfo self;
   final List<PeerInfo> initialCluster;
@@ -31,6 +44,10 @@ final class SimulatedProcess {
   final Set<PeerInfo> seenBootstrapping = new LinkedHashSet<>();
   boolean mayBootstrap = true;
   long joiningId;
+  String instanceId = "";
+  boolean force;
+  int rounds;
+  private boolean opened;
   boolean isLeader;
   boolean hasLeader;
   int lastCallStep;
@@ -56,12 +73,49 @@ final class SimulatedProcess {
     return new PeerInfo(member.getID(), listed.name(), listed.peerUrls());
   }
 
+  /** Returns the configuration that the flags of this process give. */
+  RaftMemberConfig flags(boolean autopilot) {
+    return new RaftMemberConfig(
+        flagsClusterId(),
+        self.id(),
+        volume.identity(),
+        self.name(),
+        initialCluster,
+        List.of(),
+        Path.of(self.name()),
+        WalConfig.DEFAULTS,
+        self.peerUrls(),
+        null,
+        Duration.ofMillis(100),
+        Duration.ofSeconds(1),
+        Duration.ZERO,
+        RAFT_LIMITS,
+        MVCC_LIMITS,
+        WATCH_LIMITS,
+        autopilot
+            ? new BackgroundTasksConfig(
+                Duration.ZERO,
+                0,
+                Duration.ZERO,
+                Duration.ZERO,
+                true,
+                new AutopilotConfig("", null, false, true, instanceId))
+            : BackgroundTasksConfig.NONE);
+  }
+
   long flagsClusterId() {
     return initialCluster.size();
   }
 
+  /** Returns whether the process has opened its directory, and takes part in Raft. */
   boolean isMember() {
-    return volume.memberId != 0;
+    return opened;
+  }
+
+  void open() {
+    opened = true;
+    responses.clear();
+    probed.clear();
   }
 
   List<PeerInfo> listed() {
@@ -73,8 +127,8 @@ final class SimulatedProcess {
     volume.clusterId = flagsClusterId();
     volume.memberId = self.id();
     volume.initialMembers = initialCluster;
-    responses.clear();
-    probed.clear();
+    volume.instanceId = instanceId;
+    open();
   }
 
   /** Writes the identity of a member that the responder has added. */
@@ -82,8 +136,8 @@ final class SimulatedProcess {
     volume.clusterId = cluster.getClusterId();
     volume.memberId = joiningId;
     volume.initialMembers = PEERS.subList(0, (int) cluster.getClusterId());
-    responses.clear();
-    probed.clear();
+    volume.instanceId = instanceId;
+    open();
   }
 
   DescribeClusterResponse describe(long subject) {
@@ -95,14 +149,11 @@ final class SimulatedProcess {
             ? response
                 .setClusterId(volume.clusterId)
                 .setMemberId(volume.memberId)
-                .setBootstrapping(volume.term == 0)
+                .setServingMillis(volume.term)
                 .setRemoved(volume.knowsRemoved(subject))
                 .setHasLeader(hasLeader)
                 .addAllMembers(volume.table())
-            : response
-                .setClusterId(flagsClusterId())
-                .setBootstrapping(true)
-                .setJoiningId(joiningId))
+            : response.setClusterId(flagsClusterId()).setJoiningId(joiningId))
         .build();
   }
 }

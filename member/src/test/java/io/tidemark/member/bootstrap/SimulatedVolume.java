@@ -2,8 +2,10 @@ package io.tidemark.member.bootstrap;
 
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.member.config.DirectoryIdentity;
+import io.tidemark.member.datadir.MemberMetadata;
 import io.tidemark.raftcore.config.PeerInfo;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -14,10 +16,12 @@ final class SimulatedVolume {
   @Nullable DirectoryIdentity directory;
   long clusterId;
 
-  /** 0 while the directory has no identity file. */
+  /** 0 while the directory holds no member. */
   long memberId;
 
   List<PeerInfo> initialMembers = List.of();
+  String instanceId = "";
+  boolean fenced;
   long term;
   final List<Entry> log = new ArrayList<>();
   int committed;
@@ -48,6 +52,38 @@ final class SimulatedVolume {
     return Objects.requireNonNull(directory);
   }
 
+  MemberMetadata metadata() {
+    MemberMetadata metadata =
+        MemberMetadata.empty(identity()).withInstanceId(instanceId).withFenced(fenced);
+    return new MemberMetadata(
+            metadata.fields().toBuilder()
+                .setClusterId(clusterId)
+                .setMemberId(memberId)
+                .addAllInitialMembers(initialTable())
+                .build())
+        .withMembers(committed, table());
+  }
+
+  /** Applies the whole log, removes all other members, and begins a timeline. */
+  void forceNewCluster(PeerInfo self, String timeline) {
+    Entry last = last();
+    boolean voter = last.members.stream().anyMatch(m -> m.getID() == memberId && !m.getIsLearner());
+    directory =
+        identity()
+            .forked(
+                timeline,
+                voter ? memberId : DirectoryIdentity.NO_VOTER,
+                voter && last.members.size() == 1);
+    fenced = false;
+    initialMembers = List.of(new PeerInfo(memberId, self.name(), self.peerUrls()));
+    Set<Long> removed = new HashSet<>(last.removed);
+    last.members.forEach(member -> removed.add(member.getID()));
+    removed.remove(memberId);
+    term = Math.max(1, term);
+    log.add(new Entry(term, initialTable(), removed));
+    committed = log.size();
+  }
+
   boolean isInitialMember() {
     return initialMembers.stream().anyMatch(member -> member.id() == memberId);
   }
@@ -63,17 +99,16 @@ final class SimulatedVolume {
 
   /** Returns the last entry, or the state before the first one. */
   Entry last() {
-    if (!log.isEmpty()) {
-      return log.get(log.size() - 1);
-    }
-    List<Member> initial =
-        initialMembers.stream()
-            .map(m -> Member.newBuilder().setID(m.id()).addAllPeerURLs(m.urlStrings()).build())
-            .toList();
-    return new Entry(0, initial, Set.of());
+    return log.isEmpty() ? new Entry(0, initialTable(), Set.of()) : log.get(log.size() - 1);
   }
 
-  /** Returns the members that this one knows, as its members file does. */
+  private List<Member> initialTable() {
+    return initialMembers.stream()
+        .map(m -> Member.newBuilder().setID(m.id()).addAllPeerURLs(m.urlStrings()).build())
+        .toList();
+  }
+
+  /** Returns the members that this one knows, as its metadata does. */
   List<PeerInfo> peers() {
     return committed == 0 ? initialMembers : table().stream().map(SimulatedProcess::peer).toList();
   }

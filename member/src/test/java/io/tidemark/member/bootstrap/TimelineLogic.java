@@ -2,31 +2,37 @@ package io.tidemark.member.bootstrap;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.JoinRequest;
+import io.tidemark.clusterconfig.types.PeerUrlMatcher;
 import io.tidemark.member.config.AutopilotConfig;
-import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.member.membership.JoinCoordinator;
 import io.tidemark.member.membership.ReadOnlyReplicationGroup;
-import io.tidemark.member.timeline.PeerView;
-import io.tidemark.member.timeline.TimelineRules;
 import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.statemachine.cluster.MemberChange;
+import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the product's {@link AutopilotPolicy}, {@link TimelineRules} and {@link JoinCoordinator} in
- * the simulation, in the order in which a member calls them.
+ * Runs the product's {@link StartupPolicy} and {@link JoinCoordinator} in the simulation, in the
+ * order in which a member calls them.
  */
 final class TimelineLogic implements BootstrapLogic {
   private static final AutopilotConfig AUTOPILOT = new AutopilotConfig("", null, false, true, "");
+
+  /** The actions that the policy has chosen in all simulations that use this object. */
+  final Set<StartupDecision.Action> actions = EnumSet.noneOf(StartupDecision.Action.class);
 
   @Override
   public boolean accepts(SimulatedVolume sender, SimulatedVolume recipient) {
@@ -35,60 +41,113 @@ final class TimelineLogic implements BootstrapLogic {
   }
 
   @Override
-  public void pollWithoutIdentity(BootstrapSimulation simulation, SimulatedProcess process) {
-    DirectoryIdentity directory = process.volume.identity();
-    AutopilotPolicy.Step step =
-        new AutopilotPolicy(
-                new TimelineRules(process.flagsClusterId(), process.self.id(), directory),
-                process.listed(),
-                process.mustJoin)
-            .next(process.responses, simulation.isUnclaimed(process), simulation::newTimeline);
-    if (step.bootstrap() != null) {
-      for (PeerInfo member : process.initialCluster) {
-        assertEquals(
-            member,
-            simulation.creatorOf(step.bootstrap().initialDirectories().get(member.id())),
-            "a cluster was bootstrapped without an empty directory of every listed member");
+  public void onStart(BootstrapSimulation simulation, SimulatedProcess process) {
+    poll(simulation, process);
+  }
+
+  @Override
+  public void poll(BootstrapSimulation simulation, SimulatedProcess process) {
+    decide(simulation, process, null);
+  }
+
+  @Override
+  public void check(BootstrapSimulation simulation, SimulatedProcess member, boolean complete) {
+    SimulatedVolume volume = member.volume;
+    decide(
+        simulation,
+        member,
+        new StartupPolicy.RaftState(
+            volume.voters(),
+            volume::knowsRemoved,
+            volume.isInitialMember() && volume.term == 0,
+            complete && !member.hasLeader,
+            member.isLeader));
+  }
+
+  private void decide(
+      BootstrapSimulation simulation,
+      SimulatedProcess process,
+      StartupPolicy.@Nullable RaftState raft) {
+    StartupPolicy policy =
+        new StartupPolicy(
+            process.flags(simulation.autopilot),
+            process.mustJoin ? StartupMode.JOIN : StartupMode.STATIC,
+            process.force,
+            simulation::newTimeline,
+            () -> new PeerUrlMatcher(Duration.ZERO));
+    PeerResponses peers =
+        new PeerResponses(
+            process.responses,
+            Map.of(),
+            process.rounds,
+            Duration.ofHours(simulation.isUnclaimed(process) ? 1 : 0),
+            simulation.subject(process));
+    StartupDecision decision = policy.decide(process.volume.metadata(), peers, raft);
+    actions.add(decision.action());
+    carryOut(simulation, process, decision);
+  }
+
+  private static void carryOut(
+      BootstrapSimulation simulation, SimulatedProcess process, StartupDecision decision) {
+    SimulatedVolume volume = process.volume;
+    switch (decision.action()) {
+      case BOOTSTRAP -> {
+        volume.directory = decision.directory();
+        if (!process.isMember()) {
+          assertAllWereEmpty(simulation, process);
+          process.bootstrap();
+        }
       }
-      process.volume.directory = step.bootstrap();
-      process.bootstrap();
-      return;
-    }
-    for (PeerView view : step.join()) {
-      if (view.response().getMembersList().stream().anyMatch(m -> m.getID() == process.joiningId)) {
-        process.volume.directory = directory.onTimelineOf(view.directory());
-        process.joined(view.response());
-        return;
+      case JOIN -> {
+        assertEquals(process.joiningId, decision.memberId());
+        volume.directory = decision.directory();
+        process.joined(decision.members().get(0).response());
       }
-      SimulatedProcess member = simulation.dial(process, view.peer());
-      if (member != null && member.isMember()) {
-        Leader leader = new Leader(simulation, member);
-        JoinRequest request =
-            JoinRequest.newBuilder()
-                .setMemberId(process.joiningId)
-                .setTimeline(view.timeline())
-                .addAllPeerUrls(process.self.urlStrings())
-                .build();
-        new JoinCoordinator(member.volume.memberId, AUTOPILOT, leader, leader).join(request).join();
+      case RESUME -> {
+        assertFalse(volume.fenced, "a fenced member runs");
+        if (!process.isMember()) {
+          process.open();
+        }
+      }
+      case FORCE -> {
+        if (volume.last().removed.contains(volume.memberId)) {
+          simulation.reject(process, "a removed member cannot be forced");
+        } else {
+          volume.forceNewCluster(process.self, simulation.newTimeline());
+          process.open();
+        }
+      }
+      case WAIT -> decision.members().forEach(member -> askToJoin(simulation, process, member));
+      case REJOIN -> simulation.rejoin(process);
+      case REFUSE -> simulation.reject(process, decision.reason());
+      case FENCE -> {
+        volume.fenced = true;
+        simulation.reject(process, decision.reason());
       }
     }
   }
 
-  @Override
-  public void check(BootstrapSimulation simulation, SimulatedProcess member) {
-    SimulatedVolume volume = member.volume;
-    List<PeerInfo> voters = volume.voters();
-    List<PeerView> views =
-        PeerView.of(member.responses).stream().filter(v -> voters.contains(v.peer())).toList();
-    boolean bootstrapping = volume.isInitialMember() && volume.term == 0;
-    TimelineRules.Decision decision =
-        rules(volume)
-            .evaluate(
-                views, voters.size(), bootstrapping, simulation.autopilot, simulation::newTimeline);
-    if (decision.identity() != null) {
-      volume.directory = decision.identity();
-    } else if (decision.fatal()) {
-      simulation.reject(member, decision.reason());
+  private static void assertAllWereEmpty(BootstrapSimulation simulation, SimulatedProcess process) {
+    for (PeerInfo member : simulation.autopilot ? process.initialCluster : List.<PeerInfo>of()) {
+      assertEquals(
+          member,
+          simulation.creatorOf(process.volume.identity().initialDirectories().get(member.id())),
+          "a cluster was bootstrapped without an empty directory of every listed member");
+    }
+  }
+
+  private static void askToJoin(
+      BootstrapSimulation simulation, SimulatedProcess process, PeerView view) {
+    SimulatedProcess member = simulation.dial(process, view.peer());
+    if (member != null && member.isMember()) {
+      Leader leader = new Leader(simulation, member);
+      JoinRequest request =
+          JoinRequest.newBuilder()
+              .setMemberId(process.joiningId)
+              .setTimeline(view.timeline())
+              .addAllPeerUrls(process.self.urlStrings())
+              .build();
+      new JoinCoordinator(member.volume.memberId, AUTOPILOT, leader, leader).join(request).join();
     }
   }
 

@@ -134,14 +134,15 @@ class CorruptDataDirTest {
 
   /** The store lacks the latest writes, so only the operator can decide to continue with it. */
   @Test
-  void offlineBackupAndForceNewClusterRejectAMissingLogUntilItsMarkerIsDeleted() throws Exception {
+  void offlineBackupAndForceNewClusterRejectAMissingLogUntilItsLossIsAccepted() throws Exception {
+    assertThrows(IOException.class, () -> StorageOpener.acceptLogLoss(member));
     deleteTree(member.resolve("raft"));
     Executable backup = () -> OfflineBackup.write(cluster.directoryOf(0), directory, view -> {});
     for (Executable use : List.<Executable>of(backup, () -> cluster.forceNewCluster(0))) {
       String message = String.valueOf(assertThrows(IOException.class, use).getMessage());
       assertTrue(message.contains("the Raft log was created earlier, but is now missing"), message);
     }
-    Files.delete(member.resolve(StorageOpener.LOG_CREATED_MARKER));
+    StorageOpener.acceptLogLoss(member);
     assertTrue(cluster.forceNewCluster(0).awaitReady(Duration.ofSeconds(30)));
     assertEquals("v".repeat(300), cluster.read(0, "k0"));
   }

@@ -12,6 +12,7 @@ import io.tidemark.member.RaftMember;
 import io.tidemark.member.bootstrap.ClusterBootstrap;
 import io.tidemark.member.bootstrap.OfflineBackup;
 import io.tidemark.member.bootstrap.RestoredDataDir;
+import io.tidemark.member.bootstrap.StartupMode;
 import io.tidemark.member.config.BackgroundTasksConfig;
 import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.member.config.RaftMemberConfig;
@@ -149,7 +150,6 @@ final class DamagedFileTest {
       assertTrue(
           message.contains("restore the exact same files")
               || message.contains("check the flag and the mount")
-              || message.contains(damaged + " contains no feature level; delete it")
               || message.contains(damaged + ": No such file or directory; keep the data directory"),
           damaged + ": " + message);
       return;
@@ -248,7 +248,7 @@ final class DamagedFileTest {
   private RaftMember start(RaftMemberConfig config) throws IOException {
     return RaftMember.start(
         ClusterBootstrap.resolveConfig(
-            config, ClusterBootstrap.Mode.STATIC, PeerAddressMapper.fromSystemProperty()),
+            config, StartupMode.STATIC, false, PeerAddressMapper.fromSystemProperty()),
         TestCluster.ENVIRONMENT,
         (name, operation, cause) -> fatalErrors.add(cause),
         new MetricRegistry());

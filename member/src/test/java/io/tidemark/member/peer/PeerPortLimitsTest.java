@@ -238,13 +238,15 @@ final class PeerPortLimitsTest {
   }
 
   @Test
-  void membersOfRelease01AreRejectedWithTheRemedy() {
+  void callsThatNameNoTimelineAreRejected() {
     channel.shutdownNow();
     channel = NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
-    assertRejected(TimelineHeader.UNSUPPORTED_PEER, () -> preVote(header(group, id(1), id(0))));
+    assertRejected(
+        TimelineHeader.mismatch(cluster.timeline(), ""),
+        () -> preVote(header(group, id(1), id(0))));
     CompletableFuture<?> forward = callWithEmptyRequest(new PeerRpcMethods(group).forward);
     assertEquals(
-        TimelineHeader.UNSUPPORTED_PEER,
+        TimelineHeader.mismatch(cluster.timeline(), ""),
         Status.fromThrowable(assertThrows(ExecutionException.class, forward::get))
             .getDescription());
   }

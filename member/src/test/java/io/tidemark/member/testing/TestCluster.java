@@ -11,12 +11,13 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.member.FatalErrorHandler;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.bootstrap.ClusterBootstrap;
-import io.tidemark.member.bootstrap.ForceNewCluster;
+import io.tidemark.member.bootstrap.StartupMode;
 import io.tidemark.member.config.BackgroundTasksConfig;
 import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.member.config.MemberEnvironment;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.config.WalConfig;
+import io.tidemark.member.datadir.MetadataFile;
 import io.tidemark.member.monitor.RaftStatus;
 import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.member.read.ReadBarrierResult;
@@ -34,17 +35,21 @@ import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.watch.model.WatchLimits;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -97,8 +102,8 @@ public final class TestCluster extends LocalCluster {
   }
 
   /**
-   * Lets new members agree on a random timeline. By default they have the fixed one of release
-   * 0.1.0, so that a {@link FakeRaftPeer} can stand in for members that are not running.
+   * Lets new members agree on a random timeline. By default they have a fixed one, so that a {@link
+   * FakeRaftPeer} can stand in for members that are not running.
    */
   public TestCluster withTimelines() {
     timelines = true;
@@ -107,7 +112,7 @@ public final class TestCluster extends LocalCluster {
 
   @Override
   public String timeline() {
-    return DirectoryIdentity.ofFirstRelease(clusterId()).timeline();
+    return "fixed";
   }
 
   public TestCluster startAll() throws InterruptedException {
@@ -124,12 +129,33 @@ public final class TestCluster extends LocalCluster {
   }
 
   public RaftMember start(int i) {
-    return start(i, initialMemberConfig(i));
+    RaftMemberConfig flags = initialMemberConfig(i);
+    try {
+      // A first start asks no peer, because a fake one would not respond.
+      boolean first = Files.notExists(flags.memberDirectory().resolve(MetadataFile.NAME));
+      return start(i, first ? flags : resolve(flags, StartupMode.STATIC, false));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e.getMessage(), e);
+    }
   }
 
   /** Starts a member with {@code --force-new-cluster}. */
   public RaftMember forceNewCluster(int i) throws IOException {
-    return start(i, ForceNewCluster.apply(config(allMembers().get(i), allMembers())).orElseThrow());
+    return start(i, force(config(allMembers().get(i), allMembers())));
+  }
+
+  /** Applies {@code --force-new-cluster} to a data directory, without starting its member. */
+  public static RaftMemberConfig force(RaftMemberConfig flags) throws IOException {
+    return resolve(flags, StartupMode.STATIC, true);
+  }
+
+  private static RaftMemberConfig resolve(RaftMemberConfig flags, StartupMode mode, boolean force)
+      throws IOException {
+    return ClusterBootstrap.resolveConfig(flags, mode, force, ENVIRONMENT.addressMapper());
+  }
+
+  public MetadataFile metadata(int i) throws IOException {
+    return MetadataFile.open(directoryOf(i).resolve("member"));
   }
 
   /** Waits until the members have failed because of a fence, takes those errors, and stops them. */
@@ -153,7 +179,13 @@ public final class TestCluster extends LocalCluster {
         self.id(),
         timelines
             ? DirectoryIdentity.create(new SecureRandom())
-            : DirectoryIdentity.ofFirstRelease(clusterId()),
+            : new DirectoryIdentity(
+                self.id(),
+                0,
+                timeline(),
+                Map.of(),
+                initialMembers().stream().collect(Collectors.toMap(PeerInfo::id, PeerInfo::id)),
+                Map.of()),
         self.name(),
         initialCluster,
         List.of("http://127.0.0.1:1"),
@@ -198,12 +230,7 @@ public final class TestCluster extends LocalCluster {
     List<PeerInfo> initialCluster = new ArrayList<>(others);
     initialCluster.add(newMember);
     int i = initialMembers().size() + addedMembers.indexOf(newMember);
-    return start(
-        i,
-        ClusterBootstrap.resolveConfig(
-            config(newMember, initialCluster),
-            ClusterBootstrap.Mode.JOIN,
-            PeerAddressMapper.fromSystemProperty()));
+    return start(i, resolve(config(newMember, initialCluster), StartupMode.JOIN, false));
   }
 
   public List<PeerInfo> addedMembers() {

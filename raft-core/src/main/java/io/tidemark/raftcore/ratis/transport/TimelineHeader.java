@@ -11,6 +11,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -22,11 +23,6 @@ import org.jspecify.annotations.Nullable;
  * @param timeline supplies the member's timeline, or an empty string while it has none
  */
 public record TimelineHeader(Supplier<String> timeline) implements ServerInterceptor {
-  /** The error for a peer of release 0.1, which knows no timelines. */
-  public static final String UNSUPPORTED_PEER =
-      "a member runs Tidemark 0.1, which cannot be in one cluster with Tidemark 0.3 or later;"
-          + " upgrade one release at a time: first run Tidemark 0.2 on all members";
-
   /** The header of a process that has no timeline. */
   static final TimelineHeader NONE = new TimelineHeader(() -> "");
 
@@ -35,10 +31,7 @@ public record TimelineHeader(Supplier<String> timeline) implements ServerInterce
 
   /** Returns the reason to reject a call with these headers, or null. */
   public @Nullable String validate(Metadata headers) {
-    String sender = headers.get(KEY);
-    if (sender == null) {
-      return UNSUPPORTED_PEER;
-    }
+    String sender = Objects.requireNonNullElse(headers.get(KEY), "");
     String local = timeline.get();
     return local.isEmpty() || !local.equals(sender) ? mismatch(local, sender) : null;
   }

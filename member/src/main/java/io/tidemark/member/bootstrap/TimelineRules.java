@@ -1,8 +1,9 @@
-package io.tidemark.member.timeline;
+package io.tidemark.member.bootstrap;
 
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.member.config.DirectoryIdentity;
+import io.tidemark.member.datadir.MemberMetadata;
 import io.tidemark.raftcore.config.PeerInfo;
 import java.util.Collections;
 import java.util.Comparator;
@@ -13,7 +14,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Decides, from what its peers report, which timeline a member is on and whether it may run.
@@ -23,43 +23,27 @@ import org.jspecify.annotations.Nullable;
  * @param memberId the ID of the local member
  * @param directory the identity of its data directory
  */
-public record TimelineRules(long clusterId, long memberId, DirectoryIdentity directory) {
+record TimelineRules(long clusterId, long memberId, DirectoryIdentity directory) {
   private static final String REMEDY =
       "; nothing was changed. Attach the right volume, or move the data directory aside, remove the"
           + " member and add it again with an empty one (--autopilot does both by itself). If this"
           + " directory has the data to keep, stop the other members and recover from it with"
           + " --force-new-cluster";
 
-  /**
-   * What a member does next.
-   *
-   * @param identity the identity to store, or null
-   * @param reason otherwise, the reason to wait or the error
-   * @param fatal whether the member can never take part under its ID
-   */
-  public record Decision(@Nullable DirectoryIdentity identity, String reason, boolean fatal) {
-    static Decision adopt(DirectoryIdentity identity) {
-      return new Decision(identity, "", false);
-    }
-
-    static Decision await(String reason) {
-      return new Decision(null, reason, false);
-    }
-
-    static Decision reject(String error) {
-      return new Decision(null, error, true);
-    }
+  /** Returns the rules for the member that a data directory records. */
+  static TimelineRules of(MemberMetadata metadata) {
+    return new TimelineRules(
+        metadata.fields().getClusterId(), metadata.fields().getMemberId(), metadata.directory());
   }
 
   /**
-   * Evaluates the peers of a running member that has no leader. Nothing changes if the decision has
-   * neither an identity nor a reason.
+   * Evaluates the peers of a running member that has no leader.
    *
    * @param views the other voters that respond; each was asked about the local member
    * @param size the number of voters
    * @param bootstrapping whether the member is an initial one, and has no timeline or is at term 0
    */
-  public Decision evaluate(
+  StartupDecision evaluate(
       List<PeerView> views,
       int size,
       boolean bootstrapping,
@@ -67,7 +51,7 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
       Supplier<String> newTimeline) {
     return bootstrapping && (!directory.hasTimeline() || isOutvoted(views, size))
         ? agree(views, size, autopilot && directory.origin() == 0, newTimeline)
-        : checkMajority(views, size).map(Decision::reject).orElse(Decision.await(""));
+        : checkMajority(views, size).map(StartupDecision::refuse).orElse(StartupDecision.RESUME);
   }
 
   /**
@@ -79,7 +63,7 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
    *     then needs all initial members to begin a timeline, and never enters one that has begun
    *     without it.
    */
-  public Decision agree(
+  StartupDecision agree(
       List<PeerView> views, int size, boolean strict, Supplier<String> newTimeline) {
     boolean restored = directory.origin() != 0;
 
@@ -99,14 +83,14 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
     }
     Optional<String> error = checkMajority(views, size);
     if (error.isPresent()) {
-      return Decision.reject(error.get());
+      return StartupDecision.refuse(error.get());
     }
     if (compatible.stream().anyMatch(view -> view.directory().origin() != directory.origin())) {
-      return Decision.await(
+      return StartupDecision.await(
           "other members were restored from a backup; restore the same one on a majority");
     }
     if (compatible.size() + 1 < (strict ? size : size / 2 + 1)) {
-      return Decision.await(
+      return StartupDecision.await(
           compatible.size() == views.size()
               ? "too few of the initial members are running"
               : "other members have another --initial-cluster or --initial-cluster-token, or were"
@@ -115,8 +99,8 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
     Map<Long, Long> directories = new TreeMap<>(Map.of(memberId, directory.id()));
     compatible.forEach(view -> directories.put(view.peer().id(), view.directory().id()));
     return directories.keySet().stream().allMatch(id -> id >= memberId)
-        ? Decision.adopt(directory.onNewTimeline(newTimeline.get(), directories))
-        : Decision.await("another initial member is about to bootstrap the cluster");
+        ? StartupDecision.bootstrap(directory.onNewTimeline(newTimeline.get(), directories))
+        : StartupDecision.await("another initial member is about to bootstrap the cluster");
   }
 
   /**
@@ -133,18 +117,18 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
                         ? isOnOtherTimeline(view)
                         : !directory.initialDirectories().containsKey(view.peer().id()))
             .count();
-    return directory.id() != 0 && 2 * (size - elsewhere) <= size;
+    return 2 * (size - elsewhere) <= size;
   }
 
   /** Checks that no other directory has voted or acknowledged entries under the local member ID. */
-  private Decision enter(List<PeerView> members, int size, boolean strict) {
+  private StartupDecision enter(List<PeerView> members, int size, boolean strict) {
     DirectoryIdentity cluster = members.get(0).directory();
     if (beganWithThisDirectory(members.get(0))) {
-      return Decision.adopt(directory.onTimelineOf(cluster));
+      return StartupDecision.bootstrap(directory.onTimelineOf(cluster));
     }
     List<DescribeClusterResponse> responses = members.stream().map(PeerView::response).toList();
     if (responses.stream().anyMatch(DescribeClusterResponse::getRemoved)) {
-      return Decision.reject(
+      return StartupDecision.refuse(
           ("member %x has been permanently removed from the cluster; to add it again, run"
                   + " member add, and start it with the settings that this command prints")
               .formatted(memberId));
@@ -156,22 +140,14 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
     List<Long> admitted =
         members.stream().map(view -> view.directory().directoryOf(memberId)).toList();
     if (strict || published || admitted.stream().anyMatch(id -> id != 0 && id != directory.id())) {
-      return Decision.reject(alreadyBootstrapped(memberId));
+      return StartupDecision.refuse(alreadyBootstrapped(memberId));
     }
-    // Each member admits one directory, so no two get a majority. The directories that release
-    // 0.1.0
-    // created admit none, so on their timeline a member counts if it can tell that this one has not
-    // been published.
-    long admissions =
-        cluster.timeline().equals(DirectoryIdentity.ofFirstRelease(clusterId).timeline())
-            ? responses.stream()
-                .filter(r -> r.getBootstrapping() || r.getMembersCount() > 0)
-                .count()
-            : Collections.frequency(admitted, directory.id());
+    // Each member admits one directory, so no two get a majority.
+    long admissions = Collections.frequency(admitted, directory.id());
     long voters = responses.stream().mapToLong(TimelineRules::countVoters).max().orElse(0);
     return 2 * admissions > (voters == 0 ? size : voters)
-        ? Decision.adopt(directory.onTimelineOf(cluster))
-        : Decision.await(
+        ? StartupDecision.bootstrap(directory.onTimelineOf(cluster))
+        : StartupDecision.await(
             "only a majority of the other members can tell whether this member has run before;"
                 + " start them, or recover from the loss of quorum");
   }
@@ -186,13 +162,11 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
    *
    * @param initialMembers the only members that can be admitted
    */
-  public Optional<DirectoryIdentity> admit(
-      DescribeClusterRequest request, List<PeerInfo> initialMembers) {
+  Optional<DirectoryIdentity> admit(DescribeClusterRequest request, List<PeerInfo> initialMembers) {
     long member = request.getMemberId();
     // A member that was restored from the wrong backup may try again with the right one.
     long origin = request.getAdmission().getOrigin();
     return directory.hasTimeline()
-            && directory.id() != 0
             && request.getAdmission().getClusterId() == clusterId
             && (origin == 0 || origin == directory.origin())
             && directory.directoryOf(member) == 0
@@ -202,7 +176,7 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
   }
 
   /** Returns a probe, which asks for admission while the member's timeline can still change. */
-  public DescribeClusterRequest.Builder newProbe(boolean bootstrapping) {
+  DescribeClusterRequest.Builder newProbe(boolean bootstrapping) {
     DescribeClusterRequest.Builder request =
         DescribeClusterRequest.newBuilder().setMemberId(memberId);
     return bootstrapping
@@ -215,7 +189,7 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
   }
 
   /** Returns the error for a member that has lost its data directory; it begins like etcd's. */
-  public static String alreadyBootstrapped(long memberId) {
+  static String alreadyBootstrapped(long memberId) {
     return ("member %x has already been bootstrapped; its data directory is empty or was"
             + " replaced, so remove the member and add it again with an empty one. If the cluster"
             + " has lost its quorum, first recover it from a member that has its data")
@@ -228,7 +202,7 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
    *
    * @param size the number of members, including the local one
    */
-  public Optional<String> checkMajority(List<PeerView> views, int size) {
+  Optional<String> checkMajority(List<PeerView> views, int size) {
     List<PeerView> others =
         largestOtherTimeline(views.stream().filter(this::canOutnumber).toList());
     // Half of the members are enough if their cluster works without this one.
@@ -268,7 +242,7 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
    * restore or {@code --force-new-cluster} supersedes such a cluster on purpose, and a caller that
    * was forced from the local timeline shows no loss.
    */
-  public Optional<String> checkCallerOfSoleVoter(
+  Optional<String> checkCallerOfSoleVoter(
       DescribeClusterRequest.Caller caller, List<String> localPeerUrls) {
     boolean superseded =
         directory.origin() == 0
@@ -285,7 +259,7 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
   }
 
   /** Returns whether a peer is on the same timeline. */
-  public boolean isOnSameTimeline(PeerView view) {
+  boolean isOnSameTimeline(PeerView view) {
     return directory.hasTimeline() && view.timeline().equals(directory.timeline());
   }
 
@@ -299,7 +273,7 @@ public record TimelineRules(long clusterId, long memberId, DirectoryIdentity dir
   }
 
   /** Returns whether the timeline of a peer began with the local directory. */
-  public boolean beganWithThisDirectory(PeerView view) {
+  boolean beganWithThisDirectory(PeerView view) {
     return view.response().getClusterId() == clusterId
         && Objects.equals(view.directory().initialDirectories().get(memberId), directory.id());
   }

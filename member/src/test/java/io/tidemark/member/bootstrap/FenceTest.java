@@ -1,4 +1,4 @@
-package io.tidemark.member.timeline;
+package io.tidemark.member.bootstrap;
 
 import static io.tidemark.member.membership.ClusterMembershipTest.addUnchecked;
 import static io.tidemark.member.membership.ClusterMembershipTest.applyChange;
@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.config.DirectoryIdentity;
-import io.tidemark.member.datadir.TimelineFile;
 import io.tidemark.member.testing.TestCluster;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftLimits;
@@ -77,21 +76,18 @@ final class FenceTest {
       List.of(0, 1, 2).forEach(cluster::abort);
       Path survivor = cluster.directoryOf(0).resolve("member");
       // Each obstacle ends an attempt at a later step.
-      for (String file :
-          List.of(
-              "ancestors.new",
-              "timeline.new",
-              "leader-history",
-              "initial-cluster.new",
-              "identity.new")) {
+      for (String file : List.of("metadata.new", "leader-history", "applied-position")) {
         Files.deleteIfExists(survivor.resolve(file));
         Path obstacle = Files.createDirectories(survivor.resolve(file).resolve("obstacle"));
         assertThrows(IOException.class, () -> cluster.forceNewCluster(0), file);
-        DirectoryIdentity identity = TimelineFile.read(survivor).orElseThrow();
+        DirectoryIdentity identity = cluster.metadata(0).get().directory();
         assertFalse(identity.ancestors().containsKey(identity.timeline()), file);
         Files.delete(obstacle);
         Files.delete(survivor.resolve(file));
       }
+      // This attempt ends before its last step, which records the new initial cluster.
+      TestCluster.force(cluster.initialMemberConfig(0));
+      cluster.metadata(0).update(forced -> forced.withIdentity(cluster.initialMemberConfig(0)));
       force(cluster, 0);
       force(cluster, 0);
       assertEquals(3, cluster.putSync(0, "k", "new"));
@@ -101,11 +97,11 @@ final class FenceTest {
 
       cluster.stop(0);
       for (int old : List.of(1, 2)) {
-        Path file = cluster.directoryOf(old).resolve("member/fenced");
         String error =
             assertThrows(UncheckedIOException.class, () -> cluster.start(old)).toString();
-        assertTrue(error.endsWith("delete " + file), error);
-        Files.delete(file);
+        assertTrue(
+            error.endsWith("clear-fence --data-dir=" + cluster.directoryOf(old) + "`"), error);
+        cluster.metadata(old).update(stored -> stored.withFenced(false));
         cluster.start(old);
       }
       assertTrue(cluster.member(1).awaitReady(READY));
@@ -124,11 +120,7 @@ final class FenceTest {
       cluster.awaitFenced(0);
       assertEquals(
           List.of(cluster.initialMembers().get(0).id(), 0xB0L),
-          List.copyOf(
-              TimelineFile.read(cluster.directoryOf(2).resolve("member"))
-                  .orElseThrow()
-                  .ancestors()
-                  .values()));
+          List.copyOf(cluster.metadata(2).get().directory().ancestors().values()));
 
       cluster.stop(2);
       force(cluster, 0);

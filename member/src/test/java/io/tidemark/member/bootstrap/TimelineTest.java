@@ -1,4 +1,4 @@
-package io.tidemark.member.timeline;
+package io.tidemark.member.bootstrap;
 
 import static io.tidemark.member.membership.ClusterMembershipTest.addUnchecked;
 import static io.tidemark.member.membership.ClusterMembershipTest.applyChange;
@@ -10,8 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.member.RaftMember;
-import io.tidemark.member.config.DirectoryIdentity;
-import io.tidemark.member.datadir.TimelineFile;
 import io.tidemark.member.testing.TestCluster;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftLimits;
@@ -22,8 +20,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
@@ -280,29 +276,5 @@ final class TimelineTest {
       } while (!learner.awaitReady(Duration.ofMillis(1)));
       assertFalse(learner.statusReporter().isVoterOrReadReplica());
     }
-  }
-
-  @Test
-  void fileFormat() throws IOException {
-    assertEquals(
-        DirectoryIdentity.ofFirstRelease(0xC), TimelineFile.open(directory, 0xC).identity());
-    Map<DirectoryIdentity, String> golden =
-        Map.of(
-            new DirectoryIdentity(0xA, 0, "", "", Map.of(), Map.of(), Map.of()), "1 a 0  \n",
-            new DirectoryIdentity(
-                    -1, 0xB, "new", "old", Map.of("old", 0xDL), Map.of(1L, -1L), Map.of(2L, 0xCL)),
-                "1 ffffffffffffffff b new old\ninitial 1 ffffffffffffffff\nadmitted 2 c\n");
-    for (Map.Entry<DirectoryIdentity, String> entry : golden.entrySet()) {
-      TimelineFile.write(directory, entry.getKey());
-      assertEquals(entry.getValue(), Files.readString(directory.resolve("timeline")));
-      assertEquals(Optional.of(entry.getKey()), TimelineFile.read(directory));
-    }
-    TimelineFile.write(
-        directory,
-        new DirectoryIdentity(1, 0, "b", "c", Map.of(), Map.of(), Map.of())
-            .forked("a", DirectoryIdentity.NO_VOTER, false)
-            .forked("d", 0xE, false));
-    assertEquals(
-        "c ffffffffffffffff\nb 0\na e\n", Files.readString(directory.resolve("ancestors")));
   }
 }

@@ -1,4 +1,4 @@
-package io.tidemark.member.timeline;
+package io.tidemark.member.bootstrap;
 
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.member.config.DirectoryIdentity;
@@ -13,33 +13,37 @@ import java.util.Map;
  * @param peer the member that was dialed
  * @param directory the identity of the responder's data directory
  */
-public record PeerView(
-    PeerInfo peer, DirectoryIdentity directory, DescribeClusterResponse response) {
+record PeerView(PeerInfo peer, DirectoryIdentity directory, DescribeClusterResponse response) {
+
+  PeerView(PeerInfo peer, DescribeClusterResponse response) {
+    this(peer, DirectoryIdentity.of(response.getDirectory()), response);
+  }
 
   /**
    * Returns the responses that came from the dialed members. A stale name can lead to any other
-   * process, including the local one, whose response says nothing about the dialed member.
+   * process, including the local one, whose response says nothing about the dialed member. Nor does
+   * that of a release that is not supported.
    */
-  public static List<PeerView> of(Map<PeerInfo, DescribeClusterResponse> responses) {
+  static List<PeerView> of(Map<PeerInfo, DescribeClusterResponse> responses) {
     List<PeerView> views = new ArrayList<>();
     responses.forEach(
         (peer, response) -> {
-          if (isFrom(peer, response)) {
-            views.add(new PeerView(peer, DirectoryIdentity.of(response), response));
+          if (isFrom(peer, response) && response.hasDirectory()) {
+            views.add(new PeerView(peer, response));
           }
         });
     return views;
   }
 
   /** Returns whether the responder has the ID of the dialed member, or one of its peer URLs. */
-  public static boolean isFrom(PeerInfo peer, DescribeClusterResponse response) {
+  static boolean isFrom(PeerInfo peer, DescribeClusterResponse response) {
     return response.getMemberId() == peer.id()
         || peer.peerUrls().stream()
             .anyMatch(url -> response.getPeerUrlsList().contains(url.toString()));
   }
 
   /** Returns the ID of the responder's timeline, or an empty string if it has none yet. */
-  public String timeline() {
+  String timeline() {
     return directory.timeline();
   }
 }

@@ -1,4 +1,4 @@
-package io.tidemark.member.timeline;
+package io.tidemark.member.bootstrap;
 
 import static io.tidemark.member.config.DirectoryIdentity.NO_VOTER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -8,12 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.member.config.DirectoryIdentity;
-import io.tidemark.member.datadir.TimelineFile;
 import io.tidemark.raftcore.config.PeerInfo;
-import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -21,14 +17,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests who is stopped after any sequence of forced recoveries. */
 final class FenceRulesTest {
   private static final DirectoryIdentity FIRST =
-      new DirectoryIdentity(7, 0, "first", "", Map.of(), Map.of(1L, 7L), Map.of());
+      new DirectoryIdentity(7, 0, "first", Map.of(), Map.of(1L, 7L), Map.of());
 
   private static PeerView view(long id, DirectoryIdentity directory, long... members) {
     DescribeClusterResponse.Builder response =
@@ -43,11 +38,9 @@ final class FenceRulesTest {
     return PeerView.of(Map.of(peer, response.build())).get(0);
   }
 
-  /** The local member knows member 1 as a voter, and member 9 as removed. */
+  /** The local member knows member 9 as removed. */
   private static boolean isFenced(DirectoryIdentity local, boolean upToDate, PeerView... views) {
-    return new FenceRules(local, id -> id == 1, id -> id == 9)
-        .findFence(List.of(views), upToDate)
-        .isPresent();
+    return new FenceRules(local, id -> id == 9).findFence(List.of(views), upToDate).isPresent();
   }
 
   /**
@@ -110,7 +103,6 @@ final class FenceRulesTest {
     for (int i = 0; i < 1000; i++) {
       forced = forced.forked("t" + i, 1, true);
       assertEquals(fenced, isFenced(FIRST, true, view(1, forced)));
-      assertEquals(fenced ? "first" : "", forced.parent(), "what release 0.2.0 reads");
     }
     assertEquals(16, forced.ancestors().size());
   }
@@ -122,23 +114,5 @@ final class FenceRulesTest {
     assertTrue(isFenced(FIRST, true, forced, view(2, FIRST, 2, 3)));
     assertTrue(isFenced(FIRST, false, forced, view(2, FIRST, 1, 2, 3)));
     assertTrue(isFenced(FIRST, false, forced, view(2, FIRST)));
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "1, 8, first, true",
-    "2, 8, first, false",
-    "1, 7, second, true",
-    "1, 8, second, false"
-  })
-  void directoryThatRelease020ForcedFencesIfItIsKnownAsAVoter(
-      long member, long id, String parent, boolean fenced, @TempDir Path directory)
-      throws IOException {
-    Files.writeString(directory.resolve("timeline"), "1 " + id + " 0 t " + parent + "\n");
-    for (int i = 0; i < 3; i++) {
-      DirectoryIdentity forced = TimelineFile.read(directory).orElseThrow();
-      assertEquals(fenced, isFenced(FIRST, true, view(member, forced)));
-      TimelineFile.write(directory, forced.forked("t" + i, member, true));
-    }
   }
 }

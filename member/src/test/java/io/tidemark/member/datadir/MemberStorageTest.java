@@ -1,5 +1,6 @@
 package io.tidemark.member.datadir;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -16,6 +17,7 @@ import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.fixtures.FreePorts;
+import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.watch.model.WatchLimits;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -26,6 +28,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -34,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
 @Tag("slow")
-class MemberIdentityFileTest {
+class MemberStorageTest {
   @TempDir Path directory;
 
   private RaftMemberConfig config(long clusterId, long memberId, int port) {
@@ -42,7 +45,7 @@ class MemberIdentityFileTest {
     return new RaftMemberConfig(
         clusterId,
         memberId,
-        DirectoryIdentity.ofFirstRelease(clusterId),
+        DirectoryIdentity.create(new SplittableRandom(1)),
         "a",
         List.of(self),
         List.of("http://127.0.0.1:1"),
@@ -85,7 +88,7 @@ class MemberIdentityFileTest {
     int port = FreePorts.take();
     RaftMemberConfig own = config(0xC1, 0xA1, port);
     runOnce(own);
-    assertEquals("1 a1 c1\n", Files.readString(directory.resolve("member/identity")));
+    byte[] metadata = Files.readAllBytes(directory.resolve("member/metadata"));
     assertEquals(
         "rwx------",
         PosixFilePermissions.toString(Files.getPosixFilePermissions(directory.resolve("member"))));
@@ -96,6 +99,7 @@ class MemberIdentityFileTest {
       assertTrue(message.contains("belongs to member a1 of cluster c1"), message);
     }
 
+    assertArrayEquals(metadata, Files.readAllBytes(directory.resolve("member/metadata")));
     try (Stream<Path> groups = Files.list(directory.resolve("member/raft"))) {
       assertEquals(1, groups.count());
     }
@@ -108,25 +112,14 @@ class MemberIdentityFileTest {
    */
   @Test
   void aRestartKeepsGroupAccessButNotAccessForAllUsers() throws Exception {
-    RaftMemberConfig own = config(0xC1, 0xA1, 1);
-    MemberIdentityFile.verifyOrCreate(directory, own);
+    Path member = Files.createDirectory(directory.resolve("member"));
     for (List<String> modes :
         List.of(List.of("rwxrwx---", "rwxrwx---"), List.of("rwxr-xr-x", "rwx------"))) {
-      Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString(modes.get(0)));
-      MemberIdentityFile.verifyOrCreate(directory, own);
+      Files.setPosixFilePermissions(member, PosixFilePermissions.fromString(modes.get(0)));
+      new MemberStorage(config(0xC1, 0xA1, 1), new SnapshotMetrics(new MetricRegistry())).close();
       assertEquals(
-          modes.get(1), PosixFilePermissions.toString(Files.getPosixFilePermissions(directory)));
+          modes.get(1), PosixFilePermissions.toString(Files.getPosixFilePermissions(member)));
     }
-  }
-
-  @Test
-  void rejectsNewerFormat() throws Exception {
-    Files.createDirectories(directory.resolve("member"));
-    Files.writeString(directory.resolve("member/identity"), "2 x\n");
-    RaftMemberConfig own = config(0xC1, 0xA1, FreePorts.take());
-    String message = startFailureMessage(own);
-    assertTrue(
-        message.endsWith("has format version '2', but the supported version is '1'"), message);
   }
 
   @Test

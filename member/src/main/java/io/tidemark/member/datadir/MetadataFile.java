@@ -1,0 +1,150 @@
+package io.tidemark.member.datadir;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.tidemark.api.metadatapb.MetadataRecord;
+import io.tidemark.clusterconfig.TidemarkVersion;
+import io.tidemark.common.concurrent.DaemonThreads;
+import io.tidemark.common.io.DurableFiles;
+import io.tidemark.raftcore.CorruptDataException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import java.util.zip.CRC32C;
+
+/**
+ * Stores the {@link MemberMetadata} of a data directory: the serialized record and its CRC-32C, in
+ * one file that is replaced atomically.
+ *
+ * <p>Thread-safe; this object's lock orders the changes. Only {@link #get} does not block on disk
+ * I/O. The static methods take the {@code member} directory.
+ */
+public final class MetadataFile {
+  /** The name of the file. A directory that has it holds a member. */
+  public static final String NAME = "metadata";
+
+  /** The name of the file while the record has no member ID. */
+  public static final String PENDING_NAME = "metadata.pending";
+
+  /** The file that marks the directory of a release that this one cannot upgrade. */
+  private static final String UNSUPPORTED_NAME = "identity";
+
+  private final Path directory;
+  private volatile MemberMetadata metadata;
+
+  private MetadataFile(Path directory, MemberMetadata metadata) {
+    this.directory = directory;
+    this.metadata = metadata;
+  }
+
+  /**
+   * Opens the record of a member. Only the process that has locked the store may change it.
+   *
+   * @throws IOException if the directory holds no member, or as {@link #read} does
+   */
+  public static MetadataFile open(Path directory) throws IOException {
+    Optional<MemberMetadata> stored = read(directory).filter(MemberMetadata::hasMember);
+    if (stored.isEmpty()) {
+      throw new IOException(directory.getParent() + " is not a Tidemark data directory");
+    }
+    return new MetadataFile(directory, stored.get());
+  }
+
+  /**
+   * Returns the stored record, or empty if there is none. The first step in using a directory.
+   *
+   * @throws IOException if the file is corrupt, or this build cannot use the directory; the message
+   *     includes the remedy
+   */
+  public static Optional<MemberMetadata> read(Path directory) throws IOException {
+    if (Files.exists(directory.resolve(UNSUPPORTED_NAME))) {
+      throw new IOException(
+          TidemarkVersion.earlierRelease("the data directory " + directory.getParent()));
+    }
+    Path file = directory.resolve(Files.exists(directory.resolve(NAME)) ? NAME : PENDING_NAME);
+    if (!Files.exists(file)) {
+      return Optional.empty();
+    }
+    MetadataRecord fields;
+    try {
+      fields = decode(Files.readAllBytes(file));
+    } catch (IOException e) {
+      throw RecoveryAdvice.openFailure("the member's metadata", file, e);
+    }
+    Optional<String> error =
+        MemberMetadata.checkLevel(
+            "use the data directory " + directory.getParent(),
+            fields.getFeatureLevel(),
+            fields.getFeatureLevelRelease());
+    if (error.isPresent()) {
+      throw new IOException(error.get());
+    }
+    return Optional.of(new MemberMetadata(fields));
+  }
+
+  private static MetadataRecord decode(byte[] content) throws IOException {
+    int length = content.length - Integer.BYTES;
+    if (length <= 0 || ByteBuffer.wrap(content).getInt(length) != checksum(content, length)) {
+      throw new CorruptDataException("the checksum does not match");
+    }
+    return MetadataRecord.parser().parseFrom(content, 0, length);
+  }
+
+  private static int checksum(byte[] content, int length) {
+    CRC32C crc = new CRC32C();
+    crc.update(content, 0, length);
+    return (int) crc.getValue();
+  }
+
+  /** Stores a record atomically and durably, in an existing directory. */
+  public static void write(Path directory, MemberMetadata metadata) throws IOException {
+    byte[] fields = metadata.fields().toByteArray();
+    DurableFiles.writeAtomically(
+        directory.resolve(metadata.hasMember() ? NAME : PENDING_NAME),
+        ByteBuffer.allocate(fields.length + Integer.BYTES)
+            .put(fields)
+            .putInt(checksum(fields, fields.length))
+            .array());
+    if (metadata.hasMember()) {
+      Files.deleteIfExists(directory.resolve(PENDING_NAME));
+    }
+  }
+
+  /** Returns the latest record that is durable. */
+  public MemberMetadata get() {
+    return metadata;
+  }
+
+  /** Changes the record. Writes nothing if the result is equal. */
+  public synchronized void update(UnaryOperator<MemberMetadata> change) throws IOException {
+    MemberMetadata changed = change.apply(metadata);
+    if (!changed.equals(metadata)) {
+      write(directory, changed);
+      metadata = changed;
+    }
+  }
+
+  /**
+   * Records that the timeline is fenced, so that the member does not start again while the
+   * recovered cluster is out of reach. Waits for at most a second, because a member whose disk has
+   * stalled must stop too.
+   *
+   * @param error the error with which the member stops; a failure to write is added to it
+   */
+  public void recordFence(Throwable error) {
+    Runnable write =
+        () -> {
+          try {
+            update(stored -> stored.withFenced(true));
+          } catch (IOException e) {
+            error.addSuppressed(e);
+          }
+        };
+    Thread writer = DaemonThreads.create("tidemark-fence-writer", write);
+    writer.start();
+    Uninterruptibles.joinUninterruptibly(writer, Duration.ofSeconds(1));
+  }
+}
