@@ -102,11 +102,6 @@ public enum Failpoint {
     }
   }
 
-  /** Like {@link #hit}, at a place that reports the exception of the action to the client. */
-  public void hitOrFail() {
-    hit();
-  }
-
   /** Makes every later hit run {@code onHit}, on the thread that reaches this failpoint. */
   public void enable(Runnable onHit) {
     action = onHit;

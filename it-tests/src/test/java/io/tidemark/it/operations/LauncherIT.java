@@ -406,7 +406,7 @@ class LauncherIT {
           jar.stream()
               .map(ZipEntry::getName)
               .filter(
-                  name -> name.matches("(?i).*(io.tidemark.*failpoint|io/tidemark/tools/).*[^/]"))
+                  name -> name.matches("(?i).*io.tidemark(.*failpoint|.*simulator|/tools/).*[^/]"))
               .forEach(entries::add);
         }
       }
@@ -416,7 +416,8 @@ class LauncherIT {
             "io/tidemark/common/failpoint/Failpoint.class",
             "io/tidemark/common/failpoint/FailpointController.class",
             "io/tidemark/common/failpoint/package-info.class",
-            "io/tidemark/member/store/CompactionFailpoints.class"),
+            "io/tidemark/member/store/CompactionFailpoints.class",
+            "io/tidemark/statemachine/feature/SupportedLevels$Simulator.class"),
         entries.stream().sorted().toList());
   }
 

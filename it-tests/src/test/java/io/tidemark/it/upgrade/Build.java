@@ -100,7 +100,15 @@ record Build(Path root, String version, OptionalInt simulatedLevel) {
       flags += " -Dtidemark.unsafeMaxLevel=" + simulatedLevel.getAsInt();
     }
     member.setProgram(root.resolve("scripts/tidemark"));
-    member.setSpec(member.spec().withEnvironment(Map.of("TIDEMARK_JVM_FLAGS", flags)));
+    member.setSpec(
+        member
+            .spec()
+            .withEnvironment(
+                Map.of(
+                    "TIDEMARK_JVM_FLAGS",
+                    flags,
+                    "TIDEMARK_CLASSPATH",
+                    Product.testHooks(root).toString())));
   }
 
   ExternalCommand tidemarkctl(String... arguments) {

@@ -189,7 +189,7 @@ public final class BackgroundTasks implements AutoCloseable {
     return CompletableFuture.runAsync(
             () -> {
               Failpoint.BEFORE_DEFRAG.hit();
-              Failpoint.DEFRAG_FAIL.hitOrFail();
+              Failpoint.DEFRAG_FAIL.hit();
             },
             executors.background)
         .thenCompose(unused -> replica.defragment());

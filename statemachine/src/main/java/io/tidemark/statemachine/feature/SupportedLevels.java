@@ -3,6 +3,7 @@ package io.tidemark.statemachine.feature;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.ServiceLoader;
 
 /**
  * The range of feature levels that a build can apply. Immutable.
@@ -15,14 +16,22 @@ public record SupportedLevels(List<FeatureLevel> levels) {
       new SupportedLevels(List.of(FeatureLevel.BASELINE));
 
   /**
-   * The levels that members in this JVM support. Upgrade tests set the system property {@code
-   * tidemark.unsafeMaxLevel} to simulate an earlier release, or a later one; see {@link
-   * #withTestLevel}.
+   * The levels that members in this JVM support: {@link #IMPLEMENTED}, unless an upgrade test has
+   * added a {@link Simulator} to the class path.
    */
   public static final SupportedLevels OF_PROCESS =
-      IMPLEMENTED
-          .withTestLevel()
-          .upTo(Integer.getInteger("tidemark.unsafeMaxLevel", IMPLEMENTED.max().number()));
+      ServiceLoader.load(Simulator.class, Simulator.class.getClassLoader())
+          .findFirst()
+          .map(Simulator::levels)
+          .orElse(IMPLEMENTED);
+
+  /**
+   * Makes a process pose as another release. No shipped jar may contain an implementation, because
+   * no release can run a cluster that has reached a simulated level.
+   */
+  public interface Simulator {
+    SupportedLevels levels();
+  }
 
   public SupportedLevels {
     levels = List.copyOf(levels);
@@ -34,10 +43,6 @@ public record SupportedLevels(List<FeatureLevel> levels) {
 
   public FeatureLevel max() {
     return levels.get(levels.size() - 1);
-  }
-
-  private SupportedLevels upTo(int number) {
-    return new SupportedLevels(levels.stream().filter(level -> level.number() <= number).toList());
   }
 
   /** Returns the level with this number, or empty if it is not supported. */

@@ -38,9 +38,14 @@ public enum Product {
     return repositoryRoot().resolve("dist/target/tidemark");
   }
 
-  /** Returns the jar that adds gofail's controls to a member; see {@code TIDEMARK_CLASSPATH}. */
+  /** Returns the jar with the test hooks, for a member's {@code TIDEMARK_CLASSPATH}. */
   public static Path testHooks() {
-    return repositoryRoot().resolve("devtools/test-hooks/target/test-hooks.jar");
+    return testHooks(repositoryRoot());
+  }
+
+  /** Like {@link #testHooks()}, for the build in another source tree. */
+  public static Path testHooks(Path root) {
+    return root.resolve("devtools/test-hooks/target/test-hooks.jar");
   }
 
   /**
