@@ -13,7 +13,6 @@ import io.tidemark.mvcc.read.SharedSnapshot;
 import io.tidemark.mvcc.read.StoreReader;
 import io.tidemark.mvcc.rocksdb.FlushScheduler;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
-import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
 import io.tidemark.mvcc.rocksdb.StoreMetadata;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CompactionState;
@@ -80,7 +79,6 @@ public final class MvccStore implements AutoCloseable {
   // The fields below are confined to the apply thread.
   private final CountBucketWriter bucketWriter;
   private final RecentWriteCache recentWrites = new RecentWriteCache();
-  private final SerializedWriteBatch writeBatch = new SerializedWriteBatch(4096);
   private @Nullable WriteTxn activeTxn;
   private long defaultMaxSupersededBytes = 16L << 20;
   private long deletionBatchBytes = DELETION_BATCH_BYTES;
@@ -616,7 +614,7 @@ public final class MvccStore implements AutoCloseable {
 
   /** Returns an empty batch writer for one entry. Must be called on the apply thread. */
   TxnBatchWriter newBatchWriter() {
-    return new TxnBatchWriter(backend, writeBatch);
+    return new TxnBatchWriter(backend);
   }
 
   /** Must be called on the apply thread. */

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.mvcc.history.BackupCursor;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.StorageException;
-import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
+import io.tidemark.mvcc.rocksdb.RowBatch;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CompactionState;
 import java.nio.file.Path;
@@ -61,10 +61,10 @@ final class BackupCursorTest {
 
   @Test
   void failedOpenReleasesTheSnapshot() {
-    SerializedWriteBatch batch = new SerializedWriteBatch(64);
-    batch.put(
-        store.backend().columnFamilyId(ColumnFamily.META), CompactionState.key(), new byte[3]);
-    store.backend().write(batch.toBytes());
+    try (RowBatch batch = store.backend().newBatch()) {
+      batch.put(ColumnFamily.META, CompactionState.key(), new byte[3]);
+      store.backend().write(batch);
+    }
     try (ReadView view = store.view()) {
       assertThrows(StorageException.class, () -> view.backupCursor(() -> {}));
     }

@@ -12,7 +12,7 @@ import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.RevisionBounds;
 import io.tidemark.mvcc.model.SortOrder;
 import io.tidemark.mvcc.model.SortTarget;
-import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
+import io.tidemark.mvcc.rocksdb.RowBatch;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CountIndexConfig;
 import io.tidemark.mvcc.schema.KeyCodec;
@@ -91,24 +91,23 @@ final class CountedWorkTest {
 
   /** Leaves the rows of a crash in the middle of an entry that overwrites every key. */
   private static void writeHistoryAhead(MvccStore store) {
-    SerializedWriteBatch batch = new SerializedWriteBatch(0);
-    try (ReadView view = store.view()) {
-      view.forEach(
-          KeyRange.ALL,
-          0,
-          kv -> {
-            byte[] row =
-                ByteBuffer.allocate(VersionedValue.HISTORY_HEADER_BYTES)
-                    .putLong(28, store.revision() + 1)
-                    .array();
-            batch.put(
-                store.backend().columnFamilyId(ColumnFamily.HISTORY),
-                KeyCodec.historyKey(kv.getKey(), kv.getModRevision()),
-                row);
-            return true;
-          });
+    try (RowBatch batch = store.backend().newBatch()) {
+      try (ReadView view = store.view()) {
+        view.forEach(
+            KeyRange.ALL,
+            0,
+            kv -> {
+              byte[] row =
+                  ByteBuffer.allocate(VersionedValue.HISTORY_HEADER_BYTES)
+                      .putLong(28, store.revision() + 1)
+                      .array();
+              batch.put(
+                  ColumnFamily.HISTORY, KeyCodec.historyKey(kv.getKey(), kv.getModRevision()), row);
+              return true;
+            });
+      }
+      store.backend().write(batch);
     }
-    store.backend().write(batch.toBytes());
   }
 
   private record Read(RangeResult result, long work) {}

@@ -9,8 +9,8 @@ import io.tidemark.mvcc.count.CountKeyCodec;
 import io.tidemark.mvcc.count.CountRollupRowWriter;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.rocksdb.RowBatch;
 import io.tidemark.mvcc.rocksdb.RowIterator;
-import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -147,13 +147,13 @@ class KeyCountTest {
       put("k" + i);
     }
     keysByRevision.put(store.revision(), copy());
-    SerializedWriteBatch batch = new SerializedWriteBatch(64);
-    int counts = store.backend().columnFamilyId(ColumnFamily.COUNT);
-    CountRollupRowWriter rows =
-        new CountRollupRowWriter(1, (key, value) -> batch.put(counts, key, value));
-    rows.add(64, utf8("m").toByteArray(), 1);
-    rows.finish();
-    store.backend().write(batch.toBytes());
+    try (RowBatch batch = store.backend().newBatch()) {
+      CountRollupRowWriter rows =
+          new CountRollupRowWriter(1, (key, value) -> batch.put(ColumnFamily.COUNT, key, value));
+      rows.add(64, utf8("m").toByteArray(), 1);
+      rows.finish();
+      store.backend().write(batch);
+    }
     reopen();
     for (int i = 0; i < 70; i++) {
       put("a" + i);

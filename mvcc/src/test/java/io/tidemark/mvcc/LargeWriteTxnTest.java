@@ -11,9 +11,8 @@ import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.mvcc.model.StoredRecord;
-import io.tidemark.mvcc.rocksdb.OffHeapWriteBatch;
 import io.tidemark.mvcc.rocksdb.RocksDbProbes;
-import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
+import io.tidemark.mvcc.rocksdb.RowBatch;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.KeyCodec;
 import java.nio.file.Path;
@@ -132,9 +131,10 @@ class LargeWriteTxnTest {
           store,
           ColumnFamily.HISTORY,
           (key, row) -> {
-            SerializedWriteBatch batch = new SerializedWriteBatch(0);
-            batch.put(crashed.backend().columnFamilyId(ColumnFamily.HISTORY), key, row);
-            crashed.backend().write(batch.toBytes());
+            try (RowBatch batch = crashed.backend().newBatch()) {
+              batch.put(ColumnFamily.HISTORY, key, row);
+              crashed.backend().write(batch);
+            }
           });
       assertEquals(hash, hash(crashed));
       try (ReadView view = crashed.view()) {
@@ -169,10 +169,13 @@ class LargeWriteTxnTest {
     }
   }
 
-  /** The sizes surround the limits of the off-heap batch, which each entry reuses or replaces. */
+  /**
+   * The sizes surround the limits of the direct buffer and of the batch, which each entry reuses or
+   * replaces.
+   */
   @Test
   void separatedValuesOfEverySizeAreReadBack(@TempDir Path other) {
-    int largest = OffHeapWriteBatch.MAX_ROW_BYTES - KeyCodec.EVENT_KEY_BYTES;
+    int largest = RowBatch.MAX_DIRECT_ROW_BYTES - KeyCodec.EVENT_KEY_BYTES;
     List<ByteString> written = new ArrayList<>();
     try (MvccStore fresh = MvccStore.open(other, MvccLimits.defaults())) {
       fresh.setPrevKvWatched(() -> false);

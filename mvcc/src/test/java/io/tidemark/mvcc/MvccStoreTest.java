@@ -24,7 +24,7 @@ import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.model.SystemTable;
-import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
+import io.tidemark.mvcc.rocksdb.RowBatch;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -286,12 +286,10 @@ class MvccStoreTest {
   @Test
   void rejectsUnknownFormat() {
     try (MvccStore store = open()) {
-      SerializedWriteBatch batch = new SerializedWriteBatch(64);
-      batch.put(
-          store.backend().columnFamilyId(ColumnFamily.META),
-          utf8("format").toByteArray(),
-          new byte[] {99});
-      store.backend().write(batch.toBytes());
+      try (RowBatch batch = store.backend().newBatch()) {
+        batch.put(ColumnFamily.META, utf8("format").toByteArray(), new byte[] {99});
+        store.backend().write(batch);
+      }
     }
     StorageException failure = assertThrows(StorageException.class, this::open);
     assertTrue(String.valueOf(failure.getMessage()).contains("format 63"), failure.getMessage());

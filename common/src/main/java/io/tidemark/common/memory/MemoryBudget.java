@@ -177,9 +177,7 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
       return Long.highestOneBit(Math.min(bytes / 32, 16 * MIB));
     }
 
-    /**
-     * Returns the size of an entry's cache of stored values, and of its write batch on the heap.
-     */
+    /** Returns the size of the apply thread's caches of stored values and of key counts, each. */
     public long applyBufferBytes() {
       return Math.min(bytes / 32, 8 * MIB);
     }

@@ -197,15 +197,6 @@ final class CodingRulesTest {
           .because(LISTED);
 
   @ArchTest
-  static final ArchRule SERIALIZED_WRITE_BATCHES_STAY_IN_ONE_PACKAGE =
-      noClasses()
-          .that()
-          .resideOutsideOfPackage("io.tidemark.mvcc.rocksdb")
-          .should()
-          .dependOnClassesThat(name("org.rocksdb.WriteBatch"))
-          .because(LISTED);
-
-  @ArchTest
   static final ArchRule REFLECTION_IS_LISTED =
       noClasses()
           .that(MainClassesImportOption.HANDWRITTEN)

@@ -7,8 +7,8 @@ import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.mvcc.rocksdb.LongKeyCounter;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
+import io.tidemark.mvcc.rocksdb.RowBatch;
 import io.tidemark.mvcc.rocksdb.RowIterator;
-import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CompactionState;
 import io.tidemark.mvcc.schema.KeyCodec;
@@ -64,8 +64,13 @@ public final class CompactionBatchRunner {
 
   /** Runs the next batch of the compaction in progress and returns the new state. */
   public CompactionState run(CompactionState state) {
-    SerializedWriteBatch batch = new SerializedWriteBatch(maxRows * 32);
-    RetainedVersionsWriter retained = new RetainedVersionsWriter(backend, batch, state.nextMain());
+    try (RowBatch batch = backend.newBatch()) {
+      return run(state, batch);
+    }
+  }
+
+  private CompactionState run(CompactionState state, RowBatch batch) {
+    RetainedVersionsWriter retained = new RetainedVersionsWriter(batch, state.nextMain());
     Map<ByteString, List<Long>> superseded = new TreeMap<>(KeyComparator::compare);
     List<byte[]> garbage = new ArrayList<>();
     long garbageBytes = 0;
@@ -112,24 +117,21 @@ public final class CompactionBatchRunner {
     }
     retained.finish();
     if (!garbage.isEmpty()) {
-      ValueGarbageCollector.list(backend, batch, garbage, garbageBytes);
+      ValueGarbageCollector.list(batch, garbage, garbageBytes);
     }
     superseded.forEach((key, revisions) -> deleteVersions(batch, key, revisions));
     removedVersions.addAndGet(versions);
     if (!next.isInProgress()) {
       byte[] oldest = KeyCodec.eventKey(0, 0);
-      batch.deleteRange(
-          backend.columnFamilyId(ColumnFamily.EVENTS),
-          oldest,
-          KeyCodec.eventKey(state.targetRevision(), 0));
+      batch.deleteRange(ColumnFamily.EVENTS, oldest, KeyCodec.eventKey(state.targetRevision(), 0));
       deleteRollups(batch, state.targetRevision());
       deleteRevisionRows(batch, state);
     }
-    batch.put(backend.columnFamilyId(ColumnFamily.META), CompactionState.key(), next.encode());
+    batch.put(ColumnFamily.META, CompactionState.key(), next.encode());
     listener.beforeBatch(!next.isInProgress());
-    backend.longKeys().write(batch, -weight(superseded), () -> backend.write(batch.toBytes()));
+    backend.longKeys().write(batch, -weight(superseded));
     listener.afterBatch(!next.isInProgress());
-    onBatchWritten.accept(batch.size());
+    onBatchWritten.accept(batch.sizeBytes());
     return next;
   }
 
@@ -174,11 +176,10 @@ public final class CompactionBatchRunner {
    * Deletes the key count changes (rollups) of the revision intervals that start at or below {@code
    * target}. Counting keys at a readable revision needs only the changes after it.
    */
-  private void deleteRollups(SerializedWriteBatch batch, long target) {
+  private void deleteRollups(RowBatch batch, long target) {
     for (int level = 0; level <= backend.countIndexConfig().levels(); level++) {
       byte[] end = CountKeyCodec.rollupKey(level, target + 1);
-      batch.deleteRange(
-          backend.columnFamilyId(ColumnFamily.COUNT), CountKeyCodec.rollupKey(level, 0), end);
+      batch.deleteRange(ColumnFamily.COUNT, CountKeyCodec.rollupKey(level, 0), end);
     }
   }
 
@@ -187,9 +188,9 @@ public final class CompactionBatchRunner {
    * previous one ended, because overlapping range tombstones would slow down the reads of all
    * system tables.
    */
-  private void deleteRevisionRows(SerializedWriteBatch batch, CompactionState state) {
+  private static void deleteRevisionRows(RowBatch batch, CompactionState state) {
     batch.deleteRange(
-        backend.columnFamilyId(ColumnFamily.SYSTEM),
+        ColumnFamily.SYSTEM,
         revisionRowKey(Math.max(0, state.finishedRevision())),
         revisionRowKey(state.targetRevision()));
   }
@@ -201,17 +202,19 @@ public final class CompactionBatchRunner {
         .array();
   }
 
-  private void deleteVersions(SerializedWriteBatch batch, ByteString key, List<Long> revisions) {
-    int history = backend.columnFamilyId(ColumnFamily.HISTORY);
+  private static void deleteVersions(RowBatch batch, ByteString key, List<Long> revisions) {
     // RocksDB keeps the range tombstones of every open file in memory.
     if (revisions.size() < RANGE_DELETE_THRESHOLD || key.size() > MvccLimits.MAX_SHORT_KEY_BYTES) {
-      revisions.forEach(main -> batch.singleDelete(history, KeyCodec.historyKey(key, main)));
+      revisions.forEach(
+          main -> batch.singleDelete(ColumnFamily.HISTORY, KeyCodec.historyKey(key, main)));
       return;
     }
     // Versions sort newest first, so the range starts at the newest and ends just after the oldest.
     long oldest = revisions.get(0);
     long newest = revisions.get(revisions.size() - 1);
     batch.deleteRange(
-        history, KeyCodec.historyKey(key, newest), KeyCodec.historyKey(key, oldest - 1));
+        ColumnFamily.HISTORY,
+        KeyCodec.historyKey(key, newest),
+        KeyCodec.historyKey(key, oldest - 1));
   }
 }

@@ -2,8 +2,7 @@ package io.tidemark.mvcc.compaction;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.model.KeyComparator;
-import io.tidemark.mvcc.rocksdb.RocksDbBackend;
-import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
+import io.tidemark.mvcc.rocksdb.RowBatch;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.KeyCodec;
 import io.tidemark.mvcc.schema.RevisionRow;
@@ -16,8 +15,7 @@ import java.util.TreeMap;
  * rows superseded. A version that is added and superseded within the batch is never written.
  */
 final class RetainedVersionsWriter {
-  private final SerializedWriteBatch batch;
-  private final int columnFamilyId;
+  private final RowBatch batch;
 
   /**
    * The revision at which this batch starts. The previous batch may have written some of its {@code
@@ -27,9 +25,8 @@ final class RetainedVersionsWriter {
 
   private final NavigableMap<ByteString, Long> added = new TreeMap<>(KeyComparator::compare);
 
-  RetainedVersionsWriter(RocksDbBackend backend, SerializedWriteBatch batch, long firstRevision) {
+  RetainedVersionsWriter(RowBatch batch, long firstRevision) {
     this.batch = batch;
-    this.columnFamilyId = backend.columnFamilyId(ColumnFamily.RETAINED);
     this.firstRevision = firstRevision;
   }
 
@@ -53,7 +50,7 @@ final class RetainedVersionsWriter {
 
   private void remove(ByteString key, long main) {
     if (!added.remove(key, main) || main == firstRevision) {
-      batch.delete(columnFamilyId, KeyCodec.retainedKey(main, key));
+      batch.delete(ColumnFamily.RETAINED, KeyCodec.retainedKey(main, key));
     }
   }
 
@@ -63,6 +60,7 @@ final class RetainedVersionsWriter {
    */
   void finish() {
     added.forEach(
-        (key, main) -> batch.beginPut(columnFamilyId, KeyCodec.retainedKey(main, key), 0));
+        (key, main) ->
+            batch.put(ColumnFamily.RETAINED, KeyCodec.retainedKey(main, key), ByteString.EMPTY));
   }
 }

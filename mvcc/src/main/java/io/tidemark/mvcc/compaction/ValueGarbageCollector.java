@@ -1,11 +1,12 @@
 package io.tidemark.mvcc.compaction;
 
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
+import io.tidemark.mvcc.rocksdb.RowBatch;
 import io.tidemark.mvcc.rocksdb.RowIterator;
-import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
 import io.tidemark.mvcc.schema.BigEndian;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.KeyCodec;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -47,14 +48,12 @@ final class ValueGarbageCollector {
    * @param valueKeys keys in {@code values}, none of which is listed yet; not empty
    * @param bytes the approximate size of their values
    */
-  static void list(
-      RocksDbBackend backend, SerializedWriteBatch batch, List<byte[]> valueKeys, long bytes) {
+  static void list(RowBatch batch, List<byte[]> valueKeys, long bytes) {
     byte[] key = Arrays.copyOf(ROW_PREFIX, ROW_PREFIX.length + KEY_BYTES);
     System.arraycopy(valueKeys.get(0), 0, key, ROW_PREFIX.length, KEY_BYTES);
-    batch.beginPut(
-        backend.columnFamilyId(ColumnFamily.META), key, Long.BYTES + valueKeys.size() * KEY_BYTES);
-    batch.append(bytes);
-    valueKeys.forEach(batch::append);
+    ByteBuffer row = ByteBuffer.allocate(Long.BYTES + valueKeys.size() * KEY_BYTES).putLong(bytes);
+    valueKeys.forEach(row::put);
+    batch.put(ColumnFamily.META, key, row.array());
   }
 
   /** Returns the approximate size of the listed values. */
@@ -85,17 +84,18 @@ final class ValueGarbageCollector {
   private void writeTombstones() {
     oldestRevision = Long.MAX_VALUE;
     newestRevision = 0;
-    SerializedWriteBatch tombstones = new SerializedWriteBatch(0);
-    for (byte[] rowKey : pendingRows) {
-      byte[] row = Objects.requireNonNull(backend.get(ColumnFamily.META, rowKey));
-      tombstones.clear();
-      for (int at = Long.BYTES; at < row.length; at += KEY_BYTES) {
-        byte[] key = Arrays.copyOfRange(row, at, at + KEY_BYTES);
-        oldestRevision = Math.min(oldestRevision, KeyCodec.mainRevision(key));
-        newestRevision = Math.max(newestRevision, KeyCodec.mainRevision(key));
-        tombstones.delete(backend.columnFamilyId(ColumnFamily.VALUES), key);
+    try (RowBatch tombstones = backend.newBatch()) {
+      for (byte[] rowKey : pendingRows) {
+        byte[] row = Objects.requireNonNull(backend.get(ColumnFamily.META, rowKey));
+        tombstones.clear();
+        for (int at = Long.BYTES; at < row.length; at += KEY_BYTES) {
+          byte[] key = Arrays.copyOfRange(row, at, at + KEY_BYTES);
+          oldestRevision = Math.min(oldestRevision, KeyCodec.mainRevision(key));
+          newestRevision = Math.max(newestRevision, KeyCodec.mainRevision(key));
+          tombstones.delete(ColumnFamily.VALUES, key);
+        }
+        backend.write(tombstones);
       }
-      backend.write(tombstones.toBytes());
     }
   }
 
@@ -130,9 +130,10 @@ final class ValueGarbageCollector {
     boolean rewritten =
         rewrite(backend, oldestRevision, newestRevision + 1, options, awaitSpaceToRewrite);
     if (rewritten) {
-      SerializedWriteBatch unlisting = new SerializedWriteBatch(0);
-      pendingRows.forEach(key -> unlisting.delete(backend.columnFamilyId(ColumnFamily.META), key));
-      backend.write(unlisting.toBytes());
+      try (RowBatch unlisting = backend.newBatch()) {
+        pendingRows.forEach(key -> unlisting.delete(ColumnFamily.META, key));
+        backend.write(unlisting);
+      }
     }
     pendingRows.clear();
     return rewritten;

@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
+import io.tidemark.mvcc.rocksdb.RowBatch;
 import io.tidemark.mvcc.rocksdb.RowIterator;
-import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CountIndexConfig;
 import io.tidemark.mvcc.schema.VersionChain;
@@ -41,8 +41,7 @@ public final class CountBucketWriter {
    *
    * @param changed must be in ascending key order
    */
-  public void update(
-      Iterable<Map.Entry<ByteString, VersionChain>> changed, SerializedWriteBatch batch) {
+  public void update(Iterable<Map.Entry<ByteString, VersionChain>> changed, RowBatch batch) {
     buckets.clearIfFull();
     groups.clearIfFull();
     Updater updater = new Updater(batch);
@@ -64,12 +63,12 @@ public final class CountBucketWriter {
 
   /** Makes one ascending pass over the changed keys of an entry. */
   private final class Updater {
-    private final SerializedWriteBatch batch;
+    private final RowBatch batch;
     private @Nullable CountSpan bucket;
     private @Nullable CountSpan group;
     private boolean shrunk;
 
-    Updater(SerializedWriteBatch batch) {
+    Updater(RowBatch batch) {
       this.batch = batch;
     }
 

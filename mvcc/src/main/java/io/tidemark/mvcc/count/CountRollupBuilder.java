@@ -4,8 +4,8 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
+import io.tidemark.mvcc.rocksdb.RowBatch;
 import io.tidemark.mvcc.rocksdb.RowIterator;
-import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CountIndexConfig;
 import io.tidemark.mvcc.schema.StoreState;
@@ -38,7 +38,7 @@ public final class CountRollupBuilder implements AutoCloseable {
   private final Thread thread;
   private final Object lock = new Object();
   private CountRollupProgress progress;
-  private SerializedWriteBatch batch = new SerializedWriteBatch(1024);
+  private final RowBatch batch;
 
   @GuardedBy("lock")
   private long wakeAtRevision;
@@ -63,6 +63,7 @@ public final class CountRollupBuilder implements AutoCloseable {
     this.progress =
         CountRollupProgress.decode(
             indexConfig, backend.get(ColumnFamily.META, CountRollupProgress.key()));
+    this.batch = backend.newBatch();
     this.thread = DaemonThreads.create("tidemark-count-" + memberName, this::run);
   }
 
@@ -120,7 +121,7 @@ public final class CountRollupBuilder implements AutoCloseable {
       byte[] end = CountKeyCodec.rollupKey(level, Long.MAX_VALUE);
       try (RowIterator iterator = backend.newIterator(ColumnFamily.COUNT, null, from, end, false)) {
         if (iterator.isValid()) {
-          batch.deleteRange(backend.columnFamilyId(ColumnFamily.COUNT), from, end);
+          batch.deleteRange(ColumnFamily.COUNT, from, end);
         }
       }
     }
@@ -193,7 +194,7 @@ public final class CountRollupBuilder implements AutoCloseable {
         new CountRollupRowWriter(
             level,
             (key, value) -> {
-              batch.put(backend.columnFamilyId(ColumnFamily.COUNT), key, value);
+              batch.put(ColumnFamily.COUNT, key, value);
               writeIfFull();
             });
     CountRollupMerger merger = new CountRollupMerger(backend, level, first, () -> stopped);
@@ -205,7 +206,7 @@ public final class CountRollupBuilder implements AutoCloseable {
   // This may write only part of a rollup, which is safe: readers ignore its rows until the progress
   // row marks it as built.
   private void writeIfFull() {
-    if (batch.size() > MAX_BATCH_BYTES) {
+    if (batch.sizeBytes() > MAX_BATCH_BYTES) {
       write();
     }
   }
@@ -215,8 +216,7 @@ public final class CountRollupBuilder implements AutoCloseable {
       return;
     }
     progress = progress.with(level, built);
-    batch.put(
-        backend.columnFamilyId(ColumnFamily.META), CountRollupProgress.key(), progress.encode());
+    batch.put(ColumnFamily.META, CountRollupProgress.key(), progress.encode());
   }
 
   /**
@@ -227,8 +227,8 @@ public final class CountRollupBuilder implements AutoCloseable {
     if (stopped || batch.isEmpty()) {
       return;
     }
-    backend.write(batch.toBytes());
-    batch = new SerializedWriteBatch(1024);
+    backend.write(batch);
+    batch.clear();
   }
 
   /** Stops the builder at the next key and waits for its thread to exit. */
@@ -239,5 +239,6 @@ public final class CountRollupBuilder implements AutoCloseable {
       lock.notifyAll();
     }
     Uninterruptibles.joinUninterruptibly(thread);
+    batch.close();
   }
 }

@@ -6,8 +6,8 @@ import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
+import io.tidemark.mvcc.rocksdb.RowBatch;
 import io.tidemark.mvcc.rocksdb.RowIterator;
-import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -93,16 +93,12 @@ final class CountSpanCache {
     cache.remove(upper.start);
   }
 
-  void put(SerializedWriteBatch batch, CountSpan span) {
-    batch.put(
-        backend.columnFamilyId(ColumnFamily.COUNT),
-        CountKeyCodec.spanKey(code, span.start),
-        span.encode(code));
+  void put(RowBatch batch, CountSpan span) {
+    batch.put(ColumnFamily.COUNT, CountKeyCodec.spanKey(code, span.start), span.encode(code));
   }
 
-  void delete(SerializedWriteBatch batch, CountSpan span) {
-    batch.delete(
-        backend.columnFamilyId(ColumnFamily.COUNT), CountKeyCodec.spanKey(code, span.start));
+  void delete(RowBatch batch, CountSpan span) {
+    batch.delete(ColumnFamily.COUNT, CountKeyCodec.spanKey(code, span.start));
   }
 
   private void add(CountSpan span) {

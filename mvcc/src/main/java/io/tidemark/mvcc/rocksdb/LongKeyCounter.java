@@ -49,16 +49,16 @@ public final class LongKeyCounter {
     return totalWeight / (fileBytes / KEY_COPIES + 1);
   }
 
-  /** Adds the changed total to {@code batch}, and runs {@code write}, which must write it. */
-  public void write(SerializedWriteBatch batch, long addedWeight, Runnable write) {
+  /** Adds the changed total to {@code batch}, and writes it. */
+  public void write(RowBatch batch, long addedWeight) {
     if (addedWeight == 0) {
-      write.run();
+      backend.write(batch);
       return;
     }
     synchronized (this) {
       long next = totalWeight + addedWeight;
-      batch.put(backend.columnFamilyId(ColumnFamily.META), ROW_KEY, Longs.toByteArray(next));
-      write.run();
+      batch.put(ColumnFamily.META, ROW_KEY, Longs.toByteArray(next));
+      backend.write(batch);
       totalWeight = next;
     }
   }

@@ -14,7 +14,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -38,7 +37,6 @@ import org.rocksdb.SizeApproximationFlag;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
 import org.rocksdb.TickerType;
-import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,6 +57,9 @@ public final class RocksDbBackend {
 
   private static final Logger LOG = LoggerFactory.getLogger(RocksDbBackend.class);
 
+  /** Growing would copy the batch, whereas pages that are never written take no memory. */
+  private static final int APPLY_BATCH_RESERVED_BYTES = 64 << 20;
+
   private final RocksDbOptions options;
   private final CountIndexConfig indexConfig;
   final RocksDB db;
@@ -66,13 +67,7 @@ public final class RocksDbBackend {
   private final LongKeyCounter longKeys;
 
   private final Map<ColumnFamily, ColumnFamilyHandle> handles;
-
-  /** Saves a JNI call for each row. */
-  private final Map<ColumnFamily, Integer> ids = new EnumMap<>(ColumnFamily.class);
-
-  private final Map<Integer, ColumnFamilyHandle> handlesById = new HashMap<>();
-  private final OffHeapWriteBatch offHeapBatch =
-      new OffHeapWriteBatch(id -> Objects.requireNonNull(handlesById.get(id)));
+  private final RowBatch applyBatch = new RowBatch(this, APPLY_BATCH_RESERVED_BYTES);
   private final WriteOptions writeOptions;
   private final ReadOptions readOptions;
   private final FlushOptions flushOptions;
@@ -98,11 +93,6 @@ public final class RocksDbBackend {
     this.indexConfig = indexConfig;
     this.db = db;
     this.handles = handles;
-    handles.forEach(
-        (family, handle) -> {
-          ids.put(family, handle.getID());
-          handlesById.put(handle.getID(), handle);
-        });
     this.fileBoundaries = new FileBoundaries(this);
     this.longKeys = new LongKeyCounter(this, limits);
     this.writeOptions = new WriteOptions().setDisableWAL(true);
@@ -181,7 +171,7 @@ public final class RocksDbBackend {
     stallingFlushOptions.close();
     readOptions.close();
     writeOptions.close();
-    offHeapBatch.close();
+    applyBatch.close();
     handleList().forEach(ColumnFamilyHandle::close);
     db.close();
     options.close();
@@ -281,10 +271,6 @@ public final class RocksDbBackend {
 
   public TombstoneIndex tombstones() {
     return tombstones;
-  }
-
-  public int columnFamilyId(ColumnFamily family) {
-    return Objects.requireNonNull(ids.get(family));
   }
 
   public byte @Nullable [] get(ColumnFamily family, byte[] key) {
@@ -395,24 +381,23 @@ public final class RocksDbBackend {
     db.releaseSnapshot(snapshot);
   }
 
-  public void write(byte[] serializedBatch) {
-    try (WriteBatch batch = new WriteBatch(serializedBatch)) {
-      db.write(writeOptions, batch);
-    } catch (RocksDBException e) {
-      throw storageException("write", e);
-    }
+  /** Returns an empty batch, which the caller must close. */
+  public RowBatch newBatch() {
+    return new RowBatch(this, 0);
   }
 
-  /** Empties and returns the only off-heap batch. Must be called on the apply thread. */
-  public OffHeapWriteBatch beginOffHeapBatch() {
-    offHeapBatch.clear();
-    return offHeapBatch;
+  /**
+   * Empties and returns the batch that all entries reuse, which the caller must not close. Must be
+   * called on the apply thread.
+   */
+  public RowBatch beginApplyBatch() {
+    applyBatch.clear();
+    return applyBatch;
   }
 
-  public void write(OffHeapWriteBatch batch) {
+  public void write(RowBatch batch) {
     try {
-      db.write(writeOptions, batch.batch());
-      batch.clear();
+      db.write(writeOptions, batch.writeBatch());
     } catch (RocksDBException e) {
       throw storageException("write", e);
     }
@@ -534,7 +519,7 @@ public final class RocksDbBackend {
     }
   }
 
-  private ColumnFamilyHandle handle(ColumnFamily family) {
+  ColumnFamilyHandle handle(ColumnFamily family) {
     return Objects.requireNonNull(handles.get(family));
   }
 

@@ -8,7 +8,6 @@ import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.rocksdb.RowIterator;
-import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.KeyCodec;
 import io.tidemark.mvcc.schema.StoreState;
@@ -33,7 +32,6 @@ public final class DeferredDeletionRunner {
   private final CountBucketWriter bucketWriter;
   private final RecentWriteCache recentWrites;
   private final long maxBatchBytes;
-  private final SerializedWriteBatch batch = new SerializedWriteBatch(0);
 
   /**
    * Creates a runner.
@@ -71,7 +69,7 @@ public final class DeferredDeletionRunner {
         from = rows.key();
         deletion = DeferredDeletion.decode(from, rows.value());
       }
-      TxnBatchWriter writer = new TxnBatchWriter(backend, batch);
+      TxnBatchWriter writer = new TxnBatchWriter(backend);
       deleteNextKeys(deletion, state.revision(), writer);
       state =
           new StoreState(

@@ -1,16 +1,14 @@
 package io.tidemark.mvcc.txn;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.count.CountBucketWriter;
 import io.tidemark.mvcc.count.CountKeyCodec;
 import io.tidemark.mvcc.count.CountRollupRowWriter;
 import io.tidemark.mvcc.count.KeyCountDeltas;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.rocksdb.LongKeyCounter;
-import io.tidemark.mvcc.rocksdb.OffHeapWriteBatch;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
-import io.tidemark.mvcc.rocksdb.SerializedWriteBatch;
+import io.tidemark.mvcc.rocksdb.RowBatch;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.KeyCodec;
 import io.tidemark.mvcc.schema.RevisionRow;
@@ -18,32 +16,19 @@ import io.tidemark.mvcc.schema.StoreState;
 import io.tidemark.mvcc.schema.UnindexedRevision;
 import io.tidemark.mvcc.schema.VersionChain;
 import io.tidemark.mvcc.schema.VersionedValue;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.LongConsumer;
-import org.jspecify.annotations.Nullable;
 
 /** Encodes the changes of a transaction as the rows of one write batch, and tracks their size. */
 public final class TxnBatchWriter {
-  /** A larger batch spills to native memory. */
-  private static final long MAX_HEAP_BYTES = MemoryBudget.Heap.current().applyBufferBytes();
-
-  /** Copying a smaller value costs less than the JNI call for each row of an off-heap batch. */
-  private static final int MIN_OFF_HEAP_ROW_BYTES = 16 * 1024;
-
   /** The size of the values that one batch copies to {@code history}. */
   private static final int MAX_COPIED_BYTES = 2 * 1024 * 1024;
 
   private final RocksDbBackend backend;
-  private final SerializedWriteBatch batch;
-  private final int latestId;
-  private final int historyId;
-  private final int eventsId;
-  private final int keysId;
-  private final int countId;
-  private @Nullable OffHeapWriteBatch offHeapBatch;
-  private long spilledBytes;
+  private final RowBatch batch;
   private long addedBytes;
   private long addedKeyWeight;
   private boolean keySetChanged;
@@ -51,20 +36,10 @@ public final class TxnBatchWriter {
   /** The superseded versions up to this mod revision have their {@code history} rows already. */
   private long historyWrittenUpTo;
 
-  /**
-   * Creates a writer.
-   *
-   * @param batch a reusable buffer, which is cleared here and used until {@link #write} returns
-   */
-  public TxnBatchWriter(RocksDbBackend backend, SerializedWriteBatch batch) {
+  /** Creates a writer, which uses the backend's apply batch until {@link #write} returns. */
+  public TxnBatchWriter(RocksDbBackend backend) {
     this.backend = backend;
-    this.batch = batch;
-    batch.clear();
-    this.latestId = backend.columnFamilyId(ColumnFamily.LATEST);
-    this.historyId = backend.columnFamilyId(ColumnFamily.HISTORY);
-    this.eventsId = backend.columnFamilyId(ColumnFamily.EVENTS);
-    this.keysId = backend.columnFamilyId(ColumnFamily.KEYS);
-    this.countId = backend.columnFamilyId(ColumnFamily.COUNT);
+    this.batch = backend.beginApplyBatch();
   }
 
   /**
@@ -77,7 +52,7 @@ public final class TxnBatchWriter {
 
   /** Returns the size in bytes of the rows that {@link #write} will write. */
   public long sizeBytes() {
-    return spilledBytes + batch.size();
+    return batch.sizeBytes();
   }
 
   /** Returns whether any key was created or deleted. */
@@ -120,9 +95,9 @@ public final class TxnBatchWriter {
       if (row == null || VersionedValue.supersededAt(row) != supersededAt) {
         putHistoryRow(event.key(), previous, supersededAt);
       }
-      if (batch.size() >= MAX_COPIED_BYTES / 2) {
-        backend.write(batch.toBytes());
-        onBatchWritten.accept(batch.size());
+      if (batch.sizeBytes() >= MAX_COPIED_BYTES / 2) {
+        backend.write(batch);
+        onBatchWritten.accept(batch.sizeBytes());
         batch.clear();
       }
     }
@@ -140,8 +115,7 @@ public final class TxnBatchWriter {
         new KeyCountDeltas(
             (key, value) -> {
               keySetChanged = true;
-              batch.put(countId, key, value);
-              spillIfFull();
+              batch.put(ColumnFamily.COUNT, key, value);
             });
     for (WriteEvent event : events) {
       VersionedValue version = event.version();
@@ -152,7 +126,7 @@ public final class TxnBatchWriter {
         // Give each key its own row, which a later change of the key in this revision replaces.
         if ((previous == null) == version.tombstone()) {
           batch.delete(
-              countId,
+              ColumnFamily.COUNT,
               CountKeyCodec.rollupKey(0, version.modRevision(), event.key().toByteArray()));
         }
         deltas.finish();
@@ -166,10 +140,9 @@ public final class TxnBatchWriter {
           version.separated()
               && Objects.requireNonNull(changed.get(event.key())).isLastInRevision(version);
       if (separated) {
-        putValueRow(version);
+        batch.put(ColumnFamily.VALUES, version.revisionKey(), version.value());
       }
       putEventRow(event, separated);
-      spillIfFull();
     }
     deltas.finish();
   }
@@ -180,7 +153,7 @@ public final class TxnBatchWriter {
    */
   void writeSortedDeletions(List<WriteEvent> deletions) {
     CountRollupRowWriter counts =
-        new CountRollupRowWriter(0, (key, row) -> batch.put(countId, key, row));
+        new CountRollupRowWriter(0, (key, row) -> batch.put(ColumnFamily.COUNT, key, row));
     for (WriteEvent event : deletions) {
       long revision = event.version().modRevision();
       counts.add(revision, event.key().toByteArray(), -1);
@@ -193,6 +166,7 @@ public final class TxnBatchWriter {
   public void writeLatestVersions(Iterable<Map.Entry<ByteString, VersionChain>> changed) {
     for (Map.Entry<ByteString, VersionChain> entry : changed) {
       ByteString key = entry.getKey();
+      byte[] rowKey = key.toByteArray();
       VersionedValue base = entry.getValue().base();
       VersionedValue newest = entry.getValue().newest();
       if (base != null) {
@@ -202,17 +176,17 @@ public final class TxnBatchWriter {
       if (newest != null) {
         addedBytes += latestVersionBytes(key, newest);
         addedKeyWeight += LongKeyCounter.weight(key);
-        batch.beginPut(latestId, key, newest.latestRowBytes());
-        batch.appendLatestRow(newest);
+        byte[] row = new byte[newest.latestRowBytes()];
+        newest.encodeLatestRow(row, 0);
+        batch.put(ColumnFamily.LATEST, rowKey, row);
         backend.fileBoundaries().onWrite(key.size());
         if (base == null) {
-          batch.beginPut(keysId, key, 0);
+          batch.put(ColumnFamily.KEYS, rowKey, ByteString.EMPTY);
         }
       } else if (base != null) {
-        batch.delete(latestId, key);
-        batch.delete(keysId, key);
+        batch.delete(ColumnFamily.LATEST, rowKey);
+        batch.delete(ColumnFamily.KEYS, rowKey);
       }
-      spillIfFull();
     }
   }
 
@@ -231,99 +205,50 @@ public final class TxnBatchWriter {
    * left.
    */
   public void writeDeferredDeletion(DeferredDeletion deletion) {
-    int metaId = backend.columnFamilyId(ColumnFamily.META);
     if (deletion.count() == 0) {
-      batch.delete(metaId, deletion.rowKey());
+      batch.delete(ColumnFamily.META, deletion.rowKey());
     } else {
-      batch.put(metaId, deletion.rowKey(), deletion.encode());
+      batch.put(ColumnFamily.META, deletion.rowKey(), deletion.encode());
     }
   }
 
   /** Writes the row of {@link UnindexedRevision}. */
   public void writeUnindexedRevision(long revision) {
-    batch.put(
-        backend.columnFamilyId(ColumnFamily.META),
-        UnindexedRevision.key(),
-        UnindexedRevision.encode(revision));
+    batch.put(ColumnFamily.META, UnindexedRevision.key(), UnindexedRevision.encode(revision));
   }
 
   public void tablePut(byte[] tableKey, ByteString value) {
-    batch.beginPut(backend.columnFamilyId(ColumnFamily.SYSTEM), tableKey, value.size());
-    batch.append(value);
-    spillIfFull();
+    batch.put(ColumnFamily.SYSTEM, tableKey, value);
   }
 
   public void tableDelete(byte[] tableKey) {
-    batch.delete(backend.columnFamilyId(ColumnFamily.SYSTEM), tableKey);
+    batch.delete(ColumnFamily.SYSTEM, tableKey);
   }
 
   /** Writes all rows and the new state atomically, and returns the batch size in bytes. */
   public long write(StoreState state) {
-    batch.put(backend.columnFamilyId(ColumnFamily.META), StoreState.key(), state.encode());
-    backend.longKeys().write(batch, addedKeyWeight, this::writeRows);
-    return sizeBytes();
-  }
-
-  private void writeRows() {
-    OffHeapWriteBatch spilled = offHeapBatch;
-    if (spilled == null) {
-      backend.write(batch.toBytes());
-      return;
-    }
-    spill();
-    offHeapBatch = null;
-    backend.write(spilled);
-  }
-
-  private void spillIfFull() {
-    if (batch.size() > MAX_HEAP_BYTES) {
-      spill();
-    }
-  }
-
-  private OffHeapWriteBatch offHeapBatch() {
-    if (offHeapBatch == null) {
-      offHeapBatch = backend.beginOffHeapBatch();
-    }
-    return offHeapBatch;
-  }
-
-  private void spill() {
-    offHeapBatch().add(batch);
-    spilledBytes += batch.size();
+    batch.put(ColumnFamily.META, StoreState.key(), state.encode());
+    backend.longKeys().write(batch, addedKeyWeight);
+    long bytes = batch.sizeBytes();
     batch.clear();
-  }
-
-  private void putValueRow(VersionedValue version) {
-    int valuesId = backend.columnFamilyId(ColumnFamily.VALUES);
-    byte[] key = version.revisionKey();
-    int bytes = key.length + version.valueBytes();
-    if (bytes >= MIN_OFF_HEAP_ROW_BYTES && bytes <= OffHeapWriteBatch.MAX_ROW_BYTES) {
-      // No other row has this key, so it may overtake the rows on the heap.
-      offHeapBatch().put(valuesId, key, version.value());
-      spilledBytes += bytes;
-    } else {
-      batch.beginPut(valuesId, key, version.valueBytes());
-      batch.append(version.value());
-    }
+    return bytes;
   }
 
   private void putHistoryRow(ByteString key, VersionedValue previous, long supersededAt) {
-    batch.beginPut(
-        historyId,
-        KeyCodec.historyKey(key, previous.modRevision()),
-        VersionedValue.HISTORY_HEADER_BYTES
-            + (previous.separated() ? Integer.BYTES : previous.valueBytes()));
-    batch.append(previous.flaggedSub());
-    batch.append(previous.createRevision());
-    batch.append(previous.version());
-    batch.append(previous.lease());
-    batch.append(supersededAt);
+    int valueBytes = previous.separated() ? Integer.BYTES : previous.valueBytes();
+    ByteBuffer row =
+        ByteBuffer.allocate(VersionedValue.HISTORY_HEADER_BYTES + valueBytes)
+            .putInt(previous.flaggedSub())
+            .putLong(previous.createRevision())
+            .putLong(previous.version())
+            .putLong(previous.lease())
+            .putLong(supersededAt);
     if (previous.separated()) {
-      batch.append(previous.valueBytes());
+      row.putInt(previous.valueBytes());
     } else {
-      batch.append(previous.isValueLoaded() ? previous.value() : readStoredValue(key));
+      (previous.isValueLoaded() ? previous.value() : readStoredValue(key)).copyTo(row);
     }
+    batch.put(ColumnFamily.HISTORY, KeyCodec.historyKey(key, previous.modRevision()), row.array());
   }
 
   /** Reads the value of the key's committed version. */
@@ -350,23 +275,25 @@ public final class TxnBatchWriter {
             + event.key().size()
             + (prevValueSub >= 0 ? Integer.BYTES : 0)
             + (separated ? Integer.BYTES : version.valueBytes());
-    batch.beginPut(eventsId, version.revisionKey(), bytes);
-    batch.append((byte) flags);
-    batch.append(version.createRevision());
-    batch.append(version.version());
-    batch.append(version.lease());
-    batch.append(previous == null ? 0L : previous.modRevision());
-    batch.append(previous == null ? 0 : previous.historyRowBytes(event.key()));
-    batch.append(event.key().size());
-    batch.append(event.key());
+    ByteBuffer row =
+        ByteBuffer.allocate(bytes)
+            .put((byte) flags)
+            .putLong(version.createRevision())
+            .putLong(version.version())
+            .putLong(version.lease())
+            .putLong(previous == null ? 0 : previous.modRevision())
+            .putInt(previous == null ? 0 : previous.historyRowBytes(event.key()))
+            .putInt(event.key().size());
+    event.key().copyTo(row);
     if (prevValueSub >= 0) {
-      batch.append(prevValueSub);
+      row.putInt(prevValueSub);
     }
     if (separated) {
-      batch.append(version.valueBytes());
+      row.putInt(version.valueBytes());
     } else {
-      batch.append(version.value());
+      version.value().copyTo(row);
     }
+    batch.put(ColumnFamily.EVENTS, version.revisionKey(), row.array());
     addedBytes += RevisionRow.accountedBytes(event.key().size());
     if (previous != null && event.supersedes()) {
       addedBytes += previous.historyRowBytes(event.key());
