@@ -91,7 +91,7 @@ class JvmRemediesIT {
   /** A deletion may return 16 MiB of previous values, whatever the memory budget. */
   @Test
   void aMemberThatRanOutOfMemoryRestartsWithALargerHeap() {
-    String flags = "-XX:-ExitOnOutOfMemoryError -Xms32m -Xmx";
+    String flags = "-XX:-ExitOnOutOfMemoryError -Xms16m -Xmx";
     cluster.eraseData(0);
     setJvmFlags(spec, flags + "512m");
     cluster.restart(0);
@@ -102,7 +102,7 @@ class JvmRemediesIT {
     }
     member.terminate();
     assertEquals(0, member.awaitExit(TIMEOUT));
-    setJvmFlags(spec, flags + "40m");
+    setJvmFlags(spec, flags + "26m");
     cluster.restart(0);
     assertFails(ctl(cluster, 0, "del --prefix --prev-kv large"), "Error");
     awaitLog(member, "raise the heap limit (-Xmx)");

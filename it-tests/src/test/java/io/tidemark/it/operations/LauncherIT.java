@@ -356,7 +356,7 @@ class LauncherIT {
   @Test
   void exitsOnOutOfMemoryWithoutJvmFlags() throws Exception {
     int port = PortAllocator.allocate();
-    ExternalCommand small = plainJar("-Xmx40m", "-XX:MaxDirectMemorySize=1g");
+    ExternalCommand small = plainJar("-Xmx26m", "-XX:MaxDirectMemorySize=1g");
     try (Running member = singleMember(small, port).start(directory.resolve("member.log"));
         MemberClient client = MemberClient.connect(port)) {
       member
