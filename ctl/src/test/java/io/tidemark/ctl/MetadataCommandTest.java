@@ -74,6 +74,7 @@ final class MetadataCommandTest {
         Ancestor: old, fenced by a
         Fenced: true
         Raft log created: true
+        Needs --force-new-cluster: false
         Incarnation: 5
         Instance ID: pod
         Initial member: a, http://a:1
@@ -90,14 +91,16 @@ final class MetadataCommandTest {
     run(0, "clear-fence");
     assertEquals(expected.setFenced(false).build(), stored());
     run(0, "accept-log-loss");
-    assertEquals(expected.setLogCreated(false).build(), stored());
+    assertEquals(expected.setLogCreated(false).setForceRequired(true).build(), stored());
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"show", "clear-fence", "accept-log-loss"})
   void rejectsADirectoryWithoutARecord(String command) throws IOException {
     Files.delete(data.resolve("member/metadata"));
-    assertEquals("Error: " + data + " is not a Tidemark data directory\n", run(1, command));
+    assertEquals(
+        "Error: " + data + " is not a Tidemark data directory: it has no member/metadata\n",
+        run(1, command));
     Files.createFile(data.resolve("member/identity"));
     assertEquals(
         "Error: " + TidemarkVersion.earlierRelease("the data directory " + data) + "\n",

@@ -43,6 +43,7 @@ final class DataDirValidator {
           MetadataFile.PENDING_NAME,
           MetadataFile.PENDING_NAME + ".new",
           MetadataFile.NAME + ".new",
+          MetadataFile.LOCK_NAME,
           "lost+found");
 
   private DataDirValidator() {}
@@ -113,7 +114,7 @@ final class DataDirValidator {
       throw invalidDataDir(
           dataDir,
           "has no file member/metadata, but member holds " + unknown,
-          "If it is a Tidemark member's, put that file back; if it was written by another program or a development build, use another --data-dir.");
+          "If it is a Tidemark member's, put that file back, or else remove the member from its cluster and add it again with an empty directory. If it was written by another program or a development build, use another --data-dir.");
     }
   }
 

@@ -156,7 +156,7 @@ final class PriorityByProtocolTest {
                         .setRole("root")
                         .build());
         assertGrpcGets(HIGH, channel, Map.of());
-        // A proxy does not lend its certificate to the clients whose requests it forwards.
+        // The certificate of a proxy does not authenticate the clients whose requests it forwards.
         assertGrpcGets(LOW, channel, Map.of("grpcgateway-accept", "*"));
         assertGrpcGets(LOW, channel, Map.of("token", "forged"));
       } finally {

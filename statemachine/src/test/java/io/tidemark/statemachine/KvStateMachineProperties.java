@@ -111,6 +111,8 @@ final class KvStateMachineProperties {
         view.tableScan(systemTable, (key, row) -> rows.add(key.concat(row)));
       }
     }
+    // The digest identifies the entries, and so depends on how the commands are batched.
+    rows.removeIf(row -> row.startsWith(ByteString.copyFromUtf8("log_digest")));
     return rows;
   }
 

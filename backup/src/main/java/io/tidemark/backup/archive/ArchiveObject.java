@@ -117,7 +117,9 @@ public record ArchiveObject(
       return Optional.empty();
     }
     if (name.group("format") == null) {
-      throw new IOException(TidemarkVersion.earlierRelease("the archive"));
+      throw new IOException(
+          TidemarkVersion.earlierRelease("timeline " + name.group("timeline") + " of the archive")
+              + ". If the archive has other timelines too, move the folders of this one out of it");
     }
     try {
       return Optional.of(

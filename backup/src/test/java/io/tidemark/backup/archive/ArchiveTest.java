@@ -162,7 +162,8 @@ final class ArchiveTest {
             () -> plainArchive().catalog(TIMELINE, "--timeline"),
             () -> plainArchive().list(Kind.SEGMENT, TIMELINE, 0, 1))) {
       assertEquals(
-          TidemarkVersion.earlierRelease("the archive"),
+          TidemarkVersion.earlierRelease("timeline " + TIMELINE + " of the archive")
+              + ". If the archive has other timelines too, move the folders of this one out of it",
           assertThrows(IOException.class, listing).getMessage());
     }
   }

@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 /**
  * Lets a test enable the failpoints of a member process from outside. The process starts each
  * implementation that {@link java.util.ServiceLoader} finds. No shipped jar may contain one,
- * because whoever controls a failpoint can stop the member.
+ * because a client that controls a failpoint can stop the member.
  */
 public interface FailpointController {
   /**

@@ -14,6 +14,7 @@ import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.PeerInfo;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -125,7 +126,10 @@ public final class ClusterBootstrap implements AutoCloseable {
         case FORCE -> {
           return ForceNewCluster.apply(flags, metadata);
         }
-        case REFUSE, FENCE -> throw new IOException(decision.reason());
+        case REFUSE, FENCE -> {
+          Files.deleteIfExists(directory.resolve(MetadataFile.PENDING_NAME)); // leaves it empty
+          throw new IOException(decision.reason());
+        }
         case REJOIN -> {
           startOver();
           peers = PeerResponses.NONE;
@@ -144,12 +148,9 @@ public final class ClusterBootstrap implements AutoCloseable {
   private PeerResponses poll(int round) throws IOException {
     List<PeerInfo> targets = new ArrayList<>(policy.listedPeers());
     long subject = metadata.hasMember() ? metadata.fields().getMemberId() : flags.memberId();
-    Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
     boolean empty = !metadata.hasMember();
     if (empty && policy.hasAutopilot()) {
-      BootstrapServer listening = listen();
-      elapsed = listening.idleTime();
-      targets.addAll(listening.callers());
+      targets.addAll(listen().callers());
       subject = newId;
     }
     DescribeClusterRequest request =
@@ -163,6 +164,8 @@ public final class ClusterBootstrap implements AutoCloseable {
             targets,
             request,
             empty || round > 1 ? InitialClusterClient.RPC_TIMEOUT : RESTART_TIMEOUT);
+    Duration elapsed =
+        server == null ? Duration.ofNanos(System.nanoTime() - startNanos) : server.idleTime();
     return new PeerResponses(responses, client.failures(), round, elapsed, subject);
   }
 

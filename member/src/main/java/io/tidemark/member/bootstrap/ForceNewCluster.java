@@ -72,7 +72,7 @@ final class ForceNewCluster {
         AppliedPosition position = replayAndRemovePeers(log, stored, config, replica);
         log.resetToSingleMember(position, config.memberId());
         MetadataFile file = MetadataFile.open(directory);
-        file.update(forked -> forked.withIdentity(config));
+        file.update(forked -> forked.withIdentity(config).withForceRequired(false));
         return config.withDirectory(file.get().directory());
       }
     }
@@ -114,7 +114,9 @@ final class ForceNewCluster {
       Path directory = config.memberDirectory();
       // Leave the timeline first, so that a changed store can never meet the old members.
       MetadataFile.open(directory)
-          .update(old -> old.withDirectory(fork(old.override(stored), members)));
+          .update(
+              old ->
+                  old.withDirectory(fork(old.override(stored), members)).withForceRequired(true));
       // The new timeline may reuse terms.
       Files.deleteIfExists(directory.resolve(LeaderHistory.FILE_NAME));
       Files.deleteIfExists(directory.resolve(AppliedPositionFile.FILE_NAME));

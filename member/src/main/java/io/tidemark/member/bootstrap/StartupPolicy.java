@@ -235,6 +235,13 @@ record StartupPolicy(
   }
 
   private StartupDecision resume(MemberMetadata metadata) {
+    if (metadata.fields().getForceRequired()) {
+      return StartupDecision.refuse(
+          ("the data directory %s is in the middle of a recovery, and cannot return to its old"
+                  + " cluster; nothing was changed. Start the member once with --force-new-cluster,"
+                  + " or remove it from its cluster and add it again with an empty directory")
+              .formatted(flags.dataDirectory()));
+    }
     return metadata.fields().getFenced()
         ? StartupDecision.refuse(fenced(metadata))
         : StartupDecision.RESUME;

@@ -6,6 +6,7 @@ import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.ratis.log.LogRecovery;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.statemachine.cluster.InitialCluster;
 import io.tidemark.statemachine.feature.FeatureLevel;
@@ -85,6 +86,16 @@ public record MemberMetadata(MetadataRecord fields) {
         fields.getMembersCount() > 0 ? fields.getMembersList() : fields.getInitialMembersList());
   }
 
+  /**
+   * Returns whether the member has applied an entry, and so has had a Raft configuration. The store
+   * may have lost that entry in a crash. A restored store lists its members before the first one.
+   */
+  boolean hasAppliedEntries() {
+    return fields.getMembersCount() > 0
+        && (fields.getDirectory().getOrigin() == 0
+            || fields.getMembersIndex() > LogRecovery.RESTORED_INDEX);
+  }
+
   /** Returns the configuration from the flags, with the recorded identity in place of theirs. */
   public RaftMemberConfig override(RaftMemberConfig flags) {
     return flags
@@ -147,6 +158,10 @@ public record MemberMetadata(MetadataRecord fields) {
 
   public MemberMetadata withFenced(boolean fenced) {
     return of(fields.toBuilder().setFenced(fenced));
+  }
+
+  public MemberMetadata withForceRequired(boolean required) {
+    return of(fields.toBuilder().setForceRequired(required));
   }
 
   MemberMetadata withLogCreated(boolean created) {

@@ -45,7 +45,7 @@ public final class MemberStorage implements AutoCloseable {
       DurableFiles.createDirectories(RatisNode.storageDirectory(member));
       restrictPermissions(member); // the store contains password hashes
       if (stored.isEmpty()) {
-        MetadataFile.write(member, MemberMetadata.of(config));
+        requireSameIds(MetadataFile.create(member, MemberMetadata.of(config)).fields(), config);
       }
       this.replica = openStore(member, config, metrics);
       opened.add("store", this::closeStore);

@@ -8,8 +8,11 @@ import io.tidemark.common.io.DurableFiles;
 import io.tidemark.raftcore.CorruptDataException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -28,6 +31,9 @@ public final class MetadataFile {
 
   /** The name of the file while the record has no member ID. */
   public static final String PENDING_NAME = "metadata.pending";
+
+  /** The name of a file that is locked while the record is created. */
+  public static final String LOCK_NAME = "metadata.lock";
 
   /** The file that marks the directory of a release that this one cannot upgrade. */
   private static final String UNSUPPORTED_NAME = "identity";
@@ -48,7 +54,8 @@ public final class MetadataFile {
   public static MetadataFile open(Path directory) throws IOException {
     Optional<MemberMetadata> stored = read(directory).filter(MemberMetadata::hasMember);
     if (stored.isEmpty()) {
-      throw new IOException(directory.getParent() + " is not a Tidemark data directory");
+      throw new IOException(
+          directory.getParent() + " is not a Tidemark data directory: it has no member/" + NAME);
     }
     return new MetadataFile(directory, stored.get());
   }
@@ -111,6 +118,23 @@ public final class MetadataFile {
     if (metadata.hasMember()) {
       Files.deleteIfExists(directory.resolve(PENDING_NAME));
     }
+  }
+
+  /**
+   * Stores the first record of a member, unless another process has been faster, and returns the
+   * one that the directory has. No store exists yet whose lock would exclude that process.
+   */
+  static MemberMetadata create(Path directory, MemberMetadata metadata) throws IOException {
+    Path lock = directory.resolve(LOCK_NAME);
+    try (FileChannel channel =
+            FileChannel.open(lock, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        FileLock unused = channel.lock()) {
+      if (Files.notExists(directory.resolve(NAME))) {
+        write(directory, metadata);
+      }
+      Files.deleteIfExists(lock);
+    }
+    return open(directory).get();
   }
 
   /** Returns the latest record that is durable. */

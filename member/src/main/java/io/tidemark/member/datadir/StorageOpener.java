@@ -5,6 +5,7 @@ import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.raftcore.CorruptDataException;
 import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.ratis.log.LogRecovery;
 import io.tidemark.raftcore.ratis.transport.UnixSocketProbe;
 import java.io.IOException;
 import java.net.BindException;
@@ -43,6 +44,11 @@ public final class StorageOpener {
     Path raft = RatisNode.storageDirectory(member);
     try {
       requireLog(member, metadata.get());
+      if (metadata.get().hasAppliedEntries()) {
+        // Without this file, the member would take its configuration from its flags.
+        LogRecovery.requireConfiguration(
+            raftMetaFile(member, metadata.get()).resolveSibling(LogRecovery.CONFIGURATION_FILE));
+      }
       log.start();
     } catch (IOException | RuntimeException e) {
       if (isBindFailure(e)) {
@@ -66,7 +72,8 @@ public final class StorageOpener {
   }
 
   /**
-   * Lets a stopped member whose Raft log is missing be used with its store alone.
+   * Lets a stopped member whose Raft log is missing be saved as a snapshot, or forced into a new
+   * cluster, with its store alone. It can no longer start in its old cluster.
    *
    * @throws IOException if the log is not missing
    */
@@ -75,7 +82,7 @@ public final class StorageOpener {
     if (!Files.notExists(raftMetaFile(member, metadata.get()))) {
       throw new IOException("the Raft log in " + member + " is not missing; nothing was changed");
     }
-    metadata.update(stored -> stored.withLogCreated(false));
+    metadata.update(stored -> stored.withLogCreated(false).withForceRequired(true));
   }
 
   private static Path raftMetaFile(Path member, MemberMetadata metadata) {

@@ -82,12 +82,23 @@ final class FenceTest {
         assertThrows(IOException.class, () -> cluster.forceNewCluster(0), file);
         DirectoryIdentity identity = cluster.metadata(0).get().directory();
         assertFalse(identity.ancestors().containsKey(identity.timeline()), file);
+        assertEquals(
+            !file.equals("metadata.new"),
+            cluster.metadata(0).get().fields().getForceRequired(),
+            file);
         Files.delete(obstacle);
         Files.delete(survivor.resolve(file));
       }
+      String unfinished =
+          assertThrows(UncheckedIOException.class, () -> cluster.start(0)).toString();
+      assertTrue(unfinished.contains("Start the member once with --force-new-cluster"), unfinished);
       // This attempt ends before its last step, which records the new initial cluster.
       TestCluster.force(cluster.initialMemberConfig(0));
-      cluster.metadata(0).update(forced -> forced.withIdentity(cluster.initialMemberConfig(0)));
+      cluster
+          .metadata(0)
+          .update(
+              forced ->
+                  forced.withIdentity(cluster.initialMemberConfig(0)).withForceRequired(true));
       force(cluster, 0);
       force(cluster, 0);
       assertEquals(3, cluster.putSync(0, "k", "new"));

@@ -143,6 +143,8 @@ class CorruptDataDirTest {
       assertTrue(message.contains("the Raft log was created earlier, but is now missing"), message);
     }
     StorageOpener.acceptLogLoss(member);
+    String refusal = assertThrows(UncheckedIOException.class, () -> cluster.start(0)).toString();
+    assertTrue(refusal.contains("Start the member once with --force-new-cluster"), refusal);
     assertTrue(cluster.forceNewCluster(0).awaitReady(Duration.ofSeconds(30)));
     assertEquals("v".repeat(300), cluster.read(0, "k0"));
   }

@@ -94,7 +94,9 @@ final class DamagedFileTest {
   @TestFactory
   Stream<DynamicTest> filesOfTheLog() throws Exception {
     return Stream.concat(
-        rows(Layout.ONE_SEGMENT, file -> file.endsWith("log_inprogress_0")),
+        rows(
+            Layout.ONE_SEGMENT,
+            file -> file.endsWith("log_inprogress_0") || file.endsWith("raft-meta.conf")),
         rows(
             Layout.SNAPSHOT,
             file -> file.endsWith(Path.of("current").resolve(file.getFileName()))));
@@ -164,9 +166,8 @@ final class DamagedFileTest {
       }
       // Damage to these files must fail the start: Ratis would silently use term 0 or the initial
       // members.
-      boolean hasSnapshot = writes > WRITES_PER_RUN;
       assertFalse(damaged.endsWith("raft-meta"), damaged::toString);
-      assertFalse(hasSnapshot && damaged.endsWith("raft-meta.conf"), damaged::toString);
+      assertFalse(damaged.endsWith("raft-meta.conf"), damaged::toString);
       assertEquals(List.of(), List.copyOf(fatalErrors));
     } finally {
       member.abort();

@@ -120,6 +120,14 @@ final class MetadataFileTest {
   }
 
   @Test
+  void firstRecordIsNeverReplacedByThatOfAConcurrentStart() throws IOException {
+    MemberMetadata other = new MemberMetadata(MEMBER.fields().toBuilder().setMemberId(0xb).build());
+    assertEquals(MEMBER, MetadataFile.create(directory, MEMBER));
+    assertEquals(MEMBER, MetadataFile.create(directory, other));
+    assertEquals(List.of("metadata"), files());
+  }
+
+  @Test
   void rejectsTheDirectoryOfAnUnsupportedRelease() throws IOException {
     Files.writeString(directory.resolve("identity"), "1 a c\n");
     assertEquals(

@@ -46,7 +46,7 @@ public final class MetadataCommand extends CliCommand {
   void clearFence(@Mixin DataDirOption dataDir) {
     try {
       MetadataFile.open(dataDir.member()).update(stored -> stored.withFenced(false));
-      out().print("The member in " + dataDir.path + " is not fenced\n");
+      out().print("The member in " + dataDir.path + " is no longer fenced\n");
     } catch (IOException e) {
       throw SnapshotCommand.toCommandException(e);
     }
@@ -59,7 +59,11 @@ public final class MetadataCommand extends CliCommand {
   void acceptLogLoss(@Mixin DataDirOption dataDir) {
     try {
       StorageOpener.acceptLogLoss(dataDir.member());
-      out().print("Use " + dataDir.path + " only to save a snapshot or to force a new cluster\n");
+      out()
+          .print(
+              "You can now save a snapshot of "
+                  + dataDir.path
+                  + ", or force a new cluster from it\n");
     } catch (IOException e) {
       throw SnapshotCommand.toCommandException(e);
     }
@@ -82,6 +86,7 @@ public final class MetadataCommand extends CliCommand {
     }
     lines.add("Fenced: " + fields.getFenced());
     lines.add("Raft log created: " + fields.getLogCreated());
+    lines.add("Needs --force-new-cluster: " + fields.getForceRequired());
     lines.add("Incarnation: " + fields.getIncarnation());
     lines.add("Instance ID: " + fields.getInstanceId());
     fields.getInitialMembersList().forEach(m -> lines.add("Initial member: " + format(m)));

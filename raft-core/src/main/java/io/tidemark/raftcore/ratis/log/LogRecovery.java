@@ -36,7 +36,7 @@ public final class LogRecovery {
       Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-\\d+)?");
 
   /** The applied index of a store that was restored from a backup and has no log yet. */
-  private static final long RESTORED_INDEX = 1;
+  public static final long RESTORED_INDEX = 1;
 
   private LogRecovery() {}
 
@@ -64,10 +64,14 @@ public final class LogRecovery {
    */
   private static void checkConfiguration(RaftStorage storage, long appliedIndex)
       throws IOException {
-    if (appliedIndex <= RESTORED_INDEX) {
-      return;
+    if (appliedIndex > RESTORED_INDEX) {
+      requireConfiguration(
+          storage.getStorageDir().getCurrentDir().toPath().resolve(CONFIGURATION_FILE));
     }
-    Path file = storage.getStorageDir().getCurrentDir().toPath().resolve(CONFIGURATION_FILE);
+  }
+
+  /** Throws a {@link CorruptDataException} unless a {@link #CONFIGURATION_FILE} is intact. */
+  public static void requireConfiguration(Path file) throws IOException {
     try {
       if (!LogEntryProto.parseFrom(Files.readAllBytes(file)).hasConfigurationEntry()) {
         throw new CorruptDataException(file + " contains no cluster configuration");
