@@ -214,8 +214,13 @@ final class ContinuousBackupIT {
   void damagedSegmentIsNamedWithTheLastRestorablePoint(Damage damage) throws IOException {
     ArchiveFixture copy = copyArchive(damage.name());
     List<Path> segments = files(Path.of(copy.url(), "log"));
-    Path previous = segments.get(segments.size() - 4);
-    Path damaged = segments.get(segments.size() - 3);
+    // This one has the last revision. Any number of segments with the lease clock may follow.
+    Path damaged =
+        segments.stream()
+            .filter(file -> file.getFileName().toString().contains("-r" + latest.revision() + "-"))
+            .findFirst()
+            .orElseThrow();
+    Path previous = segments.get(segments.indexOf(damaged) - 1);
     apply(damage, damaged, previous);
 
     String named = (damage == Damage.DELETED ? previous : damaged).getFileName().toString();

@@ -25,6 +25,8 @@ final class SimulatedVolume {
   long term;
   final List<Entry> log = new ArrayList<>();
   int committed;
+  private @Nullable MemberMetadata record;
+  private List<Object> recordedState = List.of();
 
   /**
    * A log entry, with the membership that results from it. Two entries are the same only if they
@@ -52,7 +54,17 @@ final class SimulatedVolume {
     return Objects.requireNonNull(directory);
   }
 
+  /** Returns the record. Building it for each decision would take most of a simulation's time. */
   MemberMetadata metadata() {
+    List<Object> state = List.of(identity(), memberId, instanceId, fenced, initialMembers, table());
+    if (record == null || !state.equals(recordedState)) {
+      record = newMetadata();
+      recordedState = state;
+    }
+    return record;
+  }
+
+  private MemberMetadata newMetadata() {
     MemberMetadata metadata =
         MemberMetadata.empty(identity()).withInstanceId(instanceId).withFenced(fenced);
     return new MemberMetadata(
