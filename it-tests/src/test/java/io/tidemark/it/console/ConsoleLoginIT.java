@@ -71,7 +71,7 @@ class ConsoleLoginIT {
     browserPage.press("Escape");
     browserPage.press("8");
     browserPage.awaitText("main .empty", "No clients to show");
-    browserPage.awaitText("main .empty", "etcdserver: permission denied");
+    browserPage.awaitText("main .empty", "this list requires the root role");
     browserPage.press("5");
     browserPage.awaitText("main .empty", "Listing watchers requires the root role");
     browserPage.awaitTexts(".card h2", "m0");
