@@ -1,15 +1,15 @@
 package io.tidemark.member;
 
-import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.peerpb.ChangeMembersRequest;
+import io.tidemark.api.peerpb.ChangeMembersResponse;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.api.peerpb.LeaseRenewRequest;
 import io.tidemark.api.peerpb.LeaseRenewResponse;
-import io.tidemark.api.peerpb.ValidateMemberChangeRequest;
-import io.tidemark.api.peerpb.ValidateMemberChangeResponse;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.member.lease.Lessor;
 import io.tidemark.member.maintenance.BackgroundTasks;
+import io.tidemark.member.membership.MemberChangeProposer;
 import io.tidemark.member.membership.MembershipManager;
 import io.tidemark.member.monitor.PeerProber;
 import io.tidemark.member.monitor.StatusReporter;
@@ -41,6 +41,7 @@ final class PeerRpcHandler {
   private final Semaphore describePermits = new Semaphore(MAX_PENDING_DESCRIBES);
   private final Lessor lessor;
   private final MembershipManager membership;
+  private final MemberChangeProposer memberChanges;
   private final LinearizableReads reads;
   private final BackgroundTasks backgroundTasks;
   private final StatusReporter statusReporter;
@@ -50,6 +51,7 @@ final class PeerRpcHandler {
   PeerRpcHandler(
       Lessor lessor,
       MembershipManager membership,
+      MemberChangeProposer memberChanges,
       LinearizableReads reads,
       BackgroundTasks backgroundTasks,
       StatusReporter statusReporter,
@@ -57,6 +59,7 @@ final class PeerRpcHandler {
       Executor completionExecutor) {
     this.lessor = lessor;
     this.membership = membership;
+    this.memberChanges = memberChanges;
     this.reads = reads;
     this.backgroundTasks = backgroundTasks;
     this.statusReporter = statusReporter;
@@ -64,17 +67,17 @@ final class PeerRpcHandler {
     this.completionExecutor = completionExecutor;
   }
 
-  /** Pairs each method with its handler. A leader method that fails returns an empty response. */
+  /** Pairs each method with its handler. */
   PeerServices services(MemberRpc rpc) {
     return new PeerServices(
         List.of(
             new PeerHandler<>(rpc.leaseRenew, this::leaseRenew),
-            new PeerHandler<>(rpc.validateMemberChange, this::validateMemberChange)),
+            new PeerHandler<>(rpc.changeMembers, this::changeMembers)),
         List.of(
             new PeerHandler<>(rpc.hashKv, backgroundTasks::hashKv),
             new PeerHandler<>(rpc.status, statusReporter::localStats)),
         List.of(DiscoveryRpc.service(this::describe, backgroundTasks::join)),
-        membership::rejectsMessagesFrom);
+        membership::hasRemoved);
   }
 
   private CompletableFuture<LeaseRenewResponse> leaseRenew(LeaseRenewRequest request) {
@@ -89,13 +92,10 @@ final class PeerRpcHandler {
         .exceptionally(failure -> LeaseRenewResponse.getDefaultInstance());
   }
 
-  private CompletableFuture<ValidateMemberChangeResponse> validateMemberChange(
-      ValidateMemberChangeRequest request) {
-    return membership
-        .validateAsLeader(request.getEntry())
-        .thenApply(error -> error.map(EtcdError::id).orElse(0))
-        .thenApply(id -> ValidateMemberChangeResponse.newBuilder().setErrorId(id).build())
-        .exceptionally(failure -> ValidateMemberChangeResponse.getDefaultInstance());
+  private CompletableFuture<ChangeMembersResponse> changeMembers(ChangeMembersRequest request) {
+    return memberChanges
+        .onRequest(request)
+        .exceptionally(failure -> ChangeMembersResponse.newBuilder().setUnknown(true).build());
   }
 
   private CompletableFuture<DescribeClusterResponse> describe(DescribeClusterRequest request) {

@@ -21,6 +21,7 @@ import io.tidemark.member.lease.LeaseClock;
 import io.tidemark.member.lease.LeaseManager;
 import io.tidemark.member.maintenance.BackgroundTasks;
 import io.tidemark.member.membership.ClusterAdmin;
+import io.tidemark.member.membership.MemberChangeProposer;
 import io.tidemark.member.membership.MembershipManager;
 import io.tidemark.member.monitor.DiskSpaceMonitor;
 import io.tidemark.member.monitor.LeaderContactMonitor;
@@ -29,7 +30,9 @@ import io.tidemark.member.monitor.StatusReporter;
 import io.tidemark.member.peer.MemberRpc;
 import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.member.propose.ProposalTransport;
+import io.tidemark.member.propose.Proposals;
 import io.tidemark.member.propose.Proposer;
+import io.tidemark.member.propose.ProposerStats;
 import io.tidemark.member.propose.WriteMetrics;
 import io.tidemark.member.read.ReadIndexBatcher;
 import io.tidemark.member.store.LocalReplica;
@@ -100,6 +103,7 @@ public final class RaftMember implements AutoCloseable {
   private final Proposer proposer;
   private final ReadIndexBatcher readIndexBatcher;
   private final MembershipManager membership;
+  private final MemberChangeProposer memberChanges;
   private final TimelineMonitor timelineMonitor;
   private final PeerProber prober;
   private final StatusReporter statusReporter;
@@ -108,7 +112,6 @@ public final class RaftMember implements AutoCloseable {
   private final DiskSpaceMonitor diskSpace;
   private final CompactionMetrics compactionMetrics;
   private final ApplyLatencyRecorder applyLatency;
-  private final AtomicBoolean groupClosed = new AtomicBoolean();
   private final AtomicBoolean terminated = new AtomicBoolean();
   private final AtomicBoolean deferredWorkStarted = new AtomicBoolean();
   private final CountDownLatch published = new CountDownLatch(1);
@@ -155,7 +158,7 @@ public final class RaftMember implements AutoCloseable {
         resources.add(
             "replicated log",
             new ReplicatedLog(
-                config.nodeConfig(replica.isSoleVoter(config.memberId())),
+                config.nodeConfig(),
                 new PeerAddressBook(timelineHeader, environment.addressMapper()),
                 transport,
                 replica,
@@ -209,18 +212,11 @@ public final class RaftMember implements AutoCloseable {
     resources.add("reads", readIndexBatcher::close);
 
     this.membership =
-        resources.add(
-            "membership",
-            new MembershipManager(
-                config,
-                replica,
-                appliedIndex,
-                node,
-                rpc,
-                executors,
-                storage.metadata(),
-                this::probePeers,
-                this::terminateAfterRemoval));
+        new MembershipManager(
+            config, replica, node, rpc, executors, storage.metadata(), this::terminateAfterRemoval);
+    this.memberChanges =
+        new MemberChangeProposer(
+            config, proposer, membership, replica, appliedIndex, node, rpc, executors);
     this.timelineMonitor =
         new TimelineMonitor(
             config,
@@ -254,7 +250,7 @@ public final class RaftMember implements AutoCloseable {
                 node,
                 replica,
                 membership,
-                proposer,
+                memberChanges,
                 rpc,
                 statusReporter,
                 prober,
@@ -307,8 +303,12 @@ public final class RaftMember implements AutoCloseable {
     return e instanceof FileSystemException || message == null ? e.toString() : message;
   }
 
-  public Proposer proposals() {
-    return proposer;
+  public Proposals proposals() {
+    return memberChanges;
+  }
+
+  public ProposerStats proposerStats() {
+    return proposer.stats();
   }
 
   public ReadIndexBatcher reads() {
@@ -508,6 +508,7 @@ public final class RaftMember implements AutoCloseable {
         new PeerRpcHandler(
             leases.lessor(),
             membership,
+            memberChanges,
             readIndexBatcher,
             backgroundTasks,
             statusReporter,
@@ -517,8 +518,14 @@ public final class RaftMember implements AutoCloseable {
     // The dump comes first, so that it has an entry before the dispatcher responds to a client.
     AppliedEntryDumper.ifEnabled(config.name()).ifPresent(listeners::add);
     listeners.add(dispatcher);
+    // A crash can empty the store, but the flags must not count again after the first entry.
+    List<Member> initialMembers =
+        config.isInitialMember() && !storage.metadata().get().hasAppliedEntries()
+            ? config.initialCluster().initialMembers()
+            : List.of();
     log.start(
-        new MemberStateMachine(replica, watchableStore, proposer::isInFlight, listeners),
+        new MemberStateMachine(
+            replica, initialMembers, watchableStore, proposer::isInFlight, listeners),
         appliedIndex,
         new RaftEvents(),
         peerHandler.services(rpc));
@@ -597,10 +604,6 @@ public final class RaftMember implements AutoCloseable {
     leases.keepAlives().tick();
   }
 
-  private void probePeers() {
-    executors.prober.execute(prober::tick);
-  }
-
   /**
    * Probes the peers now, and again after each heartbeat interval until the bootstrap has ended.
    */
@@ -627,23 +630,14 @@ public final class RaftMember implements AutoCloseable {
     readIndexBatcher.onLeaderEvent();
     leases.onLeaderEvent();
     backgroundTasks.onLeaderEvent();
-    membership.reconcile();
   }
 
   private final class RaftEvents implements RaftEventListener {
     /** Called on a Ratis thread that holds the Ratis lock. */
     @Override
     public void onGroupClosed() {
-      if (groupClosed.compareAndSet(false, true)) {
-        executors.timer.execute(() -> onGroupClosed(membership.onGroupClosed()));
-      }
-    }
-
-    private void onGroupClosed(boolean removed) {
-      if (!removed) {
-        onFatalError(
-            "replicating", new IllegalStateException("Ratis closed the Raft group of this member"));
-      }
+      onFatalError(
+          "replicating", new IllegalStateException("Ratis closed the Raft group of this member"));
     }
 
     /** Called with the Ratis lock held, so the work is passed to the timer thread. */

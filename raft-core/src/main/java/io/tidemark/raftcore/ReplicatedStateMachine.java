@@ -8,11 +8,18 @@ import java.nio.file.Path;
  * apply thread. Any exception is fatal for the member.
  */
 public interface ReplicatedStateMachine {
-  /** Applies an entry that a member has proposed. */
+  /** Applies an entry that a member has proposed, or the command of a configuration change. */
   void apply(long term, long index, ByteString entry);
 
-  /** Records that an entry of the log itself, such as a configuration change, is applied. */
+  /** Records that an entry without a command, such as a new leader's first one, is applied. */
   void advance(long term, long index);
+
+  /**
+   * Returns the configuration as of the last applied entry, which a checkpoint must preserve.
+   * Before the first entry, it is the initial cluster on a member that bootstraps one, and {@link
+   * ConfState#NONE} on any other. Also called once on the starting thread.
+   */
+  ConfState confState();
 
   /**
    * Replaces the state with a checkpoint that the leader has sent.

@@ -1,27 +1,39 @@
 package io.tidemark.raftcore;
 
+import com.google.protobuf.ByteString;
 import java.util.Collection;
-import java.util.Set;
+import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The operations on the Raft group that membership management needs. Thread-safe; no method blocks.
+ * The operations on the Raft group that membership management needs. Thread-safe; a method blocks
+ * only if it says so.
  */
 public interface ReplicationGroup {
   /** Returns whether this member is the leader and has applied all entries of earlier terms. */
   boolean isLeaderReady();
 
-  /** Returns the latest configuration in this member's log. */
-  ConfState confState();
+  /**
+   * Returns the commands of the configuration changes that are in this member's log and not yet
+   * applied, oldest first. They may never be committed. May block on disk I/O.
+   */
+  List<ByteString> unappliedChanges();
+
+  /** Returns whether this member's log may have a configuration entry after an index. */
+  boolean hasConfigurationAfter(long index);
 
   /**
-   * Replaces the configuration, provided that this member is the leader. It is safe to add or
-   * remove only one voter at a time.
+   * Appends one entry that holds both a configuration and the command which gives the state machine
+   * the same members. The previous configuration commits the entry, so it never waits for a new
+   * member. A leader that removes itself steps down once the entry is committed.
    *
-   * @return a future with whether the new configuration is in effect; never completes
-   *     exceptionally. After a timeout it holds false, although the change may still take effect.
+   * @param next differs from the current configuration by at most one voter
+   * @param appliedIndex the applied index at which the caller has derived {@code next}
+   * @return the entry's index, or empty if this member is not the leader, or its log has a
+   *     configuration after {@code appliedIndex}
    */
-  CompletableFuture<Boolean> setConfiguration(Set<Long> voters, Set<Long> learners);
+  OptionalLong changeConfiguration(ConfState next, ByteString command, long appliedIndex);
 
   /**
    * Transfers leadership to the most up-to-date candidate. The future never completes

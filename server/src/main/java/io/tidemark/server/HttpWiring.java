@@ -55,7 +55,7 @@ final class HttpWiring {
     RaftGauges raftGauges =
         new RaftGauges(
             raft.log(),
-            raft.proposals(),
+            raft::proposerStats,
             raft.reads(),
             raft.store(),
             raft.admin(),

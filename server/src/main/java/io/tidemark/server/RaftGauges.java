@@ -6,7 +6,6 @@ import io.tidemark.clusterconfig.types.MemberIds;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.datadir.DiskUsage;
 import io.tidemark.member.membership.ClusterAdmin;
-import io.tidemark.member.propose.Proposer;
 import io.tidemark.member.propose.ProposerStats;
 import io.tidemark.member.read.ReadIndexBatcher;
 import io.tidemark.member.store.LocalStore;
@@ -22,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /**
  * Exports the Raft, proposal, ReadIndex, store and peer metrics of a member, under etcd's metric
@@ -29,7 +29,7 @@ import java.util.TreeMap;
  */
 record RaftGauges(
     ReplicatedLog log,
-    Proposer proposer,
+    Supplier<ProposerStats> proposer,
     ReadIndexBatcher barriers,
     LocalStore store,
     ClusterAdmin admin,
@@ -37,7 +37,7 @@ record RaftGauges(
 
   void addTo(Scrape scrape) {
     scrape.add("etcd_server_leader_changes_seen_total", (double) log.leaderChanges());
-    ProposerStats proposerStats = proposer.stats();
+    ProposerStats proposerStats = proposer.get();
     scrape.add("etcd_server_proposals_pending", proposerStats.commands());
 
     scrape.add("etcd_server_slow_read_indexes_total", (double) barriers.slowReadIndexes());

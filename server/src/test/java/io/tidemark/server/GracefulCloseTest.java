@@ -53,7 +53,7 @@ final class GracefulCloseTest {
       var unused = KVGrpc.newBlockingStub(server.channel).put(put);
       Failpoint.BEFORE_LEADER_APPEND.enableOnce(() -> sleepUninterruptibly(Duration.ofMillis(150)));
       var response = KVGrpc.newFutureStub(server.channel).put(put);
-      while (!response.isDone() && server.member.raft().proposals().stats().commands() == 0) {
+      while (!response.isDone() && server.member.raft().proposerStats().commands() == 0) {
         Thread.onSpinWait();
       }
 

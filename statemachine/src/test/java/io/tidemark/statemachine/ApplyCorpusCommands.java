@@ -307,11 +307,6 @@ final class ApplyCorpusCommands {
   }
 
   private static void members(ApplyCorpusSection log) {
-    log.reject(
-        "only one of two voters has started",
-        MEMBER_NOT_ENOUGH_STARTED,
-        add(6, "c", false),
-        change(new MemberChange.Remove(5, true)));
     log.accept("publish", publish(-5));
     log.accept("publish the same again", publish(-5));
     log.reject(
@@ -494,9 +489,9 @@ final class ApplyCorpusCommands {
         revokeLease(1),
         enable(),
         disable(),
-        update(5, "c"),
         alarm(AlarmAction.ACTIVATE, AlarmType.NOSPACE),
         downgrade(log.level(), true));
+    log.accept("the leader has authorized a membership change", update(5, "c"));
     log.accept(
         "permitted",
         as("u", now, write("w", "")),
@@ -520,11 +515,7 @@ final class ApplyCorpusCommands {
         as("u", now, attach("a", 1)),
         as("u", now, revokeLease(1)));
     log.reject(
-        "not root",
-        PERMISSION_DENIED,
-        as("u", now, compaction(1)),
-        as("u", now, roleAdd("t")),
-        as("u", now, update(5, "c")));
+        "not root", PERMISSION_DENIED, as("u", now, compaction(1)), as("u", now, roleAdd("t")));
     log.reject(
         "root is protected",
         INVALID_AUTH_MGMT,

@@ -229,43 +229,24 @@ final class MemberChangeApplyTest {
     }
   }
 
+  /** The leader has made the strict check, and the entry has changed the quorum. */
   @Test
-  void unstartedVoterBlocksAddingAnotherVoter() {
-    // Three voters need a quorum of two, but only member a has started.
-    assertEquals(
-        EtcdError.MEMBER_NOT_ENOUGH_STARTED,
-        fixture.applyExpectingError(voter(A, "http://a:2380")));
-    applyOk(learner(C, "http://c:2380"));
-    assertEquals(EtcdError.MEMBER_NOT_ENOUGH_STARTED, fixture.applyExpectingError(remove(A)));
-    // The promoted learner is treated as started, which makes two of three.
-    applyOk(promote(C));
-    assertEquals(
-        EtcdError.MEMBER_NOT_ENOUGH_STARTED,
-        fixture.applyExpectingError(voter(8, "http://d:2380")));
-    applyOk(change(new MemberChange.Add(member(8, "http://d:2380", false), false, 1)));
-    assertEquals(List.of(A, C, 8L, B), ids());
+  void unstartedVotersBlockNoChange() {
+    applyOk(voter(C, "http://c:2380"));
+    applyOk(learner(8, "http://d:2380"));
+    applyOk(promote(8));
+    applyOk(remove(A));
+    assertEquals(List.of(C, 8L, B), ids());
   }
 
   @Test
-  void singleMemberClusterCanAddAndRemoveSecondVoter() {
+  void lastVoterIsNeverRemoved() {
+    applyOk(learner(C, "http://c:2380"));
     applyOk(remove(B));
-    assertEquals(EtcdError.MEMBER_NOT_ENOUGH_STARTED, fixture.applyExpectingError(remove(A)));
     assertEquals(
         EtcdError.MEMBER_NOT_ENOUGH_STARTED, fixture.applyExpectingError(removeNonStrict(A)));
-    applyOk(voter(C, "http://c:2380"));
-    assertEquals(
-        EtcdError.MEMBER_NOT_ENOUGH_STARTED,
-        fixture.applyExpectingError(voter(8, "http://d:2380")));
-    assertEquals(EtcdError.MEMBER_NOT_ENOUGH_STARTED, fixture.applyExpectingError(remove(A)));
     applyOk(remove(C));
     assertEquals(List.of(A), ids());
-  }
-
-  @Test
-  void learnerRemovalSkipsQuorumCheck() {
-    applyOk(learner(C, "http://c:2380"));
-    applyOk(remove(C));
-    assertEquals(List.of(A, B), ids());
   }
 
   @Test

@@ -221,13 +221,9 @@ final class Membership {
     Predicate<RaftMember> attempt =
         raft -> {
           if (!applied.getAsBoolean()) {
-            raft.admin()
-                .validateMemberChange(change)
-                .join()
-                .or(() -> proposeAsRoot(raft, change))
-                .ifPresent(lastError::set);
+            proposeAsRoot(raft, change).ifPresent(lastError::set);
           }
-          return applied.getAsBoolean() && raft.admin().awaitMemberChange(change).join();
+          return applied.getAsBoolean();
         };
     if (Polling.await(
             timeout, () -> proposer(leaving).flatMap(TidemarkMember::servingRaft).filter(attempt))

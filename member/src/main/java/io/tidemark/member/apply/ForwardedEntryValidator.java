@@ -59,6 +59,8 @@ final class ForwardedEntryValidator {
       validate(wrapper.command());
     } else if (command instanceof Command.RenewLeases || command instanceof Command.ExpireLease) {
       throw new EntryFormatException("only the leader renews and expires leases");
+    } else if (command instanceof Command.ChangeMembers) {
+      throw new EntryFormatException("only a configuration entry changes the members");
     } else if (command instanceof Command.RaiseFeatureLevel raise
         && SupportedLevels.OF_PROCESS.find(raise.level(), raise.release()).isEmpty()) {
       throw new EntryFormatException("this member does not support feature level " + raise.level());

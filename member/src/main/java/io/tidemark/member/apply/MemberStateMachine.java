@@ -1,8 +1,10 @@
 package io.tidemark.member.apply;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.member.store.LocalReplica;
+import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.ReplicatedStateMachine;
 import io.tidemark.statemachine.AppliedEntry;
 import io.tidemark.statemachine.command.BatchId;
@@ -26,6 +28,7 @@ public final class MemberStateMachine implements ReplicatedStateMachine {
   private static final Logger LOG = LoggerFactory.getLogger(MemberStateMachine.class);
 
   private final LocalReplica store;
+  private final List<Member> initialMembers;
   private final WatchableStore watchableStore;
   private final Predicate<BatchId> awaitsResponses;
   private final List<ApplyListener> listeners;
@@ -33,15 +36,19 @@ public final class MemberStateMachine implements ReplicatedStateMachine {
   /**
    * Creates the state machine.
    *
+   * @param initialMembers the configuration of an empty store; empty unless this member bootstraps
+   *     a new cluster
    * @param awaitsResponses whether a client of this member waits for the responses of a batch
    * @param listeners are notified in this order, after the watchable store
    */
   public MemberStateMachine(
       LocalReplica store,
+      List<Member> initialMembers,
       WatchableStore watchableStore,
       Predicate<BatchId> awaitsResponses,
       List<ApplyListener> listeners) {
     this.store = store;
+    this.initialMembers = List.copyOf(initialMembers);
     this.watchableStore = watchableStore;
     this.awaitsResponses = awaitsResponses;
     this.listeners = List.copyOf(listeners);
@@ -71,6 +78,11 @@ public final class MemberStateMachine implements ReplicatedStateMachine {
   public void advance(long term, long index) {
     store.watchdog().run(() -> 0, () -> store.advance(term, index));
     listeners.forEach(listener -> listener.onAdvanced(index));
+  }
+
+  @Override
+  public ConfState confState() {
+    return LocalReplica.confState(store.applied().index() < 0 ? initialMembers : store.members());
   }
 
   /** Replaces the store, and moves every synced watcher back to unsynced. */

@@ -69,8 +69,8 @@ final class ForceNewCluster {
         LocalReplica replica =
             LogReplayer.openStore(
                 directory, stored.initialCluster(), config.mvccLimits(), config.name());
-        AppliedPosition position = replayAndRemovePeers(log, stored, config, replica);
-        log.resetToSingleMember(position, config.memberId());
+        replayAndRemovePeers(log, stored, config, replica);
+        log.deleteEntries();
         MetadataFile file = MetadataFile.open(directory);
         file.update(forked -> forked.withIdentity(config).withForceRequired(false));
         return config.withDirectory(file.get().directory());
@@ -90,7 +90,7 @@ final class ForceNewCluster {
   }
 
   /** Applies the log, removes all other members from the store, and closes the replica. */
-  private static AppliedPosition replayAndRemovePeers(
+  private static void replayAndRemovePeers(
       OfflineLog log, RaftMemberConfig stored, RaftMemberConfig config, LocalReplica replica)
       throws IOException {
     try {
@@ -132,7 +132,6 @@ final class ForceNewCluster {
               .filter(id -> id != config.memberId())
               .map(Long::toHexString)
               .toList());
-      return replica.applied();
     } catch (IllegalStateException e) {
       throw new IOException(e.getMessage(), e);
     } finally {

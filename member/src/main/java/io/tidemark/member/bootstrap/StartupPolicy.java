@@ -260,8 +260,7 @@ record StartupPolicy(
     List<PeerView> members = views.stream().filter(rules::isOnSameTimeline).toList();
     boolean removed =
         Stream.concat(members.stream(), findFence(metadata, views).stream())
-            .anyMatch(
-                view -> view.response().getRemoved() && !view.response().getInConfiguration());
+            .anyMatch(view -> view.response().getRemoved());
     if (removed) {
       boolean sameInstance = metadata.withInstanceId(flags.instanceId()).equals(metadata);
       return sameInstance ? resume(metadata) : StartupDecision.REJOIN;

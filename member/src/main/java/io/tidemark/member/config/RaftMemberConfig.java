@@ -86,12 +86,10 @@ public record RaftMemberConfig(
   }
 
   /** Returns the part of this configuration that concerns the replicated log. */
-  public RaftNodeConfig nodeConfig(boolean soleVoter) {
+  public RaftNodeConfig nodeConfig() {
     return new RaftNodeConfig(
         clusterId,
         memberId,
-        initialMembers,
-        soleVoter,
         memberDirectory(),
         wal.fsync(),
         listenPeerUrls,

@@ -6,7 +6,6 @@ import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.raftcore.config.PeerInfo;
-import io.tidemark.raftcore.ratis.log.LogRecovery;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.statemachine.cluster.InitialCluster;
 import io.tidemark.statemachine.feature.FeatureLevel;
@@ -86,14 +85,9 @@ public record MemberMetadata(MetadataRecord fields) {
         fields.getMembersCount() > 0 ? fields.getMembersList() : fields.getInitialMembersList());
   }
 
-  /**
-   * Returns whether the member has applied an entry, and so has had a Raft configuration. The store
-   * may have lost that entry in a crash. A restored store lists its members before the first one.
-   */
-  boolean hasAppliedEntries() {
-    return fields.getMembersCount() > 0
-        && (fields.getDirectory().getOrigin() == 0
-            || fields.getMembersIndex() > LogRecovery.RESTORED_INDEX);
+  /** Returns whether the store has ever held members, even if it has lost them in a crash. */
+  public boolean hasAppliedEntries() {
+    return fields.getMembersCount() > 0;
   }
 
   /** Returns the configuration from the flags, with the recorded identity in place of theirs. */

@@ -5,7 +5,6 @@ import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.raftcore.CorruptDataException;
 import io.tidemark.raftcore.ratis.RatisNode;
-import io.tidemark.raftcore.ratis.log.LogRecovery;
 import io.tidemark.raftcore.ratis.transport.UnixSocketProbe;
 import java.io.IOException;
 import java.net.BindException;
@@ -44,11 +43,6 @@ public final class StorageOpener {
     Path raft = RatisNode.storageDirectory(member);
     try {
       requireLog(member, metadata.get());
-      if (metadata.get().hasAppliedEntries()) {
-        // Without this file, the member would take its configuration from its flags.
-        LogRecovery.requireConfiguration(
-            raftMetaFile(member, metadata.get()).resolveSibling(LogRecovery.CONFIGURATION_FILE));
-      }
       log.start();
     } catch (IOException | RuntimeException e) {
       if (isBindFailure(e)) {

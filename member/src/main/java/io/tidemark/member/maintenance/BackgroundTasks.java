@@ -24,7 +24,7 @@ import io.tidemark.member.monitor.StatusReporter;
 import io.tidemark.member.peer.DiscoveryRpc;
 import io.tidemark.member.peer.MemberRpc;
 import io.tidemark.member.propose.ProposalResult;
-import io.tidemark.member.propose.Proposer;
+import io.tidemark.member.propose.Proposals;
 import io.tidemark.member.store.LocalReplica;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.statemachine.auth.AuthInfo;
@@ -56,7 +56,7 @@ public final class BackgroundTasks implements AutoCloseable {
   private final RatisNode node;
   private final LocalReplica replica;
   private final MembershipManager membership;
-  private final Proposer proposer;
+  private final Proposals proposer;
   private final MemberRpc rpc;
   private final MemberExecutors executors;
   private final BackgroundHasher hasher;
@@ -72,7 +72,7 @@ public final class BackgroundTasks implements AutoCloseable {
       RatisNode node,
       LocalReplica replica,
       MembershipManager membership,
-      Proposer proposer,
+      Proposals proposer,
       MemberRpc rpc,
       StatusReporter statusReporter,
       PeerProber prober,
@@ -269,13 +269,7 @@ public final class BackgroundTasks implements AutoCloseable {
 
     @Override
     public CompletableFuture<Optional<EtcdError>> propose(MemberChange change) {
-      return membership
-          .validateMemberChange(change)
-          .thenCompose(
-              error ->
-                  error.isPresent()
-                      ? CompletableFuture.completedFuture(error)
-                      : BackgroundTasks.this.propose(change));
+      return BackgroundTasks.this.propose(change);
     }
   }
 

@@ -1,16 +1,13 @@
 package io.tidemark.member.membership;
 
-import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
-import io.tidemark.statemachine.cluster.MemberChange;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Lists and changes the members of the cluster, and moves its leadership.
+ * Lists the members of the cluster, and moves its leadership.
  *
  * <p>Thread-safe; no method blocks. A future never completes exceptionally, and completes on a
  * member thread that must not be blocked.
@@ -21,18 +18,6 @@ public interface ClusterAdmin {
 
   /** Returns whether this member is a learner. Cheap enough to be called for every RPC. */
   boolean isLearner();
-
-  /**
-   * Has the leader validate a membership change before it is proposed, retrying for up to half the
-   * request timeout. The future holds the rejection, if any.
-   */
-  CompletableFuture<Optional<EtcdError>> validateMemberChange(MemberChange change);
-
-  /**
-   * Waits until the Raft configuration reflects a membership change that this member has applied.
-   * The future holds false after the request timeout.
-   */
-  CompletableFuture<Boolean> awaitMemberChange(MemberChange change);
 
   /**
    * Waits until the other voters have applied all committed entries, for at most a quarter of the

@@ -4,13 +4,12 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.raftcore.ReplicationGroup;
 import io.tidemark.statemachine.cluster.MemberChange;
-import io.tidemark.statemachine.cluster.StrictReconfigCheck;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongPredicate;
 
 /**
- * Runs the leader's checks before a membership change is proposed, in etcd's order: whether enough
+ * Runs the leader's checks before a membership change is appended, in etcd's order: whether enough
  * voters have started, whether enough are healthy, and whether a learner is in sync.
  *
  * <p>A peer is active if it is connected and has responded within an election timeout, and healthy

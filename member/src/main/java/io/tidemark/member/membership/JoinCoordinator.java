@@ -6,7 +6,6 @@ import io.tidemark.api.peerpb.JoinRequest;
 import io.tidemark.api.peerpb.JoinResponse;
 import io.tidemark.clusterconfig.types.PeerUrls;
 import io.tidemark.member.config.AutopilotConfig;
-import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.ReplicationGroup;
 import io.tidemark.statemachine.cluster.MemberChange;
 import java.security.MessageDigest;
@@ -68,7 +67,7 @@ public final class JoinCoordinator {
     /** Returns whether any member may have had contact with the given one in the last seconds. */
     CompletableFuture<Boolean> isActive(long memberId);
 
-    /** Validates and proposes a change, and completes with the error, if any. */
+    /** Proposes a change, and completes with the error, if any. */
     CompletableFuture<Optional<EtcdError>> propose(MemberChange change);
   }
 
@@ -123,9 +122,7 @@ public final class JoinCoordinator {
           ? status("this member has been added")
           : remove(member.getID(), shared.get(0), request);
     }
-    return isReconciled(members)
-        ? ifReached(request.getPeerUrls(0), request, () -> add(request))
-        : status(BUSY);
+    return ifReached(request.getPeerUrls(0), request, () -> add(request));
   }
 
   /** Returns the reason to reject a request, or null. A member receives all keys, as root does. */
@@ -207,13 +204,6 @@ public final class JoinCoordinator {
     return request.getReadReplica()
         ? change(MemberChange.Add.ofReadReplica(learner), description + " as a read replica")
         : change(new MemberChange.Add(learner, true, MAX_LEARNERS), description + " as a learner");
-  }
-
-  /** Returns whether every removed member has also left the Raft configuration. */
-  private boolean isReconciled(List<Member> members) {
-    ConfState conf = group.confState();
-    List<Long> ids = members.stream().map(Member::getID).toList();
-    return conf.isStable() && ids.containsAll(conf.voters()) && ids.containsAll(conf.learners());
   }
 
   private CompletableFuture<String> change(MemberChange change, String description) {

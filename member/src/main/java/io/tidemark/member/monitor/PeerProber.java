@@ -72,6 +72,7 @@ public final class PeerProber {
   }
 
   public void tick() {
+    membership.loadUnappliedChanges();
     List<PeerInfo> all = membership.peers();
     List<PeerInfo> peers = all.stream().filter(peer -> peer.id() != config.memberId()).toList();
     List<Long> ids = peers.stream().map(PeerInfo::id).toList();
@@ -254,7 +255,7 @@ public final class PeerProber {
         longKeyBytes = response.getLongKeyBytes();
         updateMemory();
         if (response.getRemoved()) {
-          membership.onRemovalReported(response.getInConfiguration());
+          membership.onRemoved();
         }
         if (peer.setActive(true)) {
           LOG.atInfo().addKeyValue("peer-id", peerId).log("peer became active");

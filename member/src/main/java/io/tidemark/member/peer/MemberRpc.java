@@ -1,8 +1,8 @@
 package io.tidemark.member.peer;
 
-import com.google.protobuf.ByteString;
 import io.grpc.MethodDescriptor;
-import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.peerpb.ChangeMembersRequest;
+import io.tidemark.api.peerpb.ChangeMembersResponse;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.api.peerpb.LeaseRenewRequest;
@@ -10,14 +10,10 @@ import io.tidemark.api.peerpb.LeaseRenewResponse;
 import io.tidemark.api.peerpb.PeerHashKvRequest;
 import io.tidemark.api.peerpb.PeerHashKvResponse;
 import io.tidemark.api.peerpb.PeerStatusRequest;
-import io.tidemark.api.peerpb.ValidateMemberChangeRequest;
-import io.tidemark.api.peerpb.ValidateMemberChangeResponse;
 import io.tidemark.api.tidemarkpb.MemberStatus;
 import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.peer.PeerRpcMethods;
-import io.tidemark.raftcore.readindex.NotLeaderException;
 import java.util.Arrays;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
@@ -27,8 +23,7 @@ import java.util.stream.IntStream;
  */
 public final class MemberRpc {
   public final MethodDescriptor<LeaseRenewRequest, LeaseRenewResponse> leaseRenew;
-  public final MethodDescriptor<ValidateMemberChangeRequest, ValidateMemberChangeResponse>
-      validateMemberChange;
+  public final MethodDescriptor<ChangeMembersRequest, ChangeMembersResponse> changeMembers;
   public final MethodDescriptor<PeerHashKvRequest, PeerHashKvResponse> hashKv;
   public final MethodDescriptor<PeerStatusRequest, MemberStatus> status;
   private final PeerClient peers;
@@ -41,11 +36,11 @@ public final class MemberRpc {
             "LeaseRenew",
             LeaseRenewRequest.getDefaultInstance(),
             LeaseRenewResponse.getDefaultInstance());
-    this.validateMemberChange =
+    this.changeMembers =
         methods.unary(
-            "ValidateMemberChange",
-            ValidateMemberChangeRequest.getDefaultInstance(),
-            ValidateMemberChangeResponse.getDefaultInstance());
+            "ChangeMembers",
+            ChangeMembersRequest.getDefaultInstance(),
+            ChangeMembersResponse.getDefaultInstance());
     this.hashKv =
         methods.unary(
             "HashKv",
@@ -70,24 +65,10 @@ public final class MemberRpc {
                 IntStream.range(0, response.getTtlsCount()).mapToLong(response::getTtls).toArray());
   }
 
-  /**
-   * Has the leader validate a membership change. The future holds the rejection, if any, and fails
-   * if the peer is not the leader.
-   */
-  public CompletableFuture<Optional<EtcdError>> validateMemberChange(
-      String peerId, ByteString entry, long timeoutNanos) {
-    ValidateMemberChangeRequest request =
-        ValidateMemberChangeRequest.newBuilder().setEntry(entry).build();
-    return peers
-        .callLeader(peerId, validateMemberChange, request, timeoutNanos)
-        .thenApply(
-            response -> {
-              if (!response.hasErrorId()) {
-                throw new NotLeaderException();
-              }
-              int id = response.getErrorId();
-              return id == 0 ? Optional.empty() : Optional.of(EtcdError.byId(id));
-            });
+  /** Sends a membership change to the leader. */
+  public CompletableFuture<ChangeMembersResponse> changeMembers(
+      String peerId, ChangeMembersRequest request, long timeoutNanos) {
+    return peers.callLeader(peerId, changeMembers, request, timeoutNanos);
   }
 
   /** Requests a peer's KV hash. */

@@ -17,6 +17,7 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.StorageStats;
 import io.tidemark.raftcore.CheckpointSource;
+import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
@@ -36,10 +37,12 @@ import io.tidemark.statemachine.lease.LeaseTable;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -199,6 +202,9 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
    */
   public void advance(long term, long index) {
     stateMachine.advance(term, index);
+    if (members.isEmpty()) {
+      loadMembers(); // the first entry stores the initial members
+    }
   }
 
   /**
@@ -371,16 +377,13 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
     store.close();
   }
 
-  /**
-   * Returns whether a member is the only voter of the member table, or of the initial cluster
-   * before that. Must be called before the first entry is applied.
-   */
-  public boolean isSoleVoter(long memberId) {
-    return members.isEmpty()
-        ? initialCluster.initialMembers().stream()
-            .map(Member::getID)
-            .toList()
-            .equals(List.of(memberId))
-        : members.stream().allMatch(m -> m.getIsLearner() || m.getID() == memberId);
+  /** Returns the Raft configuration of a member list. */
+  public static ConfState confState(List<Member> members) {
+    Map<Boolean, Set<Long>> ids =
+        members.stream()
+            .collect(
+                Collectors.partitioningBy(
+                    Member::getIsLearner, Collectors.mapping(Member::getID, Collectors.toSet())));
+    return new ConfState(ids.getOrDefault(false, Set.of()), ids.getOrDefault(true, Set.of()));
   }
 }

@@ -48,7 +48,6 @@ final class FenceTest {
     PeerInfo added = cluster.allocateMember(id);
     applyChange(cluster.member(0), addUnchecked(added, learner));
     assertTrue(cluster.join(added, members).awaitReady(READY));
-    assertTrue(cluster.member(0).admin().awaitMemberChange(addUnchecked(added, learner)).join());
   }
 
   private static void force(TestCluster cluster, int member) throws Exception {

@@ -13,6 +13,7 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.datadir.TornWriteTest;
+import io.tidemark.member.membership.ClusterMembershipTest;
 import io.tidemark.member.store.ClusterSnapshotTest;
 import io.tidemark.member.testing.TestCluster;
 import io.tidemark.mvcc.ReadView;
@@ -133,9 +134,8 @@ final class ForceNewClusterTest {
             1);
     RaftMember first = cluster.member(0);
     assertEquals(
-        Optional.empty(), first.admin().validateMemberChange(add).get(20, TimeUnit.SECONDS));
-    var unused =
-        first.proposals().propose(new Command.ChangeMembers(add)).get(20, TimeUnit.SECONDS);
+        Optional.empty(),
+        first.proposals().propose(new Command.ChangeMembers(add)).join().failure());
     RaftMember second = cluster.join(newMember, cluster.initialMembers().subList(0, 1));
     assertTrue(second.awaitReady(READY));
     assertEquals(revision + 1, cluster.putSync(3, "k0", "two"));
@@ -215,20 +215,16 @@ final class ForceNewClusterTest {
 
   @Test
   void removedMemberCannotForceANewCluster() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
-      RaftMemberConfig flags = cluster.initialMemberConfig(2);
-      var unused =
-          cluster
-              .member(0)
-              .proposals()
-              .propose(new Command.ChangeMembers(new MemberChange.Remove(flags.memberId(), false)));
-      TestCluster.await(
-          "the removal", () -> TestCluster.memberTable(cluster.member(2)).size() == 2);
-      cluster.stop(2);
+    // The removal needs the member's acknowledgement, so its log has the entry.
+    try (TestCluster cluster = new TestCluster(directory, 2).startAll()) {
+      RaftMemberConfig flags = cluster.initialMemberConfig(1);
+      ClusterMembershipTest.applyChange(
+          cluster.member(0), new MemberChange.Remove(flags.memberId(), false));
+      cluster.stop(1);
       assertEquals(
           "member %x has been permanently removed from the cluster".formatted(flags.memberId()),
           assertThrows(IOException.class, () -> TestCluster.force(flags)).getMessage());
-      assertEquals(flags.directory(), cluster.metadata(2).get().directory());
+      assertEquals(flags.directory(), cluster.metadata(1).get().directory());
     }
   }
 

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.member.bootstrap.SimulatedVolume.Entry;
+import io.tidemark.member.membership.StrictReconfigCheck;
 import io.tidemark.statemachine.cluster.MemberChange;
-import io.tidemark.statemachine.cluster.StrictReconfigCheck;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

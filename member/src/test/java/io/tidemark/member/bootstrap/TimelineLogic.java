@@ -12,7 +12,6 @@ import io.tidemark.clusterconfig.types.PeerUrlMatcher;
 import io.tidemark.member.config.AutopilotConfig;
 import io.tidemark.member.membership.JoinCoordinator;
 import io.tidemark.member.membership.ReadOnlyReplicationGroup;
-import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.statemachine.cluster.MemberChange;
 import java.time.Duration;
@@ -212,11 +211,6 @@ final class TimelineLogic implements BootstrapLogic {
     @Override
     public boolean isLeaderReady() {
       return simulation.raft.mayChangeMembers(process);
-    }
-
-    @Override
-    public ConfState confState() {
-      return new ConfState(Set.of(), Set.of(), Set.of());
     }
 
     @Override

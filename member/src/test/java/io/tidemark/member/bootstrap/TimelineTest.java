@@ -144,7 +144,6 @@ final class TimelineTest {
         RaftMember joined = cluster.join(added, members);
         assertTrue(joined.awaitReady(READY));
         TestCluster.await("a voter", joined.statusReporter()::isVoterOrReadReplica);
-        assertTrue(cluster.member(0).admin().awaitMemberChange(addUnchecked(added, false)).join());
         members.add(added);
       }
       cluster.putSync(1, "k", "old");
@@ -229,6 +228,7 @@ final class TimelineTest {
       cluster.start(witness);
       String error = awaitFatalError(cluster);
       assertTrue(error.contains("the history of this member differs from the leader's"), error);
+      assertTrue(error.contains("save a copy of every data directory before"), error);
       if (!killed) {
         assertEquals(revision, cluster.member(witness).store().revision());
         assertEquals("acknowledged", cluster.readSerializable(witness, "k"));

@@ -164,10 +164,8 @@ final class DamagedFileTest {
           assertEquals(VALUE, requireNonNull(view.get(key(i), 0)).getValue());
         }
       }
-      // Damage to these files must fail the start: Ratis would silently use term 0 or the initial
-      // members.
+      // Damage to this file must fail the start: Ratis would silently use term 0.
       assertFalse(damaged.endsWith("raft-meta"), damaged::toString);
-      assertFalse(damaged.endsWith("raft-meta.conf"), damaged::toString);
       assertEquals(List.of(), List.copyOf(fatalErrors));
     } finally {
       member.abort();

@@ -13,27 +13,24 @@ import io.tidemark.member.RaftMember;
 import io.tidemark.member.config.BackgroundTasksConfig;
 import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.member.testing.TestCluster;
+import io.tidemark.raftcore.ReplicationGroup;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.statemachine.cluster.MemberChange;
 import io.tidemark.statemachine.command.Command;
-import io.tidemark.statemachine.command.CommandResult;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests adding, promoting and removing members, and that the Ratis configuration follows the member
- * table.
- */
+/** Tests adding, promoting and removing members, and that the quorum changes with the list. */
 @Timeout(120)
 @Tag("slow")
 public final class ClusterMembershipTest {
@@ -43,24 +40,25 @@ public final class ClusterMembershipTest {
 
   @TempDir Path directory;
 
-  public static void applyChange(RaftMember member, MemberChange change) throws Exception {
+  /** Makes a change as soon as the cluster is healthy, and its learner has caught up. */
+  public static void applyChange(RaftMember member, MemberChange change) {
     TestCluster.await(
         "a healthy cluster",
-        () ->
-            !member
-                .admin()
-                .validateMemberChange(change)
-                .join()
-                .equals(Optional.of(EtcdError.UNHEALTHY)));
-    assertEquals(
-        Optional.empty(), member.admin().validateMemberChange(change).get(20, TimeUnit.SECONDS));
-    ProposalResult result =
-        member.proposals().propose(new Command.ChangeMembers(change)).get(20, TimeUnit.SECONDS);
-    assertTrue(
-        result instanceof ProposalResult.Applied applied
-            && applied.commandResult() instanceof CommandResult.Success,
-        () -> change + ": " + result);
-    assertTrue(member.admin().awaitMemberChange(change).get(20, TimeUnit.SECONDS));
+        () -> {
+          EtcdError error = propose(member, change).join().orElse(null);
+          assertTrue(
+              error == null || error == EtcdError.UNHEALTHY || error == EtcdError.LEARNER_NOT_READY,
+              () -> change + ": " + error);
+          return error == null;
+        });
+  }
+
+  private static CompletableFuture<Optional<EtcdError>> propose(
+      RaftMember member, MemberChange change) {
+    return member
+        .proposals()
+        .propose(new Command.ChangeMembers(change))
+        .thenApply(ProposalResult::failure);
   }
 
   public static MemberChange add(PeerInfo member, boolean learner) {
@@ -100,20 +98,19 @@ public final class ClusterMembershipTest {
   void leaderValidatesChangeAgainstAllCommittedEntries() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       RaftMember leader = cluster.member(0);
-      MemberChange addB = add(cluster.allocateMember(B), false);
-      MemberChange addC = add(cluster.allocateMember(C), false);
+      MemberChange addB = add(cluster.allocateMember(B), true);
       assertEquals(
-          Optional.of(EtcdError.MEMBER_NOT_ENOUGH_STARTED), validateAfter(leader, addB, addC));
-      assertEquals(Optional.empty(), validateAfter(leader, new MemberChange.Remove(B, true), addC));
+          Optional.of(EtcdError.TOO_MANY_LEARNERS),
+          proposeAfter(leader, addB, add(cluster.allocateMember(C), true)));
       assertEquals(
-          Optional.of(EtcdError.LEARNER_NOT_READY),
-          validateAfter(
-              leader, add(cluster.addedMembers().get(1), true), new MemberChange.Promote(C, true)));
+          Optional.empty(),
+          proposeAfter(
+              leader, new MemberChange.Remove(B, true), add(cluster.addedMembers().get(1), true)));
     }
   }
 
-  private static Optional<EtcdError> validateAfter(
-      RaftMember leader, MemberChange committed, MemberChange next) throws Exception {
+  private static Optional<EtcdError> proposeAfter(
+      RaftMember leader, MemberChange committed, MemberChange next) {
     AtomicBoolean applying = new AtomicBoolean();
     Failpoint.BEFORE_APPLY_ENTRY.enableOnce(
         () -> {
@@ -121,11 +118,62 @@ public final class ClusterMembershipTest {
           sleepUninterruptibly(Duration.ofMillis(300));
         });
     try {
-      var unused = leader.proposals().propose(new Command.ChangeMembers(committed));
+      var unused = propose(leader, committed);
       TestCluster.await("the change to be committed", applying::get);
-      return leader.admin().validateMemberChange(next).get(20, TimeUnit.SECONDS);
+      return propose(leader, next).join();
     } finally {
       Failpoint.BEFORE_APPLY_ENTRY.disable();
+    }
+  }
+
+  @Test
+  void concurrentChangesAreAllMade() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
+      List<CompletableFuture<Optional<EtcdError>>> results = new ArrayList<>();
+      for (int i = 0; i < 6; i++) {
+        Member replica = Member.newBuilder().setID(B + i).addPeerURLs("http://r:" + i).build();
+        results.add(propose(cluster.member(i % 3), MemberChange.Add.ofReadReplica(replica)));
+      }
+
+      results.forEach(result -> assertEquals(Optional.empty(), result.join()));
+      TestCluster.await("all members", () -> ids(cluster.member(0)).size() == 9);
+    }
+  }
+
+  /** The crash empties the store, so that only the log knows of the voter whose vote is needed. */
+  @Test
+  void addedVoterCompletesTheQuorumAfterACrash() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
+      cluster.putSync(0, "k", "1");
+      PeerInfo added = cluster.allocateMember(B);
+      Failpoint.BEFORE_APPLY_ENTRY.enableOnce(
+          () -> {
+            throw new IllegalStateException("simulated crash");
+          });
+      var unused = propose(cluster.member(0), add(added, false));
+      TestCluster.await("the crash", () -> !cluster.fatalErrors.isEmpty());
+      cluster.abort(0);
+      cluster.start(0);
+
+      assertTrue(cluster.join(added, cluster.initialMembers()).awaitReady(READY));
+
+      assertEquals("1", cluster.read(1, "k"));
+      assertEquals(ids(cluster.member(0)), ids(cluster.member(1)));
+    } finally {
+      Failpoint.BEFORE_APPLY_ENTRY.disable();
+    }
+  }
+
+  @Test
+  void strictCheckRejectsAChangeWithoutALeader() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
+      RaftMember member = cluster.member(0);
+      applyChange(member, add(cluster.allocateMember(B), false));
+      TestCluster.await("the loss of the quorum", () -> member.log().node().leader() == null);
+
+      assertEquals(
+          Optional.of(EtcdError.MEMBER_NOT_ENOUGH_STARTED),
+          propose(member, add(cluster.allocateMember(C), false)).join());
     }
   }
 
@@ -136,9 +184,9 @@ public final class ClusterMembershipTest {
       cluster.putSync(0, "k", "1");
       PeerInfo newB = cluster.allocateMember(B);
       applyChange(a, add(newB, false));
-      cluster.putSync(0, "k", "2"); // an added member that has not started does not block writes
       RaftMember b = cluster.join(newB, cluster.initialMembers());
       assertTrue(b.awaitReady(READY));
+      cluster.putSync(0, "k", "2");
       assertEquals("2", cluster.read(1, "k"));
 
       PeerInfo newC = cluster.allocateMember(C);
@@ -146,11 +194,7 @@ public final class ClusterMembershipTest {
       RaftMember c = cluster.join(newC, with(cluster.initialMembers(), newB));
       assertTrue(c.awaitReady(READY));
       assertTrue(c.admin().isLearner());
-      MemberChange promote = new MemberChange.Promote(C, true);
-      TestCluster.await(
-          "the learner to catch up",
-          () -> a.admin().validateMemberChange(promote).join().isEmpty());
-      applyChange(c, promote);
+      applyChange(c, new MemberChange.Promote(C, true));
       assertFalse(c.admin().isLearner());
       cluster.putSync(2, "k", "3");
 
@@ -202,13 +246,9 @@ public final class ClusterMembershipTest {
       RaftMember a = cluster.member(0);
       MemberChange.Remove healthy =
           new MemberChange.Remove(cluster.initialMembers().get(1).id(), true);
-      TestCluster.await(
-          "the stopped member to count as inactive",
-          () ->
-              a.admin()
-                  .validateMemberChange(healthy)
-                  .join()
-                  .equals(Optional.of(EtcdError.UNHEALTHY)));
+      ReplicationGroup group = cluster.member(cluster.awaitLeader(2)).log().node().group();
+      TestCluster.await("the stopped member to count as inactive", () -> !group.isConnected(dead));
+      assertEquals(Optional.of(EtcdError.UNHEALTHY), propose(a, healthy).join());
       applyChange(a, new MemberChange.Remove(dead, true));
       PeerInfo newMember = cluster.allocateMember(B);
       List<PeerInfo> survivors = cluster.initialMembers().subList(0, 2);

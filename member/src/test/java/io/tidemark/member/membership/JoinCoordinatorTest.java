@@ -10,7 +10,6 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.peerpb.JoinRequest;
 import io.tidemark.clusterconfig.model.Password;
 import io.tidemark.member.config.AutopilotConfig;
-import io.tidemark.raftcore.ConfState;
 import io.tidemark.statemachine.cluster.MemberChange;
 import java.util.ArrayList;
 import java.util.List;
@@ -146,11 +145,6 @@ final class JoinCoordinatorTest {
     @Override
     public boolean isLeaderReady() {
       return true;
-    }
-
-    @Override
-    public ConfState confState() {
-      return new ConfState(Set.of(), Set.of(), Set.of());
     }
 
     @Override

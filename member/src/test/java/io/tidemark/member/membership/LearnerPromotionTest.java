@@ -9,6 +9,7 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.testing.TestCluster;
 import io.tidemark.raftcore.config.PeerInfo;
+import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
 import io.tidemark.statemachine.cluster.MemberChange;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,11 +38,7 @@ final class LearnerPromotionTest {
   }
 
   private static void promote(RaftMember member, long id) throws Exception {
-    MemberChange promote = new MemberChange.Promote(id, true);
-    TestCluster.await(
-        "the learner to catch up",
-        () -> member.admin().validateMemberChange(promote).join().isEmpty());
-    applyChange(member, promote);
+    applyChange(member, new MemberChange.Promote(id, true));
   }
 
   private static List<Long> ids(RaftMember member) {
@@ -87,31 +84,25 @@ final class LearnerPromotionTest {
     }
   }
 
-  /** Adding a member that is unreachable for the leader must not disturb an existing learner. */
   @Test
-  void failedMemberAddDoesNotAffectLearner() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
-      cluster.putSync(0, "k", "1");
-      RaftMember b = addLearner(cluster, cluster.allocateMember(B));
-      PeerInfo third = cluster.allocateMember(C);
-      applyChange(cluster.member(0), addUnchecked(third, false));
-      cluster.blockInbound(C);
-      List<PeerInfo> others =
-          List.of(cluster.initialMembers().get(0), cluster.addedMembers().get(0));
-      RaftMember c = cluster.join(third, others);
-      TestCluster.await("the leader's messages to be dropped", () -> cluster.droppedMessages() > 0);
-      // Ratis aborts the change after its staging timeout; the reconciler then retries it.
-      long until = System.nanoTime() + Duration.ofMillis(7_500).toNanos();
-      long revision = 0;
-      while (System.nanoTime() - until < 0) {
-        revision = cluster.putSync(0, "k", "meanwhile");
-      }
-      cluster.awaitRevision(1, revision);
+  void learnerThatCannotCatchUpHoldsUpNoChange() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 2).startAll()) {
+      PeerInfo learner = cluster.allocateMember(B);
+      cluster.blockInbound(B);
+      applyChange(cluster.member(0), addUnchecked(learner, true));
+      RaftMember b = cluster.join(learner, cluster.initialMembers());
+      int leader = cluster.awaitLeader(-1);
+      long other = cluster.initialMembers().get(1 - leader).id();
+
+      assertEquals(
+          LeadershipTransferResult.DONE,
+          cluster.member(leader).admin().transferLeadership(other).join());
+      applyChange(cluster.member(leader), new MemberChange.Remove(other, false));
+      cluster.abort(1 - leader);
+
+      assertEquals(2, cluster.putSync(leader, "k", "v"));
       cluster.heal();
-      assertTrue(c.awaitReady(READY));
-      assertEquals(revision + 1, cluster.putSync(2, "k", "2"));
-      cluster.awaitRevision(1, revision + 1);
-      assertTrue(b.admin().isLearner());
+      assertTrue(b.awaitReady(READY));
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }

@@ -1,9 +1,11 @@
 package io.tidemark.member.membership;
 
+import com.google.protobuf.ByteString;
 import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.ReplicationGroup;
 import java.util.Collection;
-import java.util.Set;
+import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -17,12 +19,17 @@ public interface ReadOnlyReplicationGroup extends ReplicationGroup {
   }
 
   @Override
-  default ConfState confState() {
+  default List<ByteString> unappliedChanges() {
     throw new UnsupportedOperationException();
   }
 
   @Override
-  default CompletableFuture<Boolean> setConfiguration(Set<Long> voters, Set<Long> learners) {
+  default boolean hasConfigurationAfter(long index) {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  default OptionalLong changeConfiguration(ConfState next, ByteString command, long appliedIndex) {
     throw new UnsupportedOperationException();
   }
 

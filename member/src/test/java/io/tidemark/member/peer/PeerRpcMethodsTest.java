@@ -32,7 +32,7 @@ class PeerRpcMethodsTest {
                 new ReverseStreamRegistry(methods, "1", peerId -> true, Duration.ofSeconds(1)),
                 new PeerMetrics(new MetricRegistry(), "1")));
     List<MethodDescriptor<?, ?>> leaderMethods =
-        List.of(methods.forward, methods.readIndex, rpc.leaseRenew, rpc.validateMemberChange);
+        List.of(methods.forward, methods.readIndex, rpc.leaseRenew, rpc.changeMembers);
     List<MethodDescriptor<?, ?>> all =
         new ArrayList<>(List.of(DiscoveryRpc.DESCRIBE_CLUSTER, DiscoveryRpc.JOIN));
     all.addAll(leaderMethods);

@@ -118,15 +118,17 @@ class LargeProposalsTest {
   void theLeaderAppendsNoInvalidForwardedEntry() throws Exception {
     BatchId id = new BatchId(7, 1, 1);
     // An invalid client request must be accepted here; it is rejected individually at apply time.
-    Command badUrl = new Command.ChangeMembers(new MemberChange.Update(7, List.of("no url")));
+    Command noKey = new Command.Put(PutRequest.getDefaultInstance());
     // A leader that has stepped down forwards its raise like any other proposal.
     Command raise = new Command.RaiseFeatureLevel(1, "0.4");
     ByteString valid =
-        EntryCodec.encode(id, List.of(badUrl.encode(), raise.encode(), put(1).encode()));
+        EntryCodec.encode(id, List.of(noKey.encode(), raise.encode(), put(1).encode()));
     Command leaderOnly = new Command.RenewLeases(new LeaseRenewals(1, -1, List.of()));
     Command unsupported = new Command.RaiseFeatureLevel(2, "99.0");
+    Command removal = new Command.ChangeMembers(new MemberChange.Remove(7, false));
     List<ByteString> invalid =
         List.of(
+            EntryCodec.encode(id, List.of(removal.encode())),
             ByteString.copyFromUtf8("garbage"),
             valid.substring(0, valid.size() - 1),
             EntryCodec.encode(id, List.of(ByteString.copyFrom(new byte[] {-1, 0, 0, 0, 0}))),

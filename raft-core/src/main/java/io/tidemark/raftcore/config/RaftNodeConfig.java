@@ -8,8 +8,6 @@ import java.util.List;
 /**
  * The configuration of one member's end of the replicated log.
  *
- * @param initialMembers the initial cluster; a member that is not listed joins an existing cluster
- * @param soleVoter whether this member is the only voter at the start, and so campaigns at once
  * @param directory the parent of the log, the snapshots and the leader history
  * @param fsync whether an entry is acknowledged only once it is durable
  * @param listenPeerUrls at least one; either all TCP or all Unix sockets
@@ -17,8 +15,6 @@ import java.util.List;
 public record RaftNodeConfig(
     long clusterId,
     long memberId,
-    List<PeerInfo> initialMembers,
-    boolean soleVoter,
     Path directory,
     boolean fsync,
     List<URI> listenPeerUrls,

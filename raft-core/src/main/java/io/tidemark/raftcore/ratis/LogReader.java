@@ -1,6 +1,7 @@
 package io.tidemark.raftcore.ratis;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.raftcore.ratis.configuration.ConfigurationEntries;
 import java.io.IOException;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
@@ -15,7 +16,7 @@ public final class LogReader {
   /**
    * A log entry.
    *
-   * @param commands the bytes that were submitted; empty for an internal Ratis entry
+   * @param commands the bytes that were submitted; empty for a leader's first entry
    */
   public record Entry(long term, ByteString commands) {}
 
@@ -38,10 +39,6 @@ public final class LogReader {
     if (entry == null) {
       throw new IOException("entry " + index + " has been purged from the Raft log");
     }
-    return new Entry(
-        entry.getTerm(),
-        entry.hasStateMachineLogEntry()
-            ? entry.getStateMachineLogEntry().getLogData()
-            : ByteString.EMPTY);
+    return new Entry(entry.getTerm(), ConfigurationEntries.command(entry));
   }
 }

@@ -2,18 +2,14 @@ package io.tidemark.raftcore.ratis;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.common.io.DurableFiles;
-import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.ratis.configuration.ConfigurationEntries;
 import io.tidemark.raftcore.ratis.log.TornWriteRepair;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
-import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
-import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
 import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
@@ -35,7 +31,7 @@ public final class OfflineLog implements AutoCloseable {
     /** Called for an entry that contains commands, with the bytes that were submitted. */
     void onCommandEntry(long term, long index, ByteString entry);
 
-    /** Called for an internal Ratis entry, such as a configuration entry. */
+    /** Called for an entry without commands, such as a leader's first one. */
     void onRatisEntry(long term, long index);
   }
 
@@ -93,8 +89,8 @@ public final class OfflineLog implements AutoCloseable {
   }
 
   private static void visit(LogEntryProto entry, EntryVisitor visitor) {
-    if (entry.hasStateMachineLogEntry()) {
-      ByteString bytes = entry.getStateMachineLogEntry().getLogData();
+    ByteString bytes = ConfigurationEntries.command(entry);
+    if (!bytes.isEmpty()) {
       visitor.onCommandEntry(entry.getTerm(), entry.getIndex(), bytes);
     } else {
       visitor.onRatisEntry(entry.getTerm(), entry.getIndex());
@@ -102,29 +98,14 @@ public final class OfflineLog implements AutoCloseable {
   }
 
   /**
-   * Deletes all entries and writes a single-member configuration at {@code position}, after which
-   * the log continues. Keeps the term and the vote. The change is durable on return. Segments that
-   * a failure leaves behind end before the store, so the next start discards them.
+   * Deletes all entries, after which the log continues at the end of the store. Keeps the term and
+   * the vote. The change is durable on return. Segments that a failure leaves behind end before the
+   * store, so the next start discards them.
    */
-  public void resetToSingleMember(AppliedPosition position, long memberId) throws IOException {
+  public void deleteEntries() throws IOException {
     List<LogSegmentPath> segments = LogSegmentPath.getLogSegmentPaths(storage);
     for (LogSegmentPath segment : segments) {
       Files.delete(segment.getPath());
-    }
-    RaftPeer peer = RatisGroup.peer(memberId, RaftPeerRole.FOLLOWER);
-    // Ratis only logs a failure of this write, so the result is read back below.
-    storage.writeRaftConfiguration(
-        LogEntryProto.newBuilder()
-            .setTerm(position.term())
-            .setIndex(position.index())
-            .setConfigurationEntry(
-                RaftConfigurationProto.newBuilder().addPeers(peer.getRaftPeerProto()))
-            .build());
-    RaftConfiguration written = storage.readRaftConfiguration();
-    if (written == null
-        || written.getLogEntryIndex() != position.index()
-        || written.getPeer(peer.getId()) == null) {
-      throw new IOException("failed to write the Raft configuration in " + storage);
     }
     // Upcast, because RaftStorageImpl.getStorageDir() returns a non-public type.
     RaftStorage publicStorage = storage;

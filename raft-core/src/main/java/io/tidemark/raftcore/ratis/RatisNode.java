@@ -9,11 +9,11 @@ import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.io.DurableFiles;
 import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.raftcore.CheckpointSource;
+import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.RaftEventListener;
 import io.tidemark.raftcore.ReplicatedStateMachine;
 import io.tidemark.raftcore.ReplicationGroup;
 import io.tidemark.raftcore.WrongClusterException;
-import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftNodeConfig;
 import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
@@ -21,6 +21,8 @@ import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.peer.PeerRpcMethods;
 import io.tidemark.raftcore.peer.PeerServices;
 import io.tidemark.raftcore.peer.SubmitResult;
+import io.tidemark.raftcore.ratis.configuration.ConfigurationReader;
+import io.tidemark.raftcore.ratis.configuration.LeaderConfiguration;
 import io.tidemark.raftcore.ratis.election.ElectionManager;
 import io.tidemark.raftcore.ratis.election.ElectionTimer;
 import io.tidemark.raftcore.ratis.election.LeadershipTransferManager;
@@ -34,7 +36,6 @@ import io.tidemark.raftcore.ratis.log.DivisionLog;
 import io.tidemark.raftcore.ratis.log.DurableIndexFile;
 import io.tidemark.raftcore.ratis.log.LogFlushTracker;
 import io.tidemark.raftcore.ratis.log.LogPurger;
-import io.tidemark.raftcore.ratis.log.LogRecovery;
 import io.tidemark.raftcore.ratis.replication.AppliedPositionFile;
 import io.tidemark.raftcore.ratis.replication.DivergenceDetector;
 import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
@@ -48,6 +49,7 @@ import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import io.tidemark.raftcore.ratis.transport.RaftTransport;
 import io.tidemark.raftcore.ratis.transport.TimelineHeader;
 import io.tidemark.raftcore.ratis.workaround.AppendResponseExecutor;
+import io.tidemark.raftcore.ratis.workaround.ElectionControl;
 import io.tidemark.raftcore.ratis.workaround.RatisServerCloser;
 import io.tidemark.raftcore.ratis.workaround.SegmentFileChannel;
 import io.tidemark.raftcore.ratis.workaround.StateMachineUpdaterFix;
@@ -76,19 +78,17 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.ratis.conf.Parameters;
-import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageDirectory;
+import org.apache.ratis.util.CodeInjectionForTesting;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -101,6 +101,9 @@ import org.slf4j.LoggerFactory;
  * <p>Thread-safe. Only {@link #start}, {@link #pruneSnapshots} and {@link #close} block.
  */
 public final class RatisNode {
+  /** The injection point at which a test delays the fsync of a term or vote. */
+  public static final String FSYNC_VOTE = "RatisNode.fsyncVote";
+
   private static final Logger LOG = LoggerFactory.getLogger(RatisNode.class);
 
   private final RaftNodeConfig config;
@@ -128,6 +131,9 @@ public final class RatisNode {
   private final LocalRequestFactory requests;
   private final LeadershipTransferManager leadershipTransfers;
   private final LeaderCommitTracker leaderCommitTracker;
+  private final ElectionControl control;
+  private final ConfigurationReader configuration;
+  private final LeaderConfiguration leaderConfiguration;
   private final ElectionTimer electionTimer;
   private final ReadIndexCoordinator readIndexCoordinator;
   private final RatisGroup ratisGroup;
@@ -135,6 +141,9 @@ public final class RatisNode {
   private final Supplier<Boolean> closeOnce = Suppliers.memoize(this::closeServer);
   private volatile @Nullable ElectionManager elections;
   private volatile boolean readReplica;
+
+  /** The last term that this process has made durable. Guarded by Ratis's server lock. */
+  private long durableTerm = -1;
 
   /**
    * Builds the Ratis server without starting it or binding the peer port.
@@ -160,7 +169,6 @@ public final class RatisNode {
     this.transport = transport;
     this.addressBook = addressBook;
     this.peerMetrics = peerMetrics;
-    config.initialMembers().forEach(peer -> addressBook.put(peerId(peer.id()), peer.peerUrls()));
 
     Path stagingDir = config.directory().resolve("checkpoint");
     this.snapshotter =
@@ -198,11 +206,23 @@ public final class RatisNode {
             appenders,
             config.heartbeatInterval(),
             config.electionTimeout());
-    this.electionTimer = new ElectionTimer(division, this::isRefused, config);
+    this.control = new ElectionControl(division);
+    this.configuration =
+        new ConfigurationReader(division, stateMachine::appliedConfState, config.memberId());
+    this.leaderConfiguration =
+        new LeaderConfiguration(division, control, configuration, appenders, config.memberId());
+    this.electionTimer = new ElectionTimer(division, configuration, this::isRefused, config);
     this.leaderCommitTracker =
         new LeaderCommitTracker(division, leadership, electionTimer::silenceNanos);
     this.readIndexCoordinator = new ReadIndexCoordinator(leadership);
-    this.ratisGroup = new RatisGroup(this, division, appenders, config.electionTimeout());
+    this.ratisGroup =
+        new RatisGroup(
+            this,
+            division,
+            configuration,
+            leaderConfiguration,
+            appenders,
+            config.electionTimeout());
     appenders.attach(readIndexCoordinator);
   }
 
@@ -218,11 +238,14 @@ public final class RatisNode {
       PeerServices services,
       List<ServerServiceDefinition> groupServices)
       throws IOException {
-    Runnable fsyncVote = () -> fsyncVote(logDirectory(), events);
+    Runnable fsyncVote = () -> fsyncVote(events);
     TruncationFlushIndexGuard truncationGuard =
         new TruncationFlushIndexGuard(division, events, durableIndexFile, flushTracker);
     stateMachine.register(application, events);
-    stateMachine.beforeEachLeaderChange(fsyncVote);
+    stateMachine.beforeEachLeaderChange(() -> fsyncNewTerm(events));
+    stateMachine.beforeEachConfiguration(leaderConfiguration::onCommitted);
+    // Entries can arrive before the guard is installed, which fsyncs the names of new segments.
+    stateMachine.beforeEachFlush(() -> fsyncLogDirectory(events));
     stateMachine.beforeEachTruncate(truncationGuard::onTruncateQueued);
 
     TimelineHeader timeline = addressBook.timelineHeader();
@@ -251,6 +274,9 @@ public final class RatisNode {
     ElectionManager electionManager =
         new ElectionManager(
             division,
+            control,
+            configuration,
+            leaderConfiguration,
             leadership,
             electionTimer,
             fence,
@@ -264,7 +290,6 @@ public final class RatisNode {
             validator,
             fence,
             newSnapshotReceiver(truncationGuard, events),
-            this::term,
             electionTimer::onLeaderContact);
     List<ServerServiceDefinition> others = new ArrayList<>(services.publicServices());
     groupServices.forEach(service -> others.add(ServerInterceptors.intercept(service, timeline)));
@@ -274,6 +299,8 @@ public final class RatisNode {
     peerServer.setServices(service, others);
     AppendResponseExecutor.install(division, service.responseExecutor(peerServer.eventLoop()));
 
+    // Ratis's copy of the last configuration is never used, but must not contradict the log.
+    Files.deleteIfExists(logDirectory().resolve("raft-meta.conf"));
     log.open(() -> threads.start(server));
     truncationGuard.install();
     StateMachineUpdaterFix.install(division);
@@ -315,9 +342,22 @@ public final class RatisNode {
    * their file without an fsync of its directory, so after a power failure the old file may
    * reappear, and the member could vote twice in a term.
    */
-  private static void fsyncVote(Path directory, RaftEventListener events) {
+  private void fsyncVote(RaftEventListener events) {
+    CodeInjectionForTesting.execute(FSYNC_VOTE, id, null);
+    fsyncLogDirectory(events);
+    durableTerm = term();
+  }
+
+  /** A member that has voted in the term must not keep its leader waiting for another fsync. */
+  private void fsyncNewTerm(RaftEventListener events) {
+    if (term() != durableTerm) {
+      fsyncVote(events);
+    }
+  }
+
+  private void fsyncLogDirectory(RaftEventListener events) {
     try {
-      DurableFiles.fsyncDirectory(directory);
+      DurableFiles.fsyncDirectory(logDirectory());
     } catch (IOException e) {
       events.onFatalError("persisting the term and vote", e);
       throw new UncheckedIOException(e);
@@ -334,7 +374,7 @@ public final class RatisNode {
     try {
       return RaftServer.newBuilder()
           .setServerId(RaftPeerId.valueOf(id))
-          .setGroup(RaftGroup.valueOf(RaftGroupId.valueOf(group), initialPeers()))
+          .setGroup(RaftGroup.valueOf(RaftGroupId.valueOf(group)))
           .setStateMachine(stateMachine)
           .setProperties(RatisProperties.of(config, storageDirectory(config.directory())))
           .setParameters(parameters)
@@ -345,19 +385,6 @@ public final class RatisNode {
       peerServer.close();
       throw e;
     }
-  }
-
-  /**
-   * Returns the configuration that Ratis uses whenever it has no other, including after it has
-   * discarded one that is ahead of the log. It is empty, so that the member does not campaign, if
-   * the member is joining or has ever stored a configuration: the cluster may have grown since.
-   */
-  private List<RaftPeer> initialPeers() {
-    List<Long> ids = config.initialMembers().stream().map(PeerInfo::id).toList();
-    return ids.contains(config.memberId())
-            && Files.notExists(logDirectory().resolve(LogRecovery.CONFIGURATION_FILE))
-        ? RatisGroup.peers(ids, RaftPeerRole.FOLLOWER)
-        : List.of();
   }
 
   private RaftServer.Division division(RaftGroupId groupId) throws IOException {
@@ -512,9 +539,9 @@ public final class RatisNode {
     return division.getRaftLog().getLastCommittedIndex();
   }
 
-  /** Returns whether this member is a learner, which Ratis calls a listener. */
-  public boolean isLearner() {
-    return ratisGroup.confState().learners().contains(config.memberId());
+  /** Returns the configuration by which this member campaigns. May block on disk I/O. */
+  public ConfState confState() {
+    return configuration.current();
   }
 
   /** Returns the tracker of the leader's commit index as seen by this member. */
@@ -529,8 +556,9 @@ public final class RatisNode {
 
   /** Returns the channels that this member needs as a candidate and as the leader. */
   public List<ManagedChannel> channelsToVoters() {
-    return leadership.otherVoters().stream()
-        .map(voter -> RaftTransport.channels(server, RaftPeerId.valueOf(voter)))
+    return stateMachine.appliedConfState().voters().stream()
+        .filter(voter -> voter != config.memberId())
+        .map(voter -> RaftTransport.channels(server, RaftPeerId.valueOf(peerId(voter))))
         .flatMap(channels -> Stream.of(channels.entries(), channels.heartbeats()))
         .toList();
   }
@@ -624,14 +652,5 @@ public final class RatisNode {
   /** Lets tests send requests to Ratis itself. */
   RaftServer server() {
     return server;
-  }
-
-  /** Changes the Raft configuration. The future may never complete if the quorum is lost. */
-  CompletableFuture<RaftClientReply> setConfiguration(SetConfigurationRequest.Arguments arguments) {
-    try {
-      return server.setConfigurationAsync(requests.newSetConfigurationRequest(arguments));
-    } catch (IOException e) {
-      return CompletableFuture.failedFuture(e);
-    }
   }
 }

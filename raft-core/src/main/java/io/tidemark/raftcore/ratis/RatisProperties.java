@@ -53,11 +53,11 @@ final class RatisProperties {
     return p;
   }
 
-  /** Ratis holds no elections, but its leader derives the timeouts for followers from these. */
+  /** Ratis holds no elections, but its leader steps down if no quorum responds in the maximum. */
   private static void configureTimeouts(RaftProperties p, Duration electionTimeout) {
     long timeout = electionTimeout.toMillis();
     RaftServerConfigKeys.Rpc.setTimeoutMin(p, millis(timeout));
-    RaftServerConfigKeys.Rpc.setTimeoutMax(p, millis(timeout * 3 / 2));
+    RaftServerConfigKeys.Rpc.setTimeoutMax(p, millis(timeout * 3));
     RaftServerConfigKeys.setCloseThreshold(p, TimeDuration.valueOf(10, TimeUnit.DAYS));
   }
 

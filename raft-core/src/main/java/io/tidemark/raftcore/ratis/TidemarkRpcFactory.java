@@ -4,7 +4,6 @@ import io.grpc.ManagedChannel;
 import io.tidemark.raftcore.ratis.replication.InlineLogAppender;
 import io.tidemark.raftcore.ratis.replication.LogAppenderRegistry;
 import io.tidemark.raftcore.ratis.transport.RaftTransport;
-import io.tidemark.raftcore.ratis.workaround.FollowerProgressFix;
 import io.tidemark.raftcore.snapshot.SnapshotPins;
 import java.time.Duration;
 import java.util.function.Function;
@@ -49,12 +48,8 @@ record TidemarkRpcFactory(
   @Override
   public LogAppender newLogAppender(
       RaftServer.Division server, LeaderState state, FollowerInfo follower) {
-    FollowerProgressFix progressFix = new FollowerProgressFix(server);
-    progressFix.resumeAtLogEnd(follower);
-    FollowerProgressFix.resetFollowerInfoCache(state);
     InlineLogAppender appender =
-        new InlineLogAppender(
-            server, state, follower, appenders, progressFix, snapshotPins, heartbeatInterval);
+        new InlineLogAppender(server, state, follower, appenders, snapshotPins, heartbeatInterval);
     appenders.add(appender);
     return appender;
   }

@@ -1,11 +1,15 @@
 package io.tidemark.raftcore.ratis;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import com.google.protobuf.ByteString;
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.raftcore.CheckpointSource;
+import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.RaftEventListener;
 import io.tidemark.raftcore.ReplicatedStateMachine;
+import io.tidemark.raftcore.ratis.configuration.ConfigurationEntries;
 import io.tidemark.raftcore.ratis.log.LogRecovery;
 import io.tidemark.raftcore.ratis.workaround.StateMachineUpdaterFix;
 import io.tidemark.raftcore.snapshot.SnapshotFiles;
@@ -15,19 +19,17 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Collection;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
-import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
@@ -82,18 +84,17 @@ final class TidemarkStateMachine extends BaseStateMachine {
 
   private record Application(ReplicatedStateMachine stateMachine, RaftEventListener events) {}
 
-  private final AtomicReference<String> loggedConfiguration = new AtomicReference<>("");
+  /** The application's configuration. Changes before the applied index does. */
+  private volatile ConfState appliedConfState = ConfState.NONE;
+
+  private volatile Consumer<LogEntryProto> beforeConfiguration = entry -> {};
 
   /** The thread that writes the Raft log; null until its first flush. */
   private volatile @Nullable Thread logWorker;
 
-  private volatile Runnable fsyncMetadata = () -> {};
+  private volatile Runnable beforeLeaderChange = () -> {};
 
-  /**
-   * Entries can arrive before startup has installed the hook that fsyncs new segments, so until
-   * then every flush fsyncs the log's directory.
-   */
-  private volatile Runnable beforeFlush = () -> fsyncMetadata.run();
+  private volatile Runnable beforeFlush = () -> {};
 
   private volatile LongConsumer beforeTruncate = firstIndex -> {};
 
@@ -116,7 +117,13 @@ final class TidemarkStateMachine extends BaseStateMachine {
   /** Registers the application. Must be called before Ratis starts. */
   void register(ReplicatedStateMachine stateMachine, RaftEventListener events) {
     application = new Application(stateMachine, events);
+    appliedConfState = stateMachine.confState();
     stopping = false;
+  }
+
+  /** Returns the configuration as of the last applied entry. Thread-safe. */
+  ConfState appliedConfState() {
+    return appliedConfState;
   }
 
   private ReplicatedStateMachine stateMachine() {
@@ -154,13 +161,14 @@ final class TidemarkStateMachine extends BaseStateMachine {
     beforeTruncate = action;
   }
 
-  /**
-   * Sets the action that fsyncs Ratis's term, vote and configuration. It runs before this member
-   * sends or accepts the first entry of a term, and before a configuration entry is marked as
-   * applied.
-   */
+  /** Sets the action that runs before this member sends or accepts the first entry of a term. */
   void beforeEachLeaderChange(Runnable action) {
-    fsyncMetadata = action;
+    beforeLeaderChange = action;
+  }
+
+  /** Sets the action that the apply thread runs before it applies a configuration entry. */
+  void beforeEachConfiguration(Consumer<LogEntryProto> action) {
+    beforeConfiguration = action;
   }
 
   /**
@@ -246,16 +254,19 @@ final class TidemarkStateMachine extends BaseStateMachine {
       if (complete == null) {
         return APPLIED;
       }
-      ByteString bytes = complete.getStateMachineLogEntry().getLogData();
-      Failpoint.BEFORE_APPLY_ENTRY.hit();
-      stateMachine().apply(entry.getTerm(), index, bytes);
+      applyCommand(complete, complete.getStateMachineLogEntry().getLogData());
       setLastAppliedTermIndex(TermIndex.valueOf(entry.getTerm(), index));
-      snapshotter.onApplied(bytes.size());
     } catch (RuntimeException | Error e) {
       events().onFatalError("applying entry " + index, e);
       throw e;
     }
     return APPLIED;
+  }
+
+  private void applyCommand(LogEntryProto entry, ByteString command) {
+    Failpoint.BEFORE_APPLY_ENTRY.hit();
+    stateMachine().apply(entry.getTerm(), entry.getIndex(), command);
+    snapshotter.onApplied(command.size());
   }
 
   /** Returns a committed entry, or null if a snapshot that is being installed has replaced it. */
@@ -273,8 +284,8 @@ final class TidemarkStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Advances the applied index past Ratis's internal entries, which never reach {@link
-   * #applyTransaction}. Called on the apply thread.
+   * Applies a configuration entry, which never reaches {@link #applyTransaction}. Called on the
+   * apply thread.
    */
   @Override
   public void notifyTermIndexUpdated(long term, long index) {
@@ -283,23 +294,56 @@ final class TidemarkStateMachine extends BaseStateMachine {
       return;
     }
     try {
-      // Ratis has just renamed its configuration file without an fsync. The rename must be durable
-      // before the store records this entry as applied.
-      fsyncMetadata.run();
-      stateMachine().advance(term, index);
+      LogEntryProto entry = readLog(index);
+      if (entry == null) {
+        return;
+      }
+      if (entry.hasConfigurationEntry()) {
+        beforeConfiguration.accept(entry);
+      }
+      ByteString command = ConfigurationEntries.command(entry);
+      if (command.isEmpty()) {
+        stateMachine().advance(term, index);
+      } else {
+        applyCommand(entry, command);
+      }
+      loadConfState(index);
+      checkState(
+          !entry.hasConfigurationEntry()
+              || ConfigurationEntries.confState(entry).equals(appliedConfState),
+          "the members in the store differ from those in the log; save a copy of this member's"
+              + " data directory, remove the member and add it again with an empty one");
       setLastAppliedTermIndex(TermIndex.valueOf(term, index));
 
       events().onLeadershipChanged(); // a leader accepts requests once its first entry is committed
     } catch (RuntimeException | Error e) {
-      events().onFatalError("applying internal Raft entry " + index, e);
+      events().onFatalError("applying configuration entry " + index, e);
       throw e;
     }
   }
 
+  private void loadConfState(long index) {
+    ConfState conf = stateMachine().confState();
+    if (!conf.equals(appliedConfState)) {
+      appliedConfState = conf;
+      LOG.atInfo()
+          .addKeyValue("index", index)
+          .log(
+              "{} switched to configuration voters=({}) learners=({})",
+              getId(),
+              hex(conf.voters()),
+              hex(conf.learners()));
+    }
+  }
+
+  private static String hex(Set<Long> ids) {
+    return ids.stream().map(Long::toHexString).sorted().collect(Collectors.joining(" "));
+  }
+
   /**
-   * Pauses the state machine before Ratis installs a received snapshot, and fsyncs the snapshot and
-   * its configuration, because the next start relies on any snapshot that it finds. Called on a
-   * gRPC thread under Ratis's server lock, so it must not wait for the apply thread.
+   * Pauses the state machine before Ratis installs a received snapshot, and fsyncs the snapshot,
+   * because the next start relies on any snapshot that it finds. Called on a gRPC thread under
+   * Ratis's server lock, so it must not wait for the apply thread.
    */
   @Override
   public void pause() {
@@ -311,7 +355,6 @@ final class TidemarkStateMachine extends BaseStateMachine {
     } catch (IOException e) {
       throw new UncheckedIOException(e); // fails the transfer; the sender retries
     }
-    fsyncMetadata.run();
     getLifeCycle().transition(LifeCycle.State.PAUSING);
     getLifeCycle().transition(LifeCycle.State.PAUSED);
     pauseCount.incrementAndGet();
@@ -338,6 +381,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
       Failpoint.BEFORE_OPEN_SNAPSHOT.hit();
       SnapshotFiles.SnapshotDir snapshot = storage.loadInstalled();
       stateMachine().restore(snapshot.directory(), snapshot.position().index());
+      loadConfState(snapshot.position().index());
       AppliedPosition position = store.applied();
       setLastAppliedTermIndex(TermIndex.valueOf(position.term(), position.index()));
 
@@ -350,30 +394,8 @@ final class TidemarkStateMachine extends BaseStateMachine {
 
   @Override
   public void notifyLeaderChanged(RaftGroupMemberId member, RaftPeerId leader) {
-    fsyncMetadata.run();
+    beforeLeaderChange.run();
     events().onLeadershipChanged();
-  }
-
-  @Override
-  public void notifyConfigurationChanged(
-      long term, long index, RaftConfigurationProto configuration) {
-    // Ratis repeats this call for each new leader and each snapshot chunk, so log only changes.
-    String members =
-        "voters=(%s) learners=(%s)"
-            .formatted(ids(configuration.getPeersList()), ids(configuration.getListenersList()));
-    boolean joint = configuration.getOldPeersCount() > 0;
-    if (!joint && !members.equals(loggedConfiguration.getAndSet(members))) {
-      LOG.atInfo()
-          .addKeyValue("index", index)
-          .log("{} switched to configuration {}", getId(), members);
-    }
-  }
-
-  private static String ids(List<RaftPeerProto> peers) {
-    return peers.stream()
-        .map(peer -> peer.getId().toStringUtf8())
-        .sorted()
-        .collect(Collectors.joining(" "));
   }
 
   @Override

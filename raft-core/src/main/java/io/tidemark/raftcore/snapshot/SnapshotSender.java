@@ -76,7 +76,7 @@ public final class SnapshotSender implements StreamObserver<InstallSnapshotReply
         if (!shouldContinue.getAsBoolean()) {
           throw new IOException("the sender was stopped");
         }
-        stream.onNext(capConfigurationIndex(chunk));
+        stream.onNext(chunk);
         sent++;
       }
       awaitAcks(sent);
@@ -85,27 +85,6 @@ public final class SnapshotSender implements StreamObserver<InstallSnapshotReply
       throw e;
     }
     stream.onCompleted();
-  }
-
-  /**
-   * Caps the index of the configuration in the last chunk at the snapshot index.
-   *
-   * <p>Every chunk carries the leader's latest configuration, whose index may be above the snapshot
-   * index. The follower would discard that configuration when it appends the next entries, and use
-   * the one from before the snapshot until the configuration entry arrives. Earlier chunks are left
-   * unchanged: after an aborted transfer, the log may deliver a different configuration for the
-   * capped index, and Ratis fails to start with both.
-   */
-  private static InstallSnapshotRequestProto capConfigurationIndex(
-      InstallSnapshotRequestProto chunk) {
-    long snapshotIndex = chunk.getSnapshotChunk().getTermIndex().getIndex();
-    if (!chunk.getSnapshotChunk().getDone()
-        || chunk.getLastRaftConfigurationLogEntryProto().getIndex() <= snapshotIndex) {
-      return chunk;
-    }
-    InstallSnapshotRequestProto.Builder capped = chunk.toBuilder();
-    capped.getLastRaftConfigurationLogEntryProtoBuilder().setIndex(snapshotIndex);
-    return capped.build();
   }
 
   private synchronized void awaitAcks(int chunks) throws IOException, InterruptedException {

@@ -4,10 +4,7 @@ import static io.tidemark.raftcore.testing.ToyCluster.REQUEST_TIMEOUT_NANOS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.raftcore.ConfState;
-import io.tidemark.raftcore.ReplicationGroup;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.readindex.NotLeaderException;
 import io.tidemark.raftcore.testing.ToyCluster;
@@ -144,24 +141,19 @@ final class ReplicatedLogTest {
   void newNodeJoinsAsALearnerAndReplacesAVoter() throws Exception {
     start(2);
     cluster.append(leader, "a");
-    ReplicationGroup group = cluster.node(leader).group();
     int added = cluster.startNewNode();
-    Set<Long> oldVoters = Set.of(cluster.id(leader), cluster.id(follower));
-    Set<Long> learners = Set.of(cluster.id(added));
+    Set<Integer> oldVoters = Set.of(leader, follower);
 
-    assertTrue(group.setConfiguration(oldVoters, learners).get());
+    cluster.configure(oldVoters, Set.of(added));
     assertEquals(List.of("a"), cluster.read(added));
-    assertEquals(
-        new ConfState(oldVoters, learners, Set.of()), cluster.node(added).group().confState());
+    assertEquals(cluster.confState(oldVoters, Set.of(added)), cluster.node(added).confState());
 
-    Set<Long> all = Set.of(cluster.id(leader), cluster.id(follower), cluster.id(added));
-    assertTrue(group.setConfiguration(all, Set.of()).get());
+    cluster.configure(Set.of(leader, follower, added), Set.of());
     cluster.stop(follower);
-    Set<Long> newVoters = Set.of(cluster.id(leader), cluster.id(added));
-    assertTrue(group.setConfiguration(newVoters, Set.of()).get());
+    cluster.configure(Set.of(leader, added), Set.of());
 
     assertEquals(2, cluster.append(added, "b"));
     assertEquals(
-        new ConfState(newVoters, Set.of(), Set.of()), cluster.node(added).group().confState());
+        cluster.confState(Set.of(leader, added), Set.of()), cluster.node(added).confState());
   }
 }

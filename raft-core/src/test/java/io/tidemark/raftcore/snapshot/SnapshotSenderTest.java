@@ -88,17 +88,6 @@ class SnapshotSenderTest {
     assertEquals(1, sent.size());
   }
 
-  @ParameterizedTest
-  @CsvSource({"true, 6, 6", "true, 7, 7", "true, 8, 7", "false, 8, 8"})
-  void capsConfigurationIndexOfLastChunkAtSnapshotIndex(
-      boolean done, long configurationIndex, long expectedIndex) throws Exception {
-    InstallSnapshotRequestProto.Builder request = InstallSnapshotRequestProto.newBuilder();
-    request.getSnapshotChunkBuilder().setDone(done).getTermIndexBuilder().setIndex(7);
-    request.getLastRaftConfigurationLogEntryProtoBuilder().setIndex(configurationIndex);
-    send(List.of(request.build()), chunk -> reply(InstallSnapshotResult.SUCCESS));
-    assertEquals(expectedIndex, sent.get(0).getLastRaftConfigurationLogEntryProto().getIndex());
-  }
-
   @Test
   void keepsNoSentChunkOnTheHeap() throws Exception {
     List<WeakReference<?>> earlier = new ArrayList<>();

@@ -1,8 +1,11 @@
 package io.tidemark.raftcore.testing;
 
+import static com.google.common.util.concurrent.Uninterruptibles.sleepUninterruptibly;
+
 import com.google.protobuf.ByteString;
 import io.tidemark.clusterconfig.types.HostPort;
-import io.tidemark.raftcore.ReplicationGroup;
+import io.tidemark.common.failpoint.Failpoint;
+import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.config.RaftNodeConfig;
@@ -21,15 +24,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
+import org.apache.ratis.util.CodeInjectionForTesting;
 import org.jspecify.annotations.Nullable;
 
-/** A cluster of replicated logs in this JVM, each with a {@link ToyStateMachine}. */
+/**
+ * A cluster of replicated logs in this JVM, each with a {@link ToyStateMachine}. Two leaders in a
+ * term, or two configurations at an index, count as fatal errors.
+ */
 public final class ToyCluster extends LocalCluster {
   /** A snapshot after every 64 KiB of entries, in segments of 16 KiB. */
   public static final RaftLimits SMALL_LIMITS =
@@ -42,6 +51,10 @@ public final class ToyCluster extends LocalCluster {
   private final Duration electionTimeout;
   private final List<PeerInfo> peers = new CopyOnWriteArrayList<>(initialMembers());
   private final Map<Integer, ToyNode> running = new ConcurrentHashMap<>();
+  private final Map<Integer, RaftLimits> limitsByNode = new ConcurrentHashMap<>();
+  private final Map<String, Duration> fsyncDelays = new ConcurrentHashMap<>();
+  private final Map<Long, Integer> leaders = new ConcurrentHashMap<>();
+  private final Map<Long, ConfState> committed = new ConcurrentHashMap<>();
   private volatile @Nullable ToyNetwork network;
 
   public ToyCluster(Path directory, int size) {
@@ -74,27 +87,103 @@ public final class ToyCluster extends LocalCluster {
   }
 
   public void start(int i) {
-    RaftNodeConfig config =
-        new RaftNodeConfig(
-            clusterId(),
-            id(i),
-            initialMembers(),
-            peers.size() == 1,
-            directoryOf(i),
-            true,
-            peers.get(i).peerUrls(),
-            electionTimeout.dividedBy(10),
-            electionTimeout,
-            limits);
     PeerAddressBook addressBook =
         new PeerAddressBook(new TimelineHeader(this::timeline), address -> route(i, address));
     peers.forEach(peer -> addressBook.put(RatisNode.peerId(peer.id()), peer.peerUrls()));
     try {
-      ToyNode node = new ToyNode(config, addressBook, newMetrics(i), fatalErrors::add);
+      ToyNode node =
+          new ToyNode(
+              config(i),
+              newStateMachine(i),
+              addressBook,
+              newMetrics(i),
+              term -> record(leaders, term, i, "leaders in term"),
+              fatalErrors::add);
       running.put(i, node);
       node.start(() -> peers.stream().map(PeerInfo::id).filter(id -> id != id(i)).toList());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  private RaftNodeConfig config(int i) {
+    return new RaftNodeConfig(
+        clusterId(),
+        id(i),
+        directoryOf(i),
+        true,
+        peers.get(i).peerUrls(),
+        electionTimeout.dividedBy(10),
+        electionTimeout,
+        limitsByNode.getOrDefault(i, limits));
+  }
+
+  private ToyStateMachine newStateMachine(int i) throws IOException {
+    return new ToyStateMachine(
+        config(i),
+        initialCluster(),
+        (conf, index) -> record(committed, index, conf, "configurations at index"));
+  }
+
+  /** Reports a fatal error if two nodes disagree. */
+  private <V> void record(Map<Long, V> history, long key, V value, String what) {
+    V other = history.putIfAbsent(key, value);
+    if (other != null && !other.equals(value)) {
+      fatalErrors.add("two %s %d: %s and %s".formatted(what, key, other, value));
+    }
+  }
+
+  public ConfState initialCluster() {
+    return new ConfState(
+        initialMembers().stream().map(PeerInfo::id).collect(Collectors.toSet()), Set.of());
+  }
+
+  /** Returns the configuration at an index, or none unless some node has applied that index. */
+  public ConfState committedConfiguration(long index) {
+    return committed.getOrDefault(index, ConfState.NONE);
+  }
+
+  /** Gives an initial member that has never run the state of a backup. */
+  public void restore(int i, List<String> backup) {
+    try {
+      newStateMachine(i).restoreBackup(backup);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Overrides the limits of a node from its next start on. */
+  public void setLimits(int i, RaftLimits nodeLimits) {
+    limitsByNode.put(i, nodeLimits);
+  }
+
+  /** Makes each fsync of a node's log, term and vote take longer. */
+  public void delayFsyncs(int i, Duration delay) {
+    fsyncDelays.put(peerId(i), delay);
+    Failpoint.BEFORE_SYNC.enable(() -> awaitFsyncs(Thread.currentThread().getName(), 1));
+    CodeInjectionForTesting.put(
+        RatisNode.FSYNC_VOTE,
+        (local, remote, args) -> {
+          awaitFsyncs(local.toString(), 2); // of the file and of its directory
+          return false;
+        });
+  }
+
+  private void awaitFsyncs(String name, int count) {
+    fsyncDelays.forEach(
+        (peerId, delay) -> {
+          if (name.contains(peerId)) {
+            sleepUninterruptibly(delay.multipliedBy(count));
+          }
+        });
+  }
+
+  /** Ends the delays of {@link #delayFsyncs}. */
+  public void stopDelayingFsyncs() {
+    if (!fsyncDelays.isEmpty()) {
+      fsyncDelays.clear();
+      Failpoint.BEFORE_SYNC.disable();
+      CodeInjectionForTesting.remove(RatisNode.FSYNC_VOTE);
     }
   }
 
@@ -131,24 +220,37 @@ public final class ToyCluster extends LocalCluster {
     return found[0];
   }
 
-  /**
-   * Commits a configuration. As in a member, a leader that it removes transfers leadership first.
-   */
+  /** Commits a configuration, and waits until its leader has applied it. */
   public void configure(Set<Integer> voters, Set<Integer> learners) {
+    ConfState conf = confState(voters, learners);
     await(
         "the voters " + voters + " and the learners " + learners,
         () -> {
           int leader = awaitLatestLeader();
-          ReplicationGroup group = node(leader).group();
-          if (!voters.contains(leader)) {
-            group.transferLeadership(ids(voters)).join();
-            return false;
+          ToyStateMachine stateMachine = stateMachine(leader);
+          if (!stateMachine.confState().equals(conf)) {
+            var unused = beginChange(leader, voters, learners);
           }
-          return group
-              .setConfiguration(ids(voters), ids(learners))
-              .completeOnTimeout(false, REQUEST_TIMEOUT_NANOS, TimeUnit.NANOSECONDS)
-              .join();
+          while (node(leader).isLeader() && !node(leader).group().unappliedChanges().isEmpty()) {
+            LockSupport.parkNanos(1_000_000);
+          }
+          // A leader that removes itself steps down just before it applies the entry.
+          await(
+              "the committed entries",
+              () -> stateMachine.applied().index() >= node(leader).commitIndex());
+          return stateMachine.confState().equals(conf);
         });
+  }
+
+  /** Tries once to append a configuration, and returns the index of its entry. */
+  public OptionalLong beginChange(int leader, Set<Integer> voters, Set<Integer> learners) {
+    ConfState conf = confState(voters, learners);
+    long applied = stateMachine(leader).applied().index();
+    return node(leader).group().changeConfiguration(conf, ToyStateMachine.command(conf), applied);
+  }
+
+  public ConfState confState(Set<Integer> voters, Set<Integer> learners) {
+    return new ConfState(ids(voters), ids(learners));
   }
 
   public Set<Long> ids(Set<Integer> nodes) {
@@ -162,13 +264,19 @@ public final class ToyCluster extends LocalCluster {
 
   /** Starts a node that is not in the configuration yet, and returns its index. */
   public int startNewNode() {
+    int i = allocateNode();
+    start(i);
+    return i;
+  }
+
+  /** Gives a new node its ID and URL without starting it, and returns its index. */
+  public int allocateNode() {
     int i = peers.size();
     PeerInfo peer = newPeer(~id(0) + i, "new" + i);
     peers.add(peer);
     for (ToyNode node : running.values()) {
       node.log.node().addressBook().put(RatisNode.peerId(peer.id()), peer.peerUrls());
     }
-    start(i);
     return i;
   }
 
@@ -286,6 +394,7 @@ public final class ToyCluster extends LocalCluster {
 
   @Override
   public void close() {
+    stopDelayingFsyncs();
     runningNodes().forEach(this::abort);
     Optional.ofNullable(network).ifPresent(ToyNetwork::close);
     super.close();

@@ -15,9 +15,12 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.tidemark.clusterconfig.types.HostPort;
 import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -35,6 +38,7 @@ public final class ToyNetwork implements AutoCloseable {
   private final Map<List<Integer>, Integer> ports = new ConcurrentHashMap<>();
   private final Set<Relay> relays = new HashSet<>();
   private BiPredicate<Integer, Integer> blocked = (from, to) -> false;
+  private long delayNanos;
 
   /** Returns the address at which one node reaches another. That of a stopped node refuses. */
   HostPort route(int from, int to, HostPort target, boolean running) {
@@ -50,6 +54,11 @@ public final class ToyNetwork implements AutoCloseable {
     update(() -> blocked = blocked.or(links));
   }
 
+  /** Delays the bytes on every link, in each direction. */
+  public void delay(Duration delay) {
+    update(() -> delayNanos = delay.toNanos());
+  }
+
   public void isolate(int node) {
     block((from, to) -> from == node || to == node);
   }
@@ -57,11 +66,16 @@ public final class ToyNetwork implements AutoCloseable {
   /** Ends all outages among some nodes, and isolates every other node. */
   public void connectOnly(Set<Integer> nodes) {
     Set<Integer> copy = Set.copyOf(nodes);
-    update(() -> blocked = (from, to) -> !copy.contains(from) || !copy.contains(to));
+    blockOnly((from, to) -> !copy.contains(from) || !copy.contains(to));
+  }
+
+  /** Like {@link #block}, and ends all other outages. */
+  public void blockOnly(BiPredicate<Integer, Integer> links) {
+    update(() -> blocked = links);
   }
 
   public void heal() {
-    update(() -> blocked = (from, to) -> false);
+    blockOnly((from, to) -> false);
   }
 
   /** Ends a node's connections without telling its peers, as a timeout during an outage does. */
@@ -144,6 +158,7 @@ public final class ToyNetwork implements AutoCloseable {
     private final int to;
     private final Channel source;
     private final Channel sink;
+    private final Queue<Runnable> delayed = new ArrayDeque<>();
 
     Relay(int from, int to, Channel source, Channel sink) {
       this.from = from;
@@ -164,16 +179,29 @@ public final class ToyNetwork implements AutoCloseable {
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object bytes) {
-      sink.writeAndFlush(bytes);
-      if (!sink.isActive()) {
-        source.close(); // as by a RST
+      deliver(
+          () -> {
+            sink.writeAndFlush(bytes);
+            if (!sink.isActive()) {
+              source.close(); // as by a RST
+            }
+          });
+    }
+
+    /** Keeps the order even when the delay changes. */
+    private void deliver(Runnable action) {
+      if (delayNanos == 0 && delayed.isEmpty()) {
+        action.run();
+      } else {
+        delayed.add(action);
+        loop.schedule(() -> delayed.remove().run(), delayNanos, TimeUnit.NANOSECONDS);
       }
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
       if (relays.remove(this)) {
-        sink.close();
+        deliver(sink::close);
       }
     }
 

@@ -20,6 +20,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.slf4j.LoggerFactory;
 
@@ -29,6 +30,7 @@ final class ToyNode implements RaftEventListener {
   final ReplicatedLog log;
   private final RaftNodeConfig config;
   private final PeerTransport transport;
+  private final LongConsumer onElected;
   private final Consumer<String> fatalErrors;
   private final ExecutorService background = Executors.newSingleThreadExecutor();
   private final ScheduledExecutorService timer =
@@ -36,13 +38,16 @@ final class ToyNode implements RaftEventListener {
 
   ToyNode(
       RaftNodeConfig config,
+      ToyStateMachine stateMachine,
       PeerAddressBook addressBook,
       MetricRegistry metrics,
+      LongConsumer onElected,
       Consumer<String> fatalErrors)
       throws IOException {
     this.config = config;
     this.fatalErrors = fatalErrors;
-    this.stateMachine = new ToyStateMachine(config.directory().resolve("toy"));
+    this.onElected = onElected;
+    this.stateMachine = stateMachine;
     this.transport = new PeerTransport(RatisNode.peerId(config.memberId()), null);
     this.log =
         new ReplicatedLog(
@@ -88,6 +93,10 @@ final class ToyNode implements RaftEventListener {
 
   @Override
   public void onLeadershipChanged() {
+    long term = log.node().term(); // first, since a leadership ends before the term changes
+    if (log.node().isLeader() && log.node().term() == term) {
+      onElected.accept(term);
+    }
     timer.execute(() -> run(log::onLeadershipChanged));
   }
 

@@ -10,7 +10,6 @@ import io.tidemark.member.store.LocalStore;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallStage;
 import io.tidemark.server.rpc.Responder;
-import io.tidemark.statemachine.cluster.MemberChange;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import java.util.concurrent.CompletableFuture;
@@ -62,35 +61,6 @@ public record WriteHandler(
                         admin.awaitOtherVoters(), store.physicalCompaction(request.getRevision()))
                     : admin.awaitOtherVoters(),
                 done -> responder.sendAndClose(responseHeaders.withHeader(response))));
-  }
-
-  /**
-   * Proposes a membership change after the leader has validated it. Responds only when the change
-   * has taken effect, because an operator may stop a member as soon as its removal is acknowledged.
-   */
-  public void changeMembers(MemberChange change, Responder responder) {
-    responder.startOperation(
-        () -> admin.validateMemberChange(change),
-        rejection ->
-            rejection.ifPresentOrElse(
-                responder::fail,
-                () ->
-                    authorizeAndPropose(
-                        new Command.ChangeMembers(change),
-                        responder,
-                        response -> respondWhenEffective(change, response, responder))));
-  }
-
-  private void respondWhenEffective(MemberChange change, ByteString response, Responder responder) {
-    responder.after(
-        admin.awaitMemberChange(change),
-        effective -> {
-          if (effective) {
-            responder.sendAndClose(responseHeaders.withHeader(response));
-          } else {
-            responder.fail(EtcdError.TIMEOUT);
-          }
-        });
   }
 
   private void authorizeAndPropose(

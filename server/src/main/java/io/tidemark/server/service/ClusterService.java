@@ -19,6 +19,7 @@ import io.tidemark.server.rpc.OptionHeaders;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.cluster.MemberChange;
 import io.tidemark.statemachine.cluster.MemberTable;
+import io.tidemark.statemachine.command.Command;
 import java.net.URI;
 import java.util.List;
 import java.util.Objects;
@@ -105,16 +106,7 @@ public record ClusterService(
         responder);
   }
 
-  /**
-   * Proposes a membership change. Checks for the root role first, so that the leader validates only
-   * authorized changes.
-   */
   private void changeMembers(MemberChange change, Responder responder) {
-    context
-        .authorizer()
-        .authorizeThen(
-            responder,
-            RequiredPermission.ADMIN,
-            authorization -> context.writeHandler().changeMembers(change, responder));
+    context.writeHandler().propose(new Command.ChangeMembers(change), responder);
   }
 }

@@ -15,6 +15,7 @@ import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.PermissionChecker;
 import io.tidemark.statemachine.cluster.AlarmApplier;
 import io.tidemark.statemachine.cluster.MemberApplier;
+import io.tidemark.statemachine.cluster.MemberResponseEncoder;
 import io.tidemark.statemachine.command.ApplyWork;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
@@ -117,7 +118,8 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
    * except that the alarms of an {@link Command.Authenticated} command are checked first.
    */
   private CommandResult applyAs(AuthInfo authInfo, Command command) {
-    if (auth.state().isEnabled()) {
+    // The leader authorizes a membership change, whose entry has changed the quorum by now.
+    if (auth.state().isEnabled() && !(command instanceof Command.ChangeMembers)) {
       Optional<EtcdError> authError = authorize(authInfo, command);
       if (authError.isPresent()) {
         return rejected(authError.get());
@@ -255,7 +257,7 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
   @Override
   public CommandResult changeMembers(Command.ChangeMembers command) {
     return result(
-        command.change().accept(members),
+        members.apply(command.change()),
         () -> command.change().accept(new MemberResponseEncoder(members.members())));
   }
 

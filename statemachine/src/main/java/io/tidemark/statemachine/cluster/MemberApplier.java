@@ -6,6 +6,7 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.SystemTable;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -13,15 +14,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the membership changes of one log entry. Each visitor method returns an error, checked in
- * etcd's order, or empty on success.
+ * Applies the changes of the member table in one log entry. Confined to the apply thread.
  *
- * <p>Conditions that only the leader can evaluate, such as peer connectivity and learner progress,
- * are checked before the change is proposed. Confined to the apply thread.
- *
- * <p>See also etcd's {@code ValidateConfigurationChange} and {@code applyConfChange}.
+ * <p>See also etcd's {@code applyConfChange}.
  */
-public final class MemberApplier implements MemberChange.Visitor<Optional<EtcdError>> {
+public final class MemberApplier {
   private final WriteTxn txn;
   private final Set<Long> removedIds = new LinkedHashSet<>();
   private boolean changed;
@@ -65,46 +62,24 @@ public final class MemberApplier implements MemberChange.Visitor<Optional<EtcdEr
     return Optional.empty();
   }
 
-  @Override
-  public Optional<EtcdError> add(MemberChange.Add add) {
-    List<Member> members = members();
-    Optional<EtcdError> quorumError = new StrictReconfigCheck(members).add(add);
-    if (quorumError.isPresent()) {
-      return quorumError;
+  /**
+   * Applies a membership change. Its entry has already changed the Raft configuration, so this must
+   * not reject what the leader has accepted: it checks only what no other command can affect.
+   */
+  public Optional<EtcdError> apply(MemberChange change) {
+    Set<Long> removed = new HashSet<>();
+    txn.tableScan(
+        SystemTable.REMOVED_MEMBER, (id, row) -> removed.addAll(MemberTable.decodeIds(id)));
+    ClusterMembers before = new ClusterMembers(members(), Set.copyOf(readReplicas()), removed);
+    Optional<EtcdError> error = before.validate(change);
+    if (error.isEmpty()) {
+      ClusterMembers after = before.after(change);
+      after.find(change.id()).ifPresentOrElse(this::write, () -> markRemoved(change.id()));
+      if (!after.readReplicas().equals(before.readReplicas())) {
+        writeReadReplicas(after.readReplicas().stream().sorted(Long::compareUnsigned).toList());
+      }
     }
-    Member newMember = add.member();
-    if (wasRemoved(newMember.getID())) {
-      return Optional.of(EtcdError.MEMBER_NOT_FOUND);
-    }
-    if (find(newMember.getID()) != null) {
-      return Optional.of(EtcdError.MEMBER_EXIST);
-    }
-    if (isPeerUrlInUse(newMember.getPeerURLsList(), newMember.getID(), members)) {
-      return Optional.of(EtcdError.PEER_URL_EXIST);
-    }
-    List<Long> readReplicas = readReplicas();
-    long learners = members.stream().filter(Member::getIsLearner).count() - readReplicas.size();
-    if (add.readReplica()) {
-      readReplicas.add(newMember.getID());
-      writeReadReplicas(readReplicas);
-    } else if (newMember.getIsLearner() && learners + 1 > add.maxLearners()) {
-      return Optional.of(EtcdError.TOO_MANY_LEARNERS);
-    }
-    write(newMember);
-    return Optional.empty();
-  }
-
-  @Override
-  public Optional<EtcdError> remove(MemberChange.Remove remove) {
-    Optional<EtcdError> quorumError = new StrictReconfigCheck(members()).remove(remove);
-    if (quorumError.isPresent()) {
-      return quorumError;
-    }
-    if (find(remove.id()) == null) {
-      return Optional.of(EtcdError.MEMBER_NOT_FOUND);
-    }
-    markRemoved(remove.id());
-    return Optional.empty();
+    return error;
   }
 
   /**
@@ -118,7 +93,7 @@ public final class MemberApplier implements MemberChange.Visitor<Optional<EtcdEr
         markRemoved(member.getID());
       }
     }
-    unmarkReadReplica(self.getID());
+    writeReadReplicas(List.of());
     Member existing = find(self.getID());
     write((existing == null ? self : existing).toBuilder().setIsLearner(false).build());
   }
@@ -127,20 +102,12 @@ public final class MemberApplier implements MemberChange.Visitor<Optional<EtcdEr
     ByteString key = MemberTable.encodeId(id);
     txn.tableDelete(SystemTable.MEMBER, key);
     txn.tablePut(SystemTable.REMOVED_MEMBER, key, ByteString.EMPTY);
-    unmarkReadReplica(id);
     removedIds.add(id);
     changed = true;
   }
 
   private List<Long> readReplicas() {
     return MemberTable.decodeIds(txn.tableGet(SystemTable.META, MemberTable.READ_REPLICAS_KEY));
-  }
-
-  private void unmarkReadReplica(long id) {
-    List<Long> ids = readReplicas();
-    if (ids.removeIf(other -> other == id)) {
-      writeReadReplicas(ids);
-    }
   }
 
   private void writeReadReplicas(List<Long> ids) {
@@ -150,49 +117,6 @@ public final class MemberApplier implements MemberChange.Visitor<Optional<EtcdEr
       ByteString row = ByteString.copyFrom(ids.stream().map(MemberTable::encodeId).toList());
       txn.tablePut(SystemTable.META, MemberTable.READ_REPLICAS_KEY, row);
     }
-  }
-
-  @Override
-  public Optional<EtcdError> update(MemberChange.Update update) {
-    Member existing = find(update.id());
-    if (existing == null) {
-      return Optional.of(EtcdError.MEMBER_NOT_FOUND);
-    }
-    if (isPeerUrlInUse(update.peerUrls(), update.id(), members())) {
-      return Optional.of(EtcdError.PEER_URL_EXIST);
-    }
-    write(existing.toBuilder().clearPeerURLs().addAllPeerURLs(update.peerUrls()).build());
-    return Optional.empty();
-  }
-
-  @Override
-  public Optional<EtcdError> promote(MemberChange.Promote promote) {
-    if (readReplicas().contains(promote.id())) {
-      return Optional.of(EtcdError.READ_REPLICA_NOT_PROMOTABLE);
-    }
-    Optional<EtcdError> quorumError = new StrictReconfigCheck(members()).promote(promote);
-    if (quorumError.isPresent()) {
-      return quorumError;
-    }
-    Member existing = find(promote.id());
-    if (existing == null) {
-      return Optional.of(EtcdError.MEMBER_NOT_FOUND);
-    }
-    if (!existing.getIsLearner()) {
-      return Optional.of(EtcdError.MEMBER_NOT_LEARNER);
-    }
-    write(existing.toBuilder().setIsLearner(false).build());
-    return Optional.empty();
-  }
-
-  private static boolean isPeerUrlInUse(List<String> urls, long id, List<Member> members) {
-    return members.stream()
-        .filter(member -> member.getID() != id)
-        .anyMatch(member -> urls.stream().anyMatch(member.getPeerURLsList()::contains));
-  }
-
-  private boolean wasRemoved(long id) {
-    return txn.tableGet(SystemTable.REMOVED_MEMBER, MemberTable.encodeId(id)) != null;
   }
 
   private @Nullable Member find(long id) {

@@ -5,9 +5,12 @@ import java.util.List;
 
 /**
  * A membership change. It carries the relevant settings of the member that received the request, so
- * that all members apply it identically.
+ * that it does not matter which member is the leader.
  */
 public sealed interface MemberChange {
+  /** Returns the ID of the member that is changed. */
+  long id();
+
   <R> R accept(Visitor<R> visitor);
 
   interface Visitor<R> {
@@ -41,6 +44,11 @@ public sealed interface MemberChange {
      */
     public static Add ofReadReplica(Member member) {
       return new Add(member.toBuilder().setIsLearner(true).build(), false, 0, true);
+    }
+
+    @Override
+    public long id() {
+      return member.getID();
     }
 
     @Override

@@ -48,10 +48,9 @@ final class CheckQuorumTimer {
     boolean wasPaused = now - lastTickNanos > heartbeatNanos + graceNanos;
     lastTickNanos = now;
     if (term != leaderTerm) {
-      // Skip checks for one timeout, because a new leader may not have opened its streams to the
-      // followers yet.
+      // The first response takes two messages and perhaps an fsync, each up to an election timeout.
       leaderTerm = term;
-      graceEndNanos = now + timeout.toNanos();
+      graceEndNanos = now + 2 * timeout.toNanos();
     }
     if (wasPaused && now + graceNanos - graceEndNanos > 0) {
       graceEndNanos = now + graceNanos; // no heartbeats were sent during the pause

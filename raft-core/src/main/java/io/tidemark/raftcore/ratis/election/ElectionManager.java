@@ -1,27 +1,29 @@
 package io.tidemark.raftcore.ratis.election;
 
 import io.grpc.Context;
+import io.grpc.ManagedChannel;
 import io.tidemark.common.concurrent.Futures;
+import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.peer.PeerClient;
+import io.tidemark.raftcore.ratis.configuration.ConfigurationReader;
+import io.tidemark.raftcore.ratis.configuration.LeaderConfiguration;
 import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
 import io.tidemark.raftcore.ratis.rpc.TermFence;
 import io.tidemark.raftcore.ratis.transport.RaftTransport;
 import io.tidemark.raftcore.ratis.workaround.ElectionControl;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.HashSet;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
-import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
-import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
@@ -35,14 +37,25 @@ import org.jspecify.annotations.Nullable;
  *   <li>A pre-vote changes nothing in the voter (section 9.6). As in Ratis, it carries the
  *       candidate's current term, and not the next.
  *   <li>A member that hears from its leader helps no other member to depose it (section 4.2.3).
+ *   <li>An election takes as long as its disks and links need. A candidate waits for the votes of
+ *       the members that have just granted its pre-vote, and neither it nor its voters help another
+ *       member to interrupt it.
  * </ul>
  *
  * <p>Thread-safe. Changes are made under Ratis's server lock, and block on disk I/O.
  */
 public final class ElectionManager {
+  /**
+   * The deadline of a request for a vote, in election timeouts: two messages, two fsyncs for the
+   * vote and two for a term that the voter may be persisting, each below one election timeout.
+   */
+  private static final int VOTE_TIMEOUTS = 6;
+
   private final RaftServer.Division division;
   private final DivisionLeadership leadership;
   private final ElectionControl control;
+  private final ConfigurationReader configurations;
+  private final LeaderConfiguration leaderConfiguration;
   private final ElectionTimer timer;
   private final TermFence fence;
   private final long timeoutNanos;
@@ -50,14 +63,18 @@ public final class ElectionManager {
   private final Consumer<Throwable> onFatalError;
   private volatile boolean running;
   private volatile @Nullable Campaign latestCampaign;
+  private volatile boolean persisting;
 
   /**
-   * Must be called before Ratis starts.
+   * Creates the manager of one member.
    *
    * @param fsyncVote makes the term and vote durable, and throws if it cannot
    */
   public ElectionManager(
       RaftServer.Division division,
+      ElectionControl control,
+      ConfigurationReader configurations,
+      LeaderConfiguration leaderConfiguration,
       DivisionLeadership leadership,
       ElectionTimer timer,
       TermFence fence,
@@ -66,7 +83,9 @@ public final class ElectionManager {
       Consumer<Throwable> onFatalError) {
     this.division = division;
     this.leadership = leadership;
-    this.control = new ElectionControl(division);
+    this.control = control;
+    this.configurations = configurations;
+    this.leaderConfiguration = leaderConfiguration;
     this.timer = timer;
     this.fence = fence;
     this.timeoutNanos = electionTimeout.toNanos();
@@ -112,13 +131,39 @@ public final class ElectionManager {
     long term = request.getCandidateTerm();
     boolean granted =
         request.getPreVote()
-            ? term >= leadership.term() && !hasLeaderOtherThan(candidate) && isUpToDate(lastEntry)
+            ? grantsPreVote(candidate, term, lastEntry)
             : vote(candidate, term, lastEntry);
 
     RequestVoteReplyProto.Builder reply = RequestVoteReplyProto.newBuilder();
     reply.setTerm(leadership.term()).getServerReplyBuilder().setSuccess(granted);
     VoteLogger.logVote(request, reply.build());
     return reply;
+  }
+
+  private boolean grantsPreVote(RaftPeerId candidate, long term, TermIndex lastEntry) {
+    long ownTerm = leadership.term();
+    return (term > ownTerm || (term == ownTerm && !awaitsOtherThan(candidate)))
+        && !hasLeaderOtherThan(candidate)
+        && isUpToDate(lastEntry);
+  }
+
+  /**
+   * Returns whether another member may still win the election of this term with this one's vote.
+   */
+  private boolean awaitsOtherThan(RaftPeerId candidate) {
+    RaftPeerId votedFor = control.votedFor();
+    return persisting
+        || awaitsVotes()
+        || (votedFor != null
+            && !votedFor.equals(candidate)
+            && !votedFor.equals(division.getId())
+            && timer.hasJustVoted());
+  }
+
+  /** Returns whether this member is a candidate whose supporters have not all responded. */
+  private boolean awaitsVotes() {
+    Campaign campaign = latestCampaign;
+    return campaign != null && !campaign.awaited.isEmpty() && campaign.isCurrent();
   }
 
   private boolean vote(RaftPeerId candidate, long term, TermIndex lastEntry) {
@@ -150,17 +195,8 @@ public final class ElectionManager {
   public boolean onTimeoutNow(RaftPeerId sender, TermIndex leaderLastEntry) {
     return campaignIf(
         leaderLastEntry.getTerm(),
+        Set.of(memberId(sender)),
         () -> sender.equals(leader()) && control.lastEntry().compareTo(leaderLastEntry) >= 0);
-  }
-
-  /**
-   * Returns whether this member may campaign. A voter does so until its removal is committed, since
-   * the others may need its log (section 4.2.2).
-   */
-  boolean isPromotable() {
-    RaftConfiguration configuration = division.getRaftConf();
-    return isVoter(division.getId())
-        || (control.wasVoter() && leadership.commitIndex() < configuration.getLogEntryIndex());
   }
 
   /** Forgets the leader if a condition holds under the server lock, and returns whether it did. */
@@ -176,7 +212,15 @@ public final class ElectionManager {
 
   /** Asks for pre-votes. Earlier rounds continue, since their responses may only be slow. */
   void preVote() {
-    new Campaign(true).start();
+    Campaign campaign;
+    synchronized (division) {
+      if (awaitsVotes() || !configurations.isPromotable()) {
+        return;
+      }
+      campaign = new Campaign(true, Set.of());
+      latestCampaign = campaign;
+    }
+    campaign.start();
   }
 
   /** Stops the member, unless the failure is an effect of its shutdown. */
@@ -187,8 +231,12 @@ public final class ElectionManager {
     }
   }
 
-  /** Becomes a candidate in the term after {@code term}, and returns whether it did. */
-  private boolean campaignIf(long term, BooleanSupplier condition) {
+  /**
+   * Becomes a candidate in the term after {@code term}, and returns whether it did.
+   *
+   * @param supporters the members that have just asked this one to campaign, or allowed it
+   */
+  private boolean campaignIf(long term, Set<Long> supporters, BooleanSupplier condition) {
     Campaign[] campaign = new Campaign[1];
     fence.tryRun(
         term + 1,
@@ -196,10 +244,11 @@ public final class ElectionManager {
           synchronized (division) {
             if (isRunning()
                 && leadership.term() == term
-                && isPromotable()
+                && configurations.isPromotable()
                 && condition.getAsBoolean()) {
               setHardState(term + 1, division.getId());
-              campaign[0] = new Campaign(false);
+              campaign[0] = new Campaign(false, supporters);
+              latestCampaign = campaign[0];
             }
           }
         });
@@ -211,23 +260,29 @@ public final class ElectionManager {
   }
 
   private void setHardState(long term, @Nullable RaftPeerId vote) {
+    persisting = true;
     try {
       control.setHardState(term, vote);
       fsyncVote.run();
+      timer.onVote();
     } catch (RuntimeException e) {
       fail(e);
       throw e;
+    } finally {
+      persisting = false;
     }
-    timer.reset();
   }
 
   private boolean isUpToDate(TermIndex candidateLastEntry) {
     return candidateLastEntry.compareTo(control.lastEntry()) >= 0;
   }
 
-  /** Returns whether a member votes in the configuration, or in either half of a joint one. */
   private boolean isVoter(RaftPeerId id) {
-    return division.getRaftConf().getPeer(id, RaftPeerRole.FOLLOWER) != null;
+    return configurations.current().voters().contains(memberId(id));
+  }
+
+  static long memberId(RaftPeerId id) {
+    return Long.parseUnsignedLong(id.toString(), 16);
   }
 
   private boolean hasLeaderOtherThan(RaftPeerId candidate) {
@@ -241,38 +296,42 @@ public final class ElectionManager {
   }
 
   /**
-   * One round of pre-votes or votes. It ends when the term, the vote or the leader changes. A
-   * leader can be forgotten within its term, but its first entry has replaced the configuration.
+   * One round of pre-votes or votes, created under the server lock. It ends when the term, the
+   * vote, the leader or the log changes. A leader can be forgotten within its term, but its first
+   * entry has changed the log.
    */
   private final class Campaign {
     private final boolean preVote;
     private final long term = leadership.term();
     private final @Nullable RaftPeerId votedFor = control.votedFor();
     private final TermIndex lastEntry = control.lastEntry();
-    private final RaftConfiguration configuration = division.getRaftConf();
+    private final ConfState configuration = configurations.current();
+    private final long startNanos = System.nanoTime();
 
-    /**
-     * The responses by peer ID. A failed call counts as a rejection. Guarded by the server lock.
-     */
-    private final Map<String, Boolean> votes = new HashMap<>();
+    /** The other voters that are known to be running, and have not responded yet. */
+    private final Set<Long> awaited = ConcurrentHashMap.newKeySet();
 
-    Campaign(boolean preVote) {
+    /** The voters that have granted their vote. Guarded by the server lock. */
+    private final Set<Long> granted = new HashSet<>();
+
+    Campaign(boolean preVote, Set<Long> supporters) {
       this.preVote = preVote;
+      awaited.addAll(supporters);
+      awaited.retainAll(configuration.voters());
+      awaited.remove(memberId(division.getId()));
     }
 
     boolean isCurrent() {
       return isRunning()
           && leadership.term() == term
           && leader() == null
-          && configuration.equals(division.getRaftConf())
           && Objects.equals(votedFor, control.votedFor());
     }
 
     void start() {
-      latestCampaign = this;
-      for (RaftPeer voter : configuration.getCurrentPeers()) {
-        if (!voter.getId().equals(division.getId())) {
-          requestVote(voter.getId());
+      for (long voter : configuration.voters()) {
+        if (voter != memberId(division.getId())) {
+          requestVote(RaftPeerId.valueOf(Long.toHexString(voter)));
         }
       }
       count(division.getId(), true, term);
@@ -292,55 +351,61 @@ public final class ElectionManager {
               .setCandidateLastEntry(lastEntry.toProto())
               .setPreVote(preVote)
               .build();
+      ManagedChannel channel = RaftTransport.channels(division.getRaftServer(), voter).heartbeats();
+      channel.resetConnectBackoff(); // a new voter may have been started long after it was added
       Futures.logFailure(
           PeerClient.call(
-                  RaftTransport.channels(division.getRaftServer(), voter).heartbeats(),
+                  channel,
                   RaftServerProtocolServiceGrpc.getRequestVoteMethod(),
                   request,
-                  3 * timeoutNanos)
+                  VOTE_TIMEOUTS * timeoutNanos)
               .exceptionally(failure -> RequestVoteReplyProto.getDefaultInstance())
               .thenAccept(
                   reply -> count(voter, reply.getServerReply().getSuccess(), reply.getTerm())));
       VoteLogger.logSent(request);
     }
 
-    private void count(RaftPeerId voter, boolean granted, long voterTerm) {
+    /** Counts a response. A failed call counts as a rejection. */
+    private void count(RaftPeerId voter, boolean isGranted, long voterTerm) {
       try {
-        if (poll(voter, granted, voterTerm) && preVote) {
-          campaignIf(term, this::isCurrent);
+        Set<Long> majority = poll(memberId(voter), isGranted, voterTerm);
+        if (preVote && !majority.isEmpty()) {
+          campaignIf(term, majority, this::isValid);
         }
       } catch (RuntimeException e) {
         fail(e);
       }
     }
 
-    /**
-     * Disregards the old half of a joint configuration, whose removed member may be gone. The
-     * halves differ by one voter, so their majorities overlap (section 4.1).
-     */
-    private boolean hasMajority(boolean countPending) {
-      return DivisionLeadership.majority(
-          configuration.getCurrentPeers(), peer -> votes.getOrDefault(peer, countPending));
+    private boolean isValid() {
+      return isCurrent() && lastEntry.equals(control.lastEntry());
     }
 
-    /** Returns whether the round is won. */
-    private boolean poll(RaftPeerId voter, boolean granted, long voterTerm) {
+    /** Returns the voters that have won the round for this member, or an empty set. */
+    private Set<Long> poll(long voter, boolean isGranted, long voterTerm) {
       synchronized (division) {
-        if (!isCurrent()) {
-          return false;
+        boolean wasLastAwaited = awaited.remove(voter) && awaited.isEmpty();
+        if (!isValid()) {
+          return Set.of();
         }
         if (voterTerm > term) {
           setHardState(voterTerm, null);
-          return false;
+          return Set.of();
         }
-        votes.put(voter.toString(), granted);
-        boolean won = hasMajority(false);
-        if (!preVote && won) {
-          control.becomeLeader();
-        } else if (!preVote && !hasMajority(true)) {
-          timer.retry();
+        if (isGranted && configuration.voters().contains(voter)) {
+          granted.add(voter);
         }
-        return won;
+        if (granted.size() <= configuration.voters().size() / 2) {
+          if (wasLastAwaited) {
+            timer.retry(System.nanoTime() - startNanos);
+          }
+          return Set.of();
+        }
+        if (!preVote) {
+          latestCampaign = null;
+          leaderConfiguration.becomeLeader(configuration);
+        }
+        return Set.copyOf(granted);
       }
     }
   }

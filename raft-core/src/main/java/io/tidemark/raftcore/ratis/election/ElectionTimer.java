@@ -2,7 +2,10 @@ package io.tidemark.raftcore.ratis.election;
 
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.raftcore.config.RaftNodeConfig;
+import io.tidemark.raftcore.ratis.configuration.ConfigurationReader;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -40,7 +43,8 @@ public final class ElectionTimer {
 
   private final RaftServer.Division division;
   private final Dialer dialer;
-  private final boolean soleVoter;
+  private final ConfigurationReader configuration;
+  private final long self;
   private final long heartbeatNanos;
   private final long timeoutNanos;
 
@@ -49,16 +53,24 @@ public final class ElectionTimer {
 
   private volatile long contactNanos = System.nanoTime();
 
+  /** When this member last persisted a term or a vote. */
+  private volatile long voteNanos = contactNanos;
+
   /** Whether a stream of the leader has closed since its last message. */
   private volatile boolean disconnected;
 
   private volatile @Nullable RaftPeerId lastLeader;
   private volatile @Nullable Thread thread;
 
-  public ElectionTimer(RaftServer.Division division, Dialer dialer, RaftNodeConfig config) {
+  public ElectionTimer(
+      RaftServer.Division division,
+      ConfigurationReader configuration,
+      Dialer dialer,
+      RaftNodeConfig config) {
     this.division = division;
     this.dialer = dialer;
-    this.soleVoter = config.soleVoter();
+    this.configuration = configuration;
+    this.self = config.memberId();
     this.heartbeatNanos = config.heartbeatInterval().toNanos();
     this.timeoutNanos = config.electionTimeout().toNanos();
   }
@@ -94,9 +106,26 @@ public final class ElectionTimer {
     dueNanos.set(System.nanoTime() + timeoutNanos + heartbeatNanos);
   }
 
-  /** Schedules another campaign after a split vote. */
-  void retry() {
-    dueNanos.set(System.nanoTime() + retryNanos());
+  /** Records that a term or a vote has been persisted. */
+  void onVote() {
+    voteNanos = System.nanoTime();
+    reset();
+  }
+
+  /** Returns whether this member has voted within the timeout, and heard no leader since. */
+  boolean hasJustVoted() {
+    long voted = voteNanos;
+    return voted - contactNanos > 0 && System.nanoTime() - voted < timeoutNanos;
+  }
+
+  /**
+   * Schedules another campaign after a split vote. Candidates collide if they begin within one
+   * message of each other, so the random delay grows with the time that the lost round took.
+   */
+  void retry(long roundNanos) {
+    long spreadNanos = 4 * Math.min(roundNanos, 2 * timeoutNanos) + 1;
+    dueNanos.set(
+        System.nanoTime() + retryNanos() + ThreadLocalRandom.current().nextLong(spreadNanos));
     wakeUp();
   }
 
@@ -106,6 +135,7 @@ public final class ElectionTimer {
 
   /** Starts with a short timeout, like etcd's {@code --initial-election-tick-advance}. */
   void start(ElectionManager elections) {
+    boolean soleVoter = configuration.current().voters().equals(Set.of(self));
     dueNanos.set(System.nanoTime() + (soleVoter ? randomizedNanos() / 10 : randomizedNanos()));
     if (division.getInfo().getLeaderId() != null) {
       reset();
@@ -146,7 +176,10 @@ public final class ElectionTimer {
       dueNanos.set(startNanos + timeoutNanos * 3 / 2);
       return timeoutNanos;
     }
-    if (!elections.isPromotable()) {
+    if (!disconnected && due - startNanos > 0) {
+      return due - startNanos; // without reading the log
+    }
+    if (!configuration.isPromotable()) {
       return timeoutNanos;
     }
 
@@ -190,8 +223,8 @@ public final class ElectionTimer {
 
   /** Returns the delay of this member's turn. One that is being removed is the last resort. */
   private long turnNanos() {
-    List<String> candidates = candidates();
-    int rank = candidates.indexOf(division.getId().toString());
+    List<Long> candidates = candidates();
+    int rank = candidates.indexOf(self);
     return rank < 0 ? timeoutNanos : rank * roundNanos(candidates.size()) / candidates.size();
   }
 
@@ -200,12 +233,11 @@ public final class ElectionTimer {
     return Math.min(candidates * heartbeatNanos, timeoutNanos / 2 - heartbeatNanos);
   }
 
-  private List<String> candidates() {
-    return division.getRaftConf().getCurrentPeers().stream()
-        .map(voter -> voter.getId())
-        .filter(voter -> voter.equals(division.getId()) || !voter.equals(lastLeader))
-        .map(RaftPeerId::toString)
-        .sorted()
+  private List<Long> candidates() {
+    RaftPeerId leader = lastLeader;
+    return configuration.current().voters().stream()
+        .filter(id -> id == self || leader == null || id != ElectionManager.memberId(leader))
+        .sorted(Comparator.comparing(Long::toHexString))
         .toList();
   }
 }

@@ -131,10 +131,7 @@ public final class LeadershipTransferManager {
     }
   }
 
-  /**
-   * Steps down if the transfer fails. Ratis rejects a transfer during a membership change, which a
-   * stalled leader cannot finish.
-   */
+  /** Steps down if the transfer fails, as it does before the leader's first entry is applied. */
   private void transferOrStepDown(String transferee) {
     long term = leadership.term();
     // The result of a transfer arrives only after its log lines are written.

@@ -2,12 +2,10 @@ package io.tidemark.raftcore.ratis.handler;
 
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
-import io.grpc.Status;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.raftcore.ratis.rpc.TermFence;
 import io.tidemark.raftcore.snapshot.SnapshotReceiver;
 import java.util.function.LongConsumer;
-import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
@@ -25,7 +23,6 @@ public record SnapshotHandler(
     RaftRequestValidator validator,
     TermFence fence,
     SnapshotReceiver receiver,
-    LongSupplier currentTerm,
     LongConsumer onLeaderContact) {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotHandler.class);
 
@@ -51,17 +48,18 @@ public record SnapshotHandler(
       recordChunk(request);
       transfer.receive(
           request,
-          () -> runFenced(fence, request.getLeaderTerm(), () -> forwardUnlessStale(request)));
+          () ->
+              runFenced(
+                  fence, request.getLeaderTerm(), () -> forwardWithoutConfiguration(request)));
     }
 
-    /** Ratis would reject a request of a stale term, but still adopt the configuration in it. */
-    private void forwardUnlessStale(InstallSnapshotRequestProto request) {
-      if (request.getLeaderTerm() < currentTerm.getAsLong()) {
-        abort(Status.ABORTED.withDescription("the sender's term is stale"));
-      } else {
-        forward(request);
-        onLeaderContact.accept(request.getLeaderTerm()); // the leader has been waiting for the disk
-      }
+    /**
+     * Ratis would adopt the sender's latest configuration from any chunk, even from one that it
+     * rejects as the leader of a later term. The snapshot itself contains the right one.
+     */
+    private void forwardWithoutConfiguration(InstallSnapshotRequestProto request) {
+      forward(request.toBuilder().clearLastRaftConfigurationLogEntryProto().build());
+      onLeaderContact.accept(request.getLeaderTerm()); // the leader has been waiting for the disk
     }
 
     @Override

@@ -1,17 +1,14 @@
 package io.tidemark.raftcore.ratis.log;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.common.io.DurableFiles;
 import io.tidemark.raftcore.CorruptDataException;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.slf4j.Logger;
@@ -26,17 +23,11 @@ import org.slf4j.LoggerFactory;
  * applied segments to shorten the start.
  */
 public final class LogRecovery {
-  /** The name of the file in which Ratis stores a configuration, next to the log segments. */
-  public static final String CONFIGURATION_FILE = "raft-meta.conf";
-
   private static final Logger LOG = LoggerFactory.getLogger(LogRecovery.class);
   private static final Pattern CLOSED_SEGMENT = Pattern.compile("log_(\\d+)-(\\d+)");
 
   private static final Pattern ANY_SEGMENT =
       Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-\\d+)?");
-
-  /** The applied index of a store that was restored from a backup and has no log yet. */
-  public static final long RESTORED_INDEX = 1;
 
   private LogRecovery() {}
 
@@ -50,35 +41,11 @@ public final class LogRecovery {
    */
   public static void recover(RaftStorage storage, long appliedIndex, long retainedBytes)
       throws IOException {
-    checkConfiguration(storage, appliedIndex);
     long lastIndex = TornWriteRepair.repair(storage, appliedIndex);
     deleteIfBehindStore(storage, lastIndex, appliedIndex);
     checkNoGap(storage, appliedIndex);
     deleteAppliedSegments(storage, appliedIndex, retainedBytes);
     checkOlderSegments(storage);
-  }
-
-  /**
-   * Checks the file in which Ratis saves the latest applied configuration. If the file is
-   * unreadable, Ratis silently continues without it, and the member could never campaign.
-   */
-  private static void checkConfiguration(RaftStorage storage, long appliedIndex)
-      throws IOException {
-    if (appliedIndex > RESTORED_INDEX) {
-      requireConfiguration(
-          storage.getStorageDir().getCurrentDir().toPath().resolve(CONFIGURATION_FILE));
-    }
-  }
-
-  /** Throws a {@link CorruptDataException} unless a {@link #CONFIGURATION_FILE} is intact. */
-  public static void requireConfiguration(Path file) throws IOException {
-    try {
-      if (!LogEntryProto.parseFrom(Files.readAllBytes(file)).hasConfigurationEntry()) {
-        throw new CorruptDataException(file + " contains no cluster configuration");
-      }
-    } catch (NoSuchFileException | InvalidProtocolBufferException e) {
-      throw new CorruptDataException(file + " is missing or invalid");
-    }
   }
 
   /** Parses the index of a segment's first entry from its file name. */

@@ -21,8 +21,6 @@ import org.jspecify.annotations.Nullable;
  * entries would keep them in its store beside the leader's. Thread-safe.
  */
 public final class DivergenceDetector {
-  private static final String REPLACED = "the leader has replaced the applied entry ";
-
   private final LeaderHistory history;
   private final Supplier<AppliedPosition> applied;
   private final AppliedPosition appliedBeforeStart;
@@ -46,15 +44,15 @@ public final class DivergenceDetector {
     this.stop = stop;
   }
 
-  /** Stops the member because of a conflict that {@link #findConflict} returned. */
+  /** Stops the member because of a conflict, in which it cannot know who is right. */
   public void stopMember(String conflict) {
     stop.accept(
         "the history of this member differs from the leader's ("
             + conflict
-            + "), because members were started from older copies of their data directories;"
-            + " nothing was changed. To keep the leader's data, remove this member and add it"
-            + " again with an empty data directory. To keep this member's, stop the other"
-            + " members and recover from it with --force-new-cluster");
+            + "); nothing was changed. Either side may hold acknowledged writes that the other"
+            + " lacks. Stop all members, and save a copy of every data directory before you"
+            + " remove a member or force a new cluster. Then compare the copies, as described"
+            + " under \"Members have diverged\" in the troubleshooting guide");
   }
 
   /** Describes how a request contradicts this member's history, or returns null if it does not. */
@@ -75,15 +73,21 @@ public final class DivergenceDetector {
     long previous = request.getPreviousLog().getIndex();
     if (request.hasPreviousLog()
         && differs(local, previous, request.getPreviousLog().getTerm(), last)) {
-      return REPLACED + previous;
+      return replaced(previous, request.getPreviousLog().getTerm(), last);
     }
     for (int i = 0; i < request.getEntriesCount(); i++) {
       LogEntryProto entry = request.getEntries(i);
       if (differs(local, entry.getIndex(), entry.getTerm(), last)) {
-        return REPLACED + entry.getIndex();
+        return replaced(entry.getIndex(), entry.getTerm(), last);
       }
     }
     return null;
+  }
+
+  private static String replaced(long index, long term, AppliedPosition last) {
+    return ("the leader has replaced the applied entry %d with one of term %d; this member has"
+            + " applied up to entry %d of term %d")
+        .formatted(index, term, last.index(), last.term());
   }
 
   /** Returns the last entry that this process or an earlier one has applied. */

@@ -7,13 +7,12 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.DivisionInfo;
-import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
  * Reports this member's role, term and quorum from its Ratis division, the server object of one
- * Raft group. Thread-safe.
+ * Raft group. Its voters are meaningful only while this member is the leader. Thread-safe.
  */
 public final class DivisionLeadership implements LeadershipView {
   private final RaftServer.Division division;
@@ -80,10 +79,9 @@ public final class DivisionLeadership implements LeadershipView {
    * does not count this member implicitly.
    */
   public boolean isQuorum(Predicate<String> acknowledged) {
-    RaftConfiguration configuration = division.getRaftConf();
-    Collection<RaftPeer> previous = configuration.getPreviousPeers();
-    return majority(configuration.getCurrentPeers(), acknowledged)
-        && (previous.isEmpty() || majority(previous, acknowledged));
+    Collection<RaftPeer> voters = division.getRaftConf().getCurrentPeers();
+    long count = voters.stream().map(peer -> peer.getId().toString()).filter(acknowledged).count();
+    return count > voters.size() / 2;
   }
 
   @Override
@@ -91,17 +89,11 @@ public final class DivisionLeadership implements LeadershipView {
     return appenders.followers();
   }
 
-  /** Returns the peer IDs of the other voters in the current configuration. */
+  /** Returns the peer IDs of the other voters in the leader's configuration. */
   public List<String> otherVoters() {
     return division.getRaftConf().getCurrentPeers().stream()
         .map(peer -> peer.getId().toString())
         .filter(peer -> !peer.equals(self))
         .toList();
-  }
-
-  /** Returns whether the peer IDs of more than half of the voters match the predicate. */
-  public static boolean majority(Collection<RaftPeer> voters, Predicate<String> acknowledged) {
-    long count = voters.stream().map(peer -> peer.getId().toString()).filter(acknowledged).count();
-    return count > voters.size() / 2;
   }
 }

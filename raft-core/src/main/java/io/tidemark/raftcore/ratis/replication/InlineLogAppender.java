@@ -6,7 +6,6 @@ import io.tidemark.raftcore.metrics.SnapshotTransferMetrics;
 import io.tidemark.raftcore.ratis.rpc.PeerCompression;
 import io.tidemark.raftcore.ratis.transport.RaftTransport;
 import io.tidemark.raftcore.ratis.transport.RaftTransport.Channels;
-import io.tidemark.raftcore.ratis.workaround.FollowerProgressFix;
 import io.tidemark.raftcore.ratis.workaround.InlineCommitAdvancer;
 import io.tidemark.raftcore.readindex.HeartbeatTarget;
 import io.tidemark.raftcore.snapshot.SnapshotPins;
@@ -25,12 +24,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.grpc.metrics.GrpcServerMetrics;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc.RaftServerProtocolServiceStub;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppenderBase;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.Timestamp;
@@ -61,7 +62,6 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
   private final Channels channels;
   private final GrpcServerMetrics grpcMetrics;
   private final LogAppenderRegistry appenders;
-  private final FollowerProgressFix progressFix;
   private final SnapshotPins snapshotPins;
   private final long heartbeatNanos;
   private final ReplicationBackoff replicationBackoff = new ReplicationBackoff();
@@ -78,12 +78,6 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
   /** Replaced only by the appender thread, after the previous stream has closed. */
   private volatile @Nullable ReplicationStream stream;
 
-  /**
-   * A failure of an inline send. The appender thread rethrows it, and Ratis then creates a new
-   * appender.
-   */
-  private volatile @Nullable Throwable failure;
-
   private volatile boolean disconnected;
 
   /** Confined to the appender thread. */
@@ -97,7 +91,6 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
       LeaderState leader,
       FollowerInfo follower,
       LogAppenderRegistry appenders,
-      FollowerProgressFix progressFix,
       SnapshotPins snapshotPins,
       Duration heartbeatInterval) {
     super(division, leader, follower);
@@ -105,13 +98,16 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
     this.channels = RaftTransport.channels(division.getRaftServer(), follower.getId());
     this.grpcMetrics = new GrpcServerMetrics(division.getMemberId().toString());
     this.appenders = appenders;
-    this.progressFix = progressFix;
     this.snapshotPins = snapshotPins;
     this.heartbeatNanos = heartbeatInterval.toNanos();
   }
 
+  /**
+   * Answers every failure with new streams. If it threw, Ratis would replace this appender with one
+   * that it takes for a new member's, and whose acknowledgements it may not count.
+   */
   @Override
-  public void run() throws IOException {
+  public void run() {
     AppendEntriesRequestFactory requests =
         new AppendEntriesRequestFactory(this, appenders.leaderHistory());
     AppendEntriesMetrics metrics =
@@ -119,19 +115,21 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
     ReplicationStream current = new ReplicationStream(this, requests, metrics);
     try {
       while (isRunning()) {
-        if (failure != null) {
-          throw new IOException("failed to send AppendEntries", failure);
-        }
         if (current.isToReadReplica() != isReadReplica()) {
           current.close(); // a new leader may not have applied the latest member table yet
         }
-        if (!current.isOpen() && replicationBackoff.remainingNanos() == 0) {
-          current = new ReplicationStream(this, requests, metrics);
-          connect(current);
+        try {
+          if (!current.isOpen() && replicationBackoff.remainingNanos() == 0) {
+            current = new ReplicationStream(this, requests, metrics);
+            connect(current);
+          }
+          wakeUps.poll(
+              current.isOpen() ? runOnce(current) : replicationBackoff.remainingNanos(),
+              TimeUnit.NANOSECONDS);
+        } catch (IOException | RuntimeException | Error e) {
+          onStreamFailed(e);
+          current.close();
         }
-        wakeUps.poll(
-            current.isOpen() ? runOnce(current) : replicationBackoff.remainingNanos(),
-            TimeUnit.NANOSECONDS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -207,7 +205,11 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
    */
   private boolean sendSnapshotOrEntries(ReplicationStream openStream)
       throws IOException, InterruptedException {
-    SnapshotInfo snapshot = shouldInstallSnapshot();
+    // A new member would apply a long log more slowly than the leader extends it.
+    SnapshotInfo snapshot =
+        getFollower().getNextIndex() == RaftLog.LEAST_VALID_LOG_INDEX
+            ? getServer().getStateMachine().getLatestSnapshot()
+            : shouldInstallSnapshot();
     if (snapshot == null) {
       return hasAppendEntries() && openStream.sendEntries();
     }
@@ -277,13 +279,8 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
   private void onChunkReply(InstallSnapshotReplyProto reply) {
     getFollower().updateLastRpcResponseTime();
     disconnected = false;
-    switch (reply.getResult()) {
-      case SUCCESS, ALREADY_INSTALLED -> getFollower().setAttemptedToInstallSnapshot();
-      case NOT_LEADER -> onFollowerTerm(reply.getTerm());
-      default -> {}
-    }
-    if (isReadReplica()) {
-      progressFix.endStaging(getLeaderState(), getFollower());
+    if (reply.getResult() == InstallSnapshotResult.NOT_LEADER) {
+      onFollowerTerm(reply.getTerm());
     }
   }
 
@@ -311,7 +308,7 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
         }
       }
     } catch (IOException | RuntimeException | Error e) {
-      fail(e);
+      openStream.onError(e);
     }
   }
 
@@ -322,19 +319,19 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
   private boolean isFollowerUpToDate() {
     return getFollower().getNextIndex() > getServer().getInfo().getLastAppliedIndex()
         && getFollower().getNextIndex() + MAX_INLINE_LAG_ENTRIES >= getRaftLog().getNextIndex()
-        && !getLeaderState().isFollowerBootstrapping(getFollower())
         && replicationBackoff.remainingNanos() == 0;
   }
 
   @Override
   public void triggerHeartbeat() {
     ReplicationStream openStream = stream;
+    if (openStream == null || openStream.isToReadReplica()) {
+      return;
+    }
     try {
-      if (openStream != null && !openStream.isToReadReplica()) {
-        openStream.sendReadIndexHeartbeat();
-      }
+      openStream.sendReadIndexHeartbeat();
     } catch (RuntimeException | Error e) {
-      fail(e);
+      openStream.onError(e);
     }
   }
 
@@ -344,12 +341,7 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
    */
   @Override
   public boolean onFollowerTerm(long followerTerm) {
-    return isRunning() && progressFix.stepDownIfBehind(getLeaderState(), followerTerm);
-  }
-
-  private void fail(Throwable cause) {
-    failure = cause;
-    wakeUps.offer(true);
+    return isRunning() && getLeaderState().onFollowerTerm(getFollower(), followerTerm);
   }
 
   /** Handles an AppendEntries response. Called on a network thread without a lock. */
@@ -370,11 +362,6 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
       return;
     }
     appenders.onReply(this, reply);
-    if (isReadReplica()) {
-      progressFix.endStaging(getLeaderState(), follower);
-    } else {
-      progressFix.markCaughtUp(getLeaderState(), follower);
-    }
     notifyLogAppender();
   }
 
@@ -394,7 +381,7 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
     }
   }
 
-  /** Handles a stream failure. Called under the stream's lock. */
+  /** Handles a stream failure. Does not block. */
   void onStreamFailed(Throwable cause) {
     disconnected = true;
     if (replicationBackoff.recordFailure() && isRunning()) {

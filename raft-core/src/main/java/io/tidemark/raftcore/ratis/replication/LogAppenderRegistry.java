@@ -16,10 +16,9 @@ import org.jspecify.annotations.Nullable;
  * Holds the latest log appender of each follower, and forwards their responses to the {@link
  * ReadIndexCoordinator}.
  *
- * <p>Ratis creates an appender per follower and term, and replaces it within a term after a
- * failure. Call IDs restart with each appender, so state is tracked by appender identity rather
- * than by follower. Appenders of an earlier term stay registered until they are replaced;
- * triggering a heartbeat on them has no effect.
+ * <p>Ratis creates an appender per follower and term. Call IDs restart with each appender, so state
+ * is tracked by appender identity rather than by follower. Appenders of an earlier term stay
+ * registered until they are replaced; triggering a heartbeat on them has no effect.
  *
  * <p>Thread-safe; called on gRPC threads and under Ratis's server lock.
  */
@@ -73,11 +72,20 @@ public final class LogAppenderRegistry {
     }
   }
 
-  void onReply(InlineLogAppender appender, AppendEntriesReplyProto reply) {
-    if (byFollower.get(appender.id()) != appender) {
-      return;
+  /** Stops the appender of a member that has left Ratis's configuration. */
+  public void stop(String followerId) {
+    InlineLogAppender appender = byFollower.remove(followerId);
+    if (appender != null) {
+      appender.getLeaderState().restart(appender); // which starts none for a former member
     }
+  }
 
+  /** Has the appenders send the entries that were just appended. */
+  public void notifyAppenders() {
+    byFollower.values().forEach(InlineLogAppender::notifyLogAppender);
+  }
+
+  void onReply(InlineLogAppender appender, AppendEntriesReplyProto reply) {
     ReadIndexCoordinator current = readIndexCoordinator;
     if (current != null) {
       current.onReply(

@@ -8,7 +8,6 @@ import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.jspecify.annotations.Nullable;
 
@@ -52,10 +51,5 @@ public final class LocalRequestFactory {
       @Nullable RaftPeerId transferee, Duration timeout) {
     return new TransferLeadershipRequest(
         clientId, peerId, groupId, nextCallId(), transferee, Math.max(1, timeout.toMillis()));
-  }
-
-  public SetConfigurationRequest newSetConfigurationRequest(
-      SetConfigurationRequest.Arguments arguments) {
-    return new SetConfigurationRequest(clientId, peerId, groupId, nextCallId(), arguments);
   }
 }

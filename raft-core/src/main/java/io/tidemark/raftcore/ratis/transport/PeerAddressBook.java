@@ -16,9 +16,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Maps member IDs to their current peer URLs, for one member.
  *
- * <p>Ratis never updates the address of a peer, so its configuration holds only a symbolic {@link
- * #target}. Each {@link PeerChannel} looks its peer up here, and sees a change immediately.
- * Thread-safe.
+ * <p>Ratis never updates the address of a peer, so its configuration holds only IDs. Each {@link
+ * PeerChannel} looks its peer up here, and sees a change immediately. Thread-safe.
  */
 public final class PeerAddressBook {
   static final String TARGET_SCHEME = "member";
@@ -65,8 +64,8 @@ public final class PeerAddressBook {
     return resolvers;
   }
 
-  /** Returns a member's address in the Raft configuration. */
-  public static String target(String memberId) {
+  /** Returns the gRPC target that resolves to a member's peer URLs. */
+  static String target(String memberId) {
     return TARGET_SCHEME + ":///" + memberId;
   }
 

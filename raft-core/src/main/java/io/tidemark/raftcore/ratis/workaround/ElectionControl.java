@@ -1,26 +1,28 @@
 package io.tidemark.raftcore.ratis.workaround;
 
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.impl.ServerImplUtils;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pauses Ratis's own elections, and exposes the state transitions of an election. A caller that
- * changes the state must hold Ratis's server lock, which is the monitor of the division. The
- * queries are thread-safe.
+ * Pauses Ratis's own elections, and exposes the state transitions of an election and of a
+ * configuration change. A caller that changes the state must hold Ratis's server lock, which is the
+ * monitor of the division. The queries are thread-safe.
  */
 public final class ElectionControl {
   private static final String SERVER = "server.impl.RaftServerImpl";
@@ -42,10 +44,14 @@ public final class ElectionControl {
   private static final RatisReflection GRANT_VOTE =
       RatisReflection.method(STATE, "grantVote", RaftPeerId.class);
   private static final RatisReflection SET_CONFIGURATION =
-      RatisReflection.method(STATE, "setRaftConf", RaftConfiguration.class);
+      RatisReflection.method(STATE, "updateConfiguration", List.class);
+  private static final RatisReflection ADD_APPENDERS =
+      RatisReflection.method(
+          "server.impl.LeaderStateImpl", "addSenders", Collection.class, long.class, boolean.class);
+  private static final RatisReflection LEADER_STATE =
+      RatisReflection.method(ROLE, "getLeaderStateNonNull");
   private static final RatisReflection PERSIST = RatisReflection.method(STATE, "persistMetadata");
   private static final RatisReflection VOTED_FOR = RatisReflection.method(STATE, "getVotedFor");
-  private static final RatisReflection OWN_PEER = RatisReflection.method(STATE, "getCurrentPeer");
   private static final RatisReflection PAUSE =
       RatisReflection.method(ROLE, "setLeaderElectionPause", boolean.class);
   private static final RatisReflection STOP_TIMER =
@@ -101,12 +107,6 @@ public final class ElectionControl {
         .orElseThrow();
   }
 
-  /** Returns whether this member was a voter in the last configuration that contained it. */
-  public boolean wasVoter() {
-    return OWN_PEER.invoke(state) instanceof RaftPeer self
-        && self.getStartupRole() == RaftPeerRole.FOLLOWER;
-  }
-
   /** Leaves a follower without a leader until the next message from one. */
   public void forgetLeader() {
     SET_LEADER.invoke(state, null, "election");
@@ -126,21 +126,29 @@ public final class ElectionControl {
     PERSIST.invoke(state);
   }
 
-  /** Becomes the leader of the current term, in which a quorum must have voted for this member. */
+  /** Becomes the leader of the current term, and appends Ratis's configuration to the log. */
   public void becomeLeader() {
-    // The leader's first entry ends joint consensus. Adopt it early: Ratis fails to create the
-    // appenders if a member is a learner in one half and a voter in the other.
-    RaftConfiguration current = division.getRaftConf();
-    SET_CONFIGURATION.invoke(
-        state,
-        ServerImplUtils.newRaftConfiguration(
-            List.copyOf(current.getCurrentPeers(RaftPeerRole.FOLLOWER)),
-            List.copyOf(current.getCurrentPeers(RaftPeerRole.LISTENER)),
-            division.getRaftLog().getNextIndex(),
-            List.of(),
-            List.of()));
     setRole(RaftPeerRole.CANDIDATE);
     CHANGE_TO_LEADER.invoke(division);
+  }
+
+  /** Makes Ratis use a configuration entry, and forget all from its index on. Writes nothing. */
+  public void setConfiguration(LogEntryProto entry) {
+    SET_CONFIGURATION.invoke(state, List.of(entry));
+  }
+
+  /** Returns the state of this member as the leader, which it must be. */
+  public LeaderState leaderState() {
+    return (LeaderState) LEADER_STATE.invoke(role);
+  }
+
+  /** Starts to replicate to a new member, exactly as a new leader does to every member. */
+  public void startAppender(RaftPeer peer) {
+    long nextIndex = division.getRaftLog().getNextIndex();
+    var added =
+        (Collection<?>)
+            ADD_APPENDERS.invoke(leaderState(), List.of(peer), nextIndex, /* caughtUp */ true);
+    added.forEach(appender -> ((LogAppender) appender).start());
   }
 
   private void setRole(RaftPeerRole newRole) {

@@ -1,6 +1,5 @@
 package io.tidemark.raftcore.ratis.workaround;
 
-import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
@@ -14,7 +13,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
  * <p>Ratis wakes a separate thread to update the commit index, and that thread wakes the event loop
  * again to notify the followers, which adds two thread switches to every write. This class calls
  * Ratis's own commit logic directly, under Ratis's server lock. It falls back to Ratis's thread
- * during a configuration change or leadership transfer.
+ * during a leadership transfer.
  */
 public final class InlineCommitAdvancer {
   private static final String LEADER_STATE_CLASS = "server.impl.LeaderStateImpl";
@@ -33,41 +32,24 @@ public final class InlineCommitAdvancer {
    */
   public static void onMatchIndexAdvanced(
       RaftServer.Division division, LeaderState leader, FollowerInfo follower) {
-    if (leader.isFollowerBootstrapping(follower)
-        || (boolean) IS_STEPPING_DOWN.invoke(division)
-        || !tryAdvanceCommit(division, leader, follower)) {
+    if ((boolean) IS_STEPPING_DOWN.invoke(division)) {
       leader.onFollowerSuccessAppendEntries(follower);
+      return;
     }
-  }
-
-  private static boolean tryAdvanceCommit(
-      RaftServer.Division division, LeaderState leader, FollowerInfo follower) {
     // Ratis commits only what the leader has fsynced, and checks again after each fsync. A leader
     // with a stalled disk thus avoids the lock, under which it will persist its successor's term.
     RaftLog log = division.getRaftLog();
-    if (Math.min(follower.getMatchIndex(), log.getFlushIndex()) <= log.getLastCommittedIndex()) {
-      return true;
-    }
-    if (!isConfigurationStable(division)) {
-      return false;
-    }
-    synchronized (division) {
-      if (!isConfigurationStable(division) || !(boolean) IS_RUNNING.invoke(leader)) {
-        return false;
+    if (Math.min(follower.getMatchIndex(), log.getFlushIndex()) > log.getLastCommittedIndex()) {
+      synchronized (division) {
+        updateCommit(leader);
       }
-      UPDATE_COMMIT.invoke(leader);
-      return true;
     }
   }
 
-  /**
-   * Returns whether the configuration is committed and includes this member. Committing a
-   * configuration must not run on an event loop: it may start and stop threads, or sleep under the
-   * lock and close the server.
-   */
-  private static boolean isConfigurationStable(RaftServer.Division division) {
-    RaftConfiguration configuration = division.getRaftConf();
-    return configuration.getLogEntryIndex() <= division.getRaftLog().getLastCommittedIndex()
-        && configuration.getPeer(division.getId()) != null;
+  /** Updates the commit index, unless the leadership has ended. Needs the server lock. */
+  public static void updateCommit(LeaderState leader) {
+    if ((boolean) IS_RUNNING.invoke(leader)) {
+      UPDATE_COMMIT.invoke(leader);
+    }
   }
 }

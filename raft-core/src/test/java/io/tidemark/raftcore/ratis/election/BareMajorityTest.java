@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.ReplicationGroup;
 import io.tidemark.raftcore.testing.ToyCluster;
 import io.tidemark.raftcore.testing.ToyNetwork;
@@ -55,7 +56,7 @@ final class BareMajorityTest {
     }
   }
 
-  /** The leader dies in joint consensus, and only the member with the longest log can win. */
+  /** The leader dies during a change, and only the member with the longest log can win. */
   @ParameterizedTest(name = "promoted: {0}, has the longest log: {1}")
   @CsvSource({"true, true", "true, false", "false, true", "false, false"})
   void memberThatIsBeingPromotedOrRemovedCampaigns(boolean promoted, boolean hasLongestLog) {
@@ -84,12 +85,11 @@ final class BareMajorityTest {
       // A member that is being removed is needed only by those that have not heard of its removal.
       Set<Integer> informed = promoted ? four : Set.of(longest);
       network.block((from, to) -> to == leader || (from == leader && !informed.contains(to)));
-      var unused = group.setConfiguration(cluster.ids(promoted ? four : three), Set.of());
+      ConfState next = cluster.confState(promoted ? four : three, Set.of());
+      assertTrue(cluster.beginChange(leader, promoted ? four : three, Set.of()).isPresent());
       await(
-          "joint consensus",
-          () ->
-              informed.stream()
-                  .noneMatch(node -> cluster.node(node).group().confState().isStable()));
+          "the change",
+          () -> informed.stream().allMatch(node -> cluster.node(node).confState().equals(next)));
       network.block((from, to) -> from == leader && to != longest);
       long last = cluster.node(longest).group().lastIndex();
       var unacknowledged = cluster.node(leader).submit(ByteString.copyFromUtf8("longest"));
@@ -102,9 +102,8 @@ final class BareMajorityTest {
 
       cluster.append(survivor, "after");
       assertEquals(List.of("before", "longest", "after"), cluster.read(survivor));
-      assertEquals(
-          cluster.ids(promoted ? four : three),
-          cluster.node(survivor).group().confState().voters());
+      assertEquals(next, cluster.node(survivor).confState());
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
 

@@ -36,10 +36,10 @@ final class CheckQuorumTimerTest {
   }
 
   @Test
-  void newTermRestartsTimeout() {
-    assertEquals(List.of(1_500L), stepDownTimes(1, 0, 1_500, NEVER));
-    assertEquals(List.of(3_100L), stepDownTimes(2, 1_600, 3_100, NEVER));
-    assertEquals(List.of(10_500L), stepDownTimes(3, 9_000, 10_500, NEVER));
+  void newTermAllowsThreeElectionTimeoutsForTheFirstResponses() {
+    assertEquals(List.of(3_000L), stepDownTimes(1, 0, 3_000, NEVER));
+    assertEquals(List.of(6_100L), stepDownTimes(2, 3_100, 6_100, NEVER));
+    assertEquals(List.of(12_000L), stepDownTimes(3, 9_000, 12_000, NEVER));
   }
 
   @Test

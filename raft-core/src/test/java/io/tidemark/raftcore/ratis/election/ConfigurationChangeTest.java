@@ -6,19 +6,20 @@ import static io.tidemark.raftcore.ratis.election.ScenarioSteps.campaign;
 import static io.tidemark.raftcore.ratis.election.ScenarioSteps.startWithLeader;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.raftcore.ConfState;
-import io.tidemark.raftcore.ReplicationGroup;
+import io.tidemark.raftcore.fixtures.FakeRaftPeer;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.testing.ToyCluster;
 import io.tidemark.raftcore.testing.ToyNetwork;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.AfterEach;
@@ -66,37 +67,82 @@ final class ConfigurationChangeTest {
   }
 
   /** Members 0 and 1 are a majority of the three voters, but not of the four. */
-  @ParameterizedTest(name = "promotion: {0}")
+  @ParameterizedTest(name = "addition: {0}")
   @ValueSource(booleans = {true, false})
-  void jointConsensusNeedsBothMajoritiesAndExcludesOtherChanges(boolean promotion) {
-    int subject = cluster.startNewNode();
+  void previousConfigurationCommitsAChange(boolean addition) {
+    int subject = cluster.allocateNode();
     Set<Integer> three = Set.of(0, 1, 2);
     Set<Integer> four = Set.of(0, 1, 2, subject);
-    changeTo(promotion ? three : four, promotion ? Set.of(subject) : Set.of());
-    Set<Integer> target = promotion ? four : three;
+    cluster.configure(addition ? three : four, Set.of());
+    cluster.committedIndex(2);
     RatisNode leader = cluster.node(0);
-    ReplicationGroup group = leader.group();
-    long committed = leader.commitIndex();
-
     network.connectOnly(Set.of(0, 1));
-    var change = group.setConfiguration(cluster.ids(target), Set.of());
-    await("joint consensus", () -> group.hasReplicated(cluster.id(1), committed + 1));
-    var proposal = leader.submit(ByteString.copyFromUtf8("v"));
-    await("the proposal", () -> group.hasReplicated(cluster.id(1), committed + 2));
 
-    assertFalse(group.setConfiguration(cluster.ids(Set.of(0, 1)), Set.of()).join());
-    assertEquals(
-        LeadershipTransferResult.TIMED_OUT,
-        leader
-            .leadershipTransfers()
-            .transferLeadership(cluster.peerId(1), Duration.ofMillis(100))
-            .join());
-    assertEquals(committed, leader.commitIndex());
+    long index = cluster.beginChange(0, addition ? four : three, Set.of()).orElseThrow();
+    if (addition) {
+      await("the change", () -> cluster.stateMachine(0).applied().index() == index);
+    }
+    var proposal = leader.submit(ByteString.copyFromUtf8("v"));
+    await("the proposal", () -> leader.group().hasReplicated(cluster.id(1), index + 1));
+    assertEquals(addition ? index : index - 1, leader.commitIndex());
+    assertEquals(cluster.confState(addition ? four : three, Set.of()), cluster.node(1).confState());
 
     network.heal();
-    assertTrue(change.join());
     assertEquals(SubmitResult.APPLIED, proposal.join());
-    assertConfiguration(1, target, Set.of());
+  }
+
+  @Test
+  void changesAreMadeOneAtATime() {
+    network.isolate(0);
+    assertThrows(IllegalArgumentException.class, () -> cluster.beginChange(0, Set.of(0), Set.of()));
+    assertTrue(cluster.beginChange(1, Set.of(0, 1), Set.of()).isEmpty(), "a follower");
+
+    assertTrue(cluster.beginChange(0, Set.of(0, 1), Set.of()).isPresent());
+
+    assertTrue(cluster.beginChange(0, Set.of(0, 2), Set.of()).isEmpty());
+  }
+
+  @Test
+  void entriesBehindARemovalCommitWithoutTheRemovedMember() {
+    changeTo(Set.of(0, 1), Set.of());
+    network.block((from, to) -> from == 1);
+    long index = cluster.beginChange(0, Set.of(0), Set.of()).orElseThrow();
+    await("the change", () -> cluster.node(1).group().lastIndex() == index);
+    network.block((from, to) -> to == 1);
+    var proposal = cluster.node(0).submit(ByteString.copyFromUtf8("v"));
+
+    network.blockOnly((from, to) -> to == 1);
+
+    assertEquals(SubmitResult.APPLIED, proposal.join());
+  }
+
+  @Test
+  void truncationRestoresThePreviousConfiguration() {
+    network.isolate(0);
+    assertTrue(cluster.beginChange(0, Set.of(0, 1), Set.of()).isPresent());
+    assertEquals(cluster.confState(Set.of(0, 1), Set.of()), cluster.node(0).confState());
+
+    try (FakeRaftPeer next = new FakeRaftPeer(cluster, 1, 3, 0)) {
+      long index = cluster.node(0).group().lastIndex();
+      await("the truncation", () -> next.append(2, index, index).join().getMatchIndex() == index);
+    }
+
+    assertEquals(cluster.initialCluster(), cluster.node(0).confState());
+  }
+
+  /** Ratis forgets every configuration from the first index of a request on. */
+  @Test
+  void duplicateOfAnEarlierEntryKeepsTheConfiguration() {
+    network.block((from, to) -> to == 0);
+    var unused = cluster.node(0).submit(ByteString.copyFromUtf8("v"));
+    long index = cluster.beginChange(0, Set.of(0, 1), Set.of()).orElseThrow();
+    await("the change", () -> cluster.node(1).group().lastIndex() == index);
+
+    try (FakeRaftPeer leader = new FakeRaftPeer(cluster, 0, 2, 1)) {
+      assertTrue(leader.resend(index - 1).getServerReply().getSuccess());
+    }
+
+    assertEquals(cluster.confState(Set.of(0, 1), Set.of()), cluster.node(1).confState());
   }
 
   @Test
@@ -118,70 +164,69 @@ final class ConfigurationChangeTest {
   }
 
   @Test
-  void snapshotCarriesAJointConfiguration() {
+  void snapshotCarriesNoLaterConfiguration() {
     cluster.stop(2);
     cluster.appendUntilPurged(0, cluster.committedIndex(0) + 1);
-    // Only the snapshot can deliver the configuration, and the change cannot commit.
-    CodeInjectionForTesting.put(
-        "RaftServerImpl.appendEntries",
-        (local, remote, request) -> {
-          if (((AppendEntriesRequestProto) request[1]).getEntriesCount() > 0) {
-            throw new IllegalStateException("dropped");
-          }
-          return false;
-        });
-    ReplicationGroup group = cluster.node(0).group();
-    var unused = group.setConfiguration(cluster.ids(Set.of(0, 2)), Set.of());
-    await("joint consensus", () -> !group.confState().isStable());
+    dropEntries((local, remote) -> true);
+    assertTrue(cluster.beginChange(0, Set.of(0, 2), Set.of()).isPresent());
 
     cluster.start(2);
 
     await("the snapshot", () -> cluster.stateMachine(2).restores() > 0);
-    await("its configuration", () -> !cluster.node(2).group().confState().isStable());
-    assertEquals(group.confState(), cluster.node(2).group().confState());
+    await("its configuration", () -> !cluster.node(2).confState().equals(ConfState.NONE));
+    assertEquals(cluster.initialCluster(), cluster.node(2).confState());
   }
 
   @Test
-  void leaderThatIsBeingRemovedDoesNotCountItself() {
+  void leaderThatRemovesItselfStepsDown() {
+    cluster.configure(Set.of(1, 2), Set.of());
+
+    assertFalse(cluster.node(0).isLeader());
+    assertTrue(cluster.node(0).isRunning());
+  }
+
+  @Test
+  void leaderThatWasElectedDuringItsRemovalDoesNotCountItself() {
     network.block((from, to) -> to == 0 || (from == 0 && to == 1));
-    long joint = cluster.node(0).group().lastIndex() + 1;
-    var unused = cluster.node(0).group().setConfiguration(cluster.ids(Set.of(0, 1)), Set.of());
-    await("joint consensus", () -> cluster.node(2).group().lastIndex() == joint);
+    long index = cluster.beginChange(0, Set.of(0, 1), Set.of()).orElseThrow();
+    await("the change", () -> cluster.node(2).group().lastIndex() == index);
     // Member 1 votes, but acknowledges no entry.
-    String silent = cluster.peerId(1);
-    CodeInjectionForTesting.put(
-        "RaftServerImpl.appendEntries",
-        (local, remote, request) -> {
-          if (local.toString().equals(silent) && remote.toString().equals(cluster.peerId(2))) {
-            throw new IllegalStateException("dropped");
-          }
-          return false;
-        });
+    dropEntries(
+        (local, remote) -> local.equals(cluster.peerId(1)) && remote.equals(cluster.peerId(2)));
+    ScenarioSteps.raiseTerm(cluster, 1, 0, 3); // so that member 0 commits nothing
     campaign(cluster, 2, 2);
     await("the vote", () -> cluster.node(1).term() == 3);
     network.heal();
 
     RatisNode leader = cluster.node(2);
-    await("its first entry", () -> leader.group().hasReplicated(cluster.id(0), joint + 1));
-    assertFalse(leader.group().setConfiguration(cluster.ids(Set.of(0)), Set.of()).join());
-    assertEquals(joint - 1, leader.commitIndex());
+    await("its first entry", () -> leader.group().hasReplicated(cluster.id(0), index + 1));
+    assertEquals(index - 1, leader.commitIndex());
+
+    dropEntries((local, remote) -> false);
+    await("its removal", () -> cluster.stateMachine(2).applied().index() == index + 1);
+    assertFalse(leader.isLeader());
+  }
+
+  private static void dropEntries(BiPredicate<String, String> links) {
+    CodeInjectionForTesting.put(
+        "RaftServerImpl.appendEntries",
+        (local, remote, request) -> {
+          if (((AppendEntriesRequestProto) request[1]).getEntriesCount() > 0
+              && links.test(local.toString(), remote.toString())) {
+            throw new IllegalStateException("dropped");
+          }
+          return false;
+        });
   }
 
   private void changeTo(Set<Integer> voters, Set<Integer> learners) {
-    assertTrue(
-        cluster
-            .node(0)
-            .group()
-            .setConfiguration(cluster.ids(voters), cluster.ids(learners))
-            .join());
+    cluster.configure(voters, learners);
     voters.forEach(node -> assertConfiguration(node, voters, learners));
     learners.forEach(node -> assertConfiguration(node, voters, learners));
   }
 
   private void assertConfiguration(int node, Set<Integer> voters, Set<Integer> learners) {
     cluster.committedIndex(node);
-    assertEquals(
-        new ConfState(cluster.ids(voters), cluster.ids(learners), Set.of()),
-        cluster.node(node).group().confState());
+    assertEquals(cluster.confState(voters, learners), cluster.node(node).confState());
   }
 }

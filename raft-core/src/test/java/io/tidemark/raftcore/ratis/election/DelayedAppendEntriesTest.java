@@ -2,18 +2,16 @@ package io.tidemark.raftcore.ratis.election;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.grpc.Status;
 import io.tidemark.raftcore.fixtures.FakeRaftPeer;
 import io.tidemark.raftcore.testing.ToyCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Tag;
@@ -85,9 +83,9 @@ final class DelayedAppendEntriesTest {
       cluster.start(0);
       assertEquals(0, next.append(0, 0, 0).get().getMatchIndex());
 
-      Throwable rejection = assertThrows(ExecutionException.class, old.sendChunk()::get);
+      assertEquals(InstallSnapshotResult.NOT_LEADER, old.beginSnapshot(9).getResult());
 
-      assertEquals("the sender's term is stale", Status.fromThrowable(rejection).getDescription());
+      assertEquals(cluster.initialCluster(), cluster.node(0).confState());
     }
   }
 

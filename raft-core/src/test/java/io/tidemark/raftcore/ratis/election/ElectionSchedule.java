@@ -1,13 +1,14 @@
 package io.tidemark.raftcore.ratis.election;
 
 import static io.tidemark.raftcore.fixtures.LocalCluster.await;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.common.collect.Sets;
 import com.google.errorprone.annotations.FormatMethod;
 import com.google.protobuf.ByteString;
+import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.raftcore.ConfState;
+import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.fixtures.FakeRaftPeer;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.ratis.RatisNode;
@@ -26,21 +27,56 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.ToIntFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Draws rounds of faults for a {@link ToyCluster}. In a round, some members fail, the membership
- * changes without them, and the leader's last entries reach only some of the others. Then only a
- * bare majority can communicate, and must commit an entry.
+ * Draws the origin of a {@link ToyCluster}, and then rounds of faults. In a round, either the
+ * membership changes while some members have failed, or a member crashes while it receives a
+ * snapshot. Then only a bare majority can communicate, perhaps with slow disks, and must commit an
+ * entry. The {@link ConfigurationChecker} runs after every step.
  */
 final class ElectionSchedule {
+  private static final Logger LOG = LoggerFactory.getLogger(ElectionSchedule.class);
+
   /** One election is the rule. A split vote, a removed winner or a busy machine adds another. */
   private static final int MAX_ELECTIONS = 6;
+
+  enum Origin {
+    BOOTSTRAPPED,
+    GROWN_FROM_ONE,
+    RESTORED
+  }
 
   private enum Change {
     ADD,
     PROMOTE,
     REMOVE,
     REPLACE
+  }
+
+  /** How far a change gets before its leader fails. */
+  private enum Progress {
+    APPENDED,
+    COMMITTED,
+    APPLIED
+  }
+
+  /** Where the recipient of a snapshot crashes. */
+  private enum SnapshotStep {
+    BEFORE_LAST_CHUNK(Failpoint.BEFORE_SAVE_SNAPSHOT),
+    BEFORE_PURGE(Failpoint.BEFORE_OPEN_SNAPSHOT),
+    BEFORE_RESPONSE(Failpoint.AFTER_SAVE_SNAPSHOT),
+    BEFORE_LOAD(Failpoint.BEFORE_OPEN_SNAPSHOT),
+    BEFORE_FLUSH(Failpoint.BEFORE_APPLY_SNAPSHOT),
+    AFTER_FLUSH(Failpoint.AFTER_APPLY_SNAPSHOT);
+
+    @SuppressWarnings("ImmutableEnumChecker")
+    final Failpoint failpoint;
+
+    SnapshotStep(Failpoint failpoint) {
+      this.failpoint = failpoint;
+    }
   }
 
   private enum Fault {
@@ -53,27 +89,71 @@ final class ElectionSchedule {
   private final ToyCluster cluster;
   private final ToyNetwork network;
   private final Random random;
+  private final int size;
   private final long timeoutNanos;
   private final Set<Integer> voters = new TreeSet<>();
   private final Set<Integer> learners = new TreeSet<>();
   private final List<String> acknowledged = new ArrayList<>();
   private int lines;
 
-  ElectionSchedule(ToyCluster cluster, long seed, Duration electionTimeout) {
+  /** Starts a cluster of {@code size} voters. One that grows has one initial member. */
+  ElectionSchedule(ToyCluster cluster, Origin origin, int size, long seed, Duration timeout) {
     this.cluster = cluster;
     this.network = cluster.useNetwork();
     this.random = new Random(seed);
-    this.timeoutNanos = electionTimeout.toNanos();
+    this.size = size;
+    this.timeoutNanos = timeout.toNanos();
+    if (origin == Origin.RESTORED) {
+      acknowledged.add("line of the backup");
+    }
+    for (int node = 0; node < cluster.initialMembers().size(); node++) {
+      drawLimits(node);
+      if (origin == Origin.RESTORED) {
+        cluster.restore(node, acknowledged);
+      }
+    }
     voters.addAll(cluster.startAll().runningNodes());
+    while (voters.size() < size) {
+      int added = allocateNode();
+      voters.add(added);
+      cluster.configure(voters, learners);
+      cluster.start(added);
+      step("grown to %s", voters);
+    }
+  }
+
+  private int allocateNode() {
+    int node = cluster.allocateNode();
+    drawLimits(node);
+    return node;
+  }
+
+  /** The members purge their logs to unequal lengths. */
+  private void drawLimits(int node) {
+    long snapshotBytes = pick(List.of(32 << 10, 64 << 10, 1 << 20));
+    cluster.setLimits(
+        node, new RaftLimits(16 << 10, 4 << 10, 1, snapshotBytes, 0, 0, 1 << 20, 8, 8 << 20));
   }
 
   void runRound() {
+    if (voters.size() > 2 && random.nextInt(3) == 0) {
+      crashDuringSnapshot();
+    } else {
+      changeMembers();
+    }
+  }
+
+  private void changeMembers() {
+    if (random.nextInt(4) == 0) {
+      addSlowLearner();
+    }
     Change change = drawChange();
     int subject =
         change == Change.ADD || change == Change.PROMOTE
-            ? cluster.startNewNode()
+            ? allocateNode()
             : pick(List.of(pick(voters), pick(voters), cluster.awaitLatestLeader()));
     if (change == Change.PROMOTE) {
+      cluster.start(subject);
       learners.add(subject);
       cluster.configure(voters, learners);
     }
@@ -82,34 +162,33 @@ final class ElectionSchedule {
     if (!after.remove(subject)) {
       after.add(subject);
     }
-    boolean interrupted =
-        (change == Change.PROMOTE || change == Change.REMOVE) && random.nextBoolean();
-    trace("%s %s, interrupted %s, voters %s", change, subject, interrupted, voters);
+    Progress progress =
+        change == Change.REPLACE ? Progress.APPLIED : pick(List.of(Progress.values()));
+    step("%s %s until %s, voters %s", change, subject, progress, voters);
 
-    Set<Integer> healthy =
-        drawQuorum(
-            before,
-            after,
-            node -> change == Change.PROMOTE && node == subject && !interrupted ? 1 : 0);
-    if (change == Change.ADD) {
-      healthy.add(subject); // a member must catch up before it is added
-    }
+    // An added member starts only when the others need it. The previous voters commit the change.
+    Set<Integer> healthy = drawQuorum(before, change == Change.ADD ? before : after, node -> 0);
     Set<Integer> members = new TreeSet<>(Sets.union(before, after));
-    Sets.difference(members, healthy).forEach(this::injectFault);
-    commit(healthy, random.nextInt(4) == 0 ? 40 : 1); // 40 entries purge the log
+    Sets.difference(members, healthy).stream().filter(this::isRunning).forEach(this::injectFault);
+    commit(healthy, random.nextInt(4) == 0 ? 40 : 1); // 40 entries purge some logs
 
     learners.remove(subject);
-    if (!interrupted) {
+    int leader = awaitLeaderIn(healthy);
+    if (progress == Progress.APPENDED) {
+      replicateUnevenly(leader, members, after);
+    } else if (progress == Progress.COMMITTED) {
+      before = crashAfterCommit(leader, after) ? after : before;
+    } else {
       cluster.configure(after, learners);
+      step("applied %s", after);
       if (change == Change.REPLACE) {
-        after.add(cluster.startNewNode());
+        after.add(allocateNode());
         cluster.configure(after, learners);
         members.addAll(after);
       }
       before = after;
+      replicateUnevenly(leader, members, Set.of());
     }
-    int leader = cluster.awaitLatestLeader();
-    replicateUnevenly(leader, members, interrupted ? after : Set.of());
 
     // Usually without the leader, and with the members that know least.
     boolean biased = random.nextInt(4) > 0;
@@ -122,9 +201,95 @@ final class ElectionSchedule {
     recover(members);
   }
 
+  /** Until the end of the round, a learner acknowledges nothing. It must hold up no transfer. */
+  private void addSlowLearner() {
+    int learner = allocateNode();
+    network.block((from, to) -> from == learner);
+    cluster.start(learner);
+    learners.add(learner);
+    cluster.configure(voters, learners);
+    step("slow learner %s", learner);
+    await(
+        "a leadership transfer",
+        () ->
+            cluster
+                .node(cluster.awaitLatestLeader())
+                .group()
+                .transferLeadership(cluster.ids(voters))
+                .join());
+  }
+
+  /** Returns whether the leader has committed the change, and crashed before it applied it. */
+  private boolean crashAfterCommit(int leader, Set<Integer> newVoters) {
+    await(
+        "the leader to apply its log",
+        () ->
+            !cluster.node(leader).isLeader()
+                || cluster.stateMachine(leader).applied().index()
+                    == cluster.node(leader).group().lastIndex());
+    CrashPoint crash = new CrashPoint(cluster, network, leader, Failpoint.BEFORE_APPLY_ENTRY);
+    long index = cluster.beginChange(leader, newVoters, learners).orElse(Long.MAX_VALUE);
+    long term = cluster.node(leader).term();
+    await("the commit", () -> crash.isReached() || !cluster.node(leader).isLeader());
+    boolean committed = cluster.node(leader).commitIndex() >= index;
+    committed &= cluster.node(leader).term() == term;
+    crash.finish();
+    step("CRASH %s", leader);
+    return committed;
+  }
+
+  private void crashDuringSnapshot() {
+    // The first member of a cluster that has grown could take itself for the only voter.
+    int victim = random.nextBoolean() ? Collections.min(voters) : pick(voters);
+    SnapshotStep step = pick(List.of(SnapshotStep.values()));
+    commit(voters, 1);
+    purgeBeyond(victim, cluster.committedIndex(victim), voters);
+    step("snapshot for %s, crash %s, voters %s", victim, step, voters);
+    Set<Integer> others = Sets.difference(voters, Set.of(victim));
+    cluster.abort(victim);
+    learners.add(allocateNode()); // a change that only the snapshot tells of
+    cluster.configure(voters, learners);
+    int leader = awaitLeaderIn(others);
+    purgeBeyond(leader, cluster.node(leader).group().lastIndex(), others);
+
+    CrashPoint crash = new CrashPoint(cluster, network, victim, step.failpoint);
+    if (step == SnapshotStep.BEFORE_PURGE) {
+      crash.keepLogOf(Failpoint.BEFORE_SAVE_SNAPSHOT);
+    }
+    cluster.start(victim);
+    // Another leader may still have the entries.
+    long purged = cluster.node(leader).commitIndex();
+    await(
+        "the snapshot",
+        () -> crash.isReached() || cluster.stateMachine(victim).applied().index() >= purged);
+    crash.finish();
+    cluster.start(victim);
+    step("restarted %s", victim);
+
+    // Usually without the sender, so that the next leader may have a longer log.
+    requireCommit(
+        drawQuorum(voters, voters, node -> node == victim ? 0 : node == leader ? 2 : 1),
+        Set.copyOf(voters),
+        Set.of());
+    recover(Set.copyOf(voters));
+  }
+
+  private void purgeBeyond(int node, long index, Set<Integer> quorum) {
+    while (cluster.gauge(node, "tidemark_raft_log_start_index") <= index) {
+      cluster.node(node).snapshotter().triggerAtNextEntry();
+      commit(quorum, 1);
+    }
+  }
+
+  private int awaitLeaderIn(Set<Integer> nodes) {
+    int[] leader = {-1};
+    await("a leader in " + nodes, () -> nodes.contains(leader[0] = cluster.awaitLatestLeader()));
+    return leader[0];
+  }
+
   /** Keeps the number of voters within one of the initial number. */
   private Change drawChange() {
-    int excess = voters.size() - cluster.initialMembers().size();
+    int excess = voters.size() - size;
     if (excess < 0) {
       return pick(List.of(Change.ADD, Change.PROMOTE, Change.PROMOTE));
     }
@@ -152,13 +317,13 @@ final class ElectionSchedule {
 
   private void injectFault(int node) {
     Fault fault = pick(List.of(Fault.values()));
-    trace("%s %s", fault, node);
     switch (fault) {
       case CRASH -> cluster.abort(node);
       case ISOLATE -> network.isolate(node);
       case BLOCK_INBOUND -> network.block((from, to) -> to == node);
       case BLOCK_OUTBOUND -> network.block((from, to) -> from == node);
     }
+    step("%s %s", fault, node);
   }
 
   /**
@@ -172,18 +337,14 @@ final class ElectionSchedule {
       network.block((from, to) -> to == leader);
     }
     List<Integer> order = shuffled(members);
-    trace("leader %s loses %s", leader, order);
     for (int node : order) {
-      if (node == order.get(changeAt) && newVoters.contains(leader)) {
-        var unused =
-            cluster
-                .node(leader)
-                .group()
-                .setConfiguration(cluster.ids(newVoters), cluster.ids(learners));
+      if (node == order.get(changeAt) && !newVoters.isEmpty()) {
+        var unused = cluster.beginChange(leader, newVoters, learners);
       }
       var unused = propose(leader, "unacknowledged " + lines++);
       LockSupport.parkNanos(timeoutNanos / 20); // the length of a step, and not a wait for anything
       network.block((from, to) -> from == leader && to == node);
+      step("leader %s loses %s", leader, node);
     }
   }
 
@@ -192,8 +353,8 @@ final class ElectionSchedule {
     network.connectOnly(Set.of());
     for (int node : members) {
       if (random.nextInt(4) == 0 && isRunning(node)) {
-        trace("CRASH %s", node);
         cluster.abort(node);
+        step("CRASH %s", node);
       }
       if (random.nextInt(4) == 0) {
         network.abandonConnections(node);
@@ -204,13 +365,23 @@ final class ElectionSchedule {
       requirePreVotes(shuffled(majority));
     }
 
+    if (random.nextInt(4) == 0) {
+      for (int node :
+          shuffled(majority).subList(random.nextInt(majority.size()), majority.size())) {
+        Duration delay = Duration.ofNanos(timeoutNanos * random.nextInt(90) / 100);
+        cluster.delayFsyncs(node, delay);
+        step("fsyncs of %s take %s", node, delay);
+      }
+    }
+
     long term = highestTerm();
     long startNanos = System.nanoTime();
-    trace("majority %s", majority);
+    step("majority %s", majority);
     network.connectOnly(Sets.union(majority, removed));
     commit(majority, 1);
+    cluster.stopDelayingFsyncs();
     long elections = highestTerm() - term;
-    trace(
+    step(
         "committed after %s elections and %.1f T",
         elections, (System.nanoTime() - startNanos) / (double) timeoutNanos);
     assertTrue(elections <= MAX_ELECTIONS, () -> elections + " elections");
@@ -232,9 +403,11 @@ final class ElectionSchedule {
 
   /** Ends all faults, and checks that every member has every acknowledged entry. */
   private void recover(Set<Integer> members) {
-    await("a stable configuration", () -> confState().isStable());
+    // The commit has settled the change, because its leader had to commit its whole log.
+    ConfState conf = cluster.node(mostAdvancedNode()).confState();
     network.heal();
-    ConfState conf = confState();
+    learners.stream().filter(this::isRunning).forEach(cluster::abort);
+    learners.clear();
     voters.clear();
     for (int node : members) {
       if (conf.voters().contains(cluster.id(node))) {
@@ -244,8 +417,6 @@ final class ElectionSchedule {
         }
       } else if (isRunning(node)) {
         cluster.abort(node);
-        // Ratis closes a leader that has committed its own removal.
-        cluster.fatalErrors.removeIf((cluster.peerId(node) + ": Ratis closed the group")::equals);
       }
     }
     cluster.configure(voters, learners);
@@ -259,7 +430,13 @@ final class ElectionSchedule {
                   .toList()
                   .equals(acknowledged));
     }
-    assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
+    step("recovered, voters %s", voters);
+  }
+
+  private int mostAdvancedNode() {
+    return Collections.max(
+        cluster.runningNodes(),
+        Comparator.comparingLong(node -> cluster.stateMachine(node).applied().index()));
   }
 
   private void commit(Set<Integer> nodes, int count) {
@@ -271,8 +448,9 @@ final class ElectionSchedule {
               nodes.stream()
                   .anyMatch(
                       node ->
-                          cluster.node(node).isLeader()
-                              && propose(node, line).join() == SubmitResult.APPLIED));
+                          cluster.stateMachine(node).lines().contains(line)
+                              || (cluster.node(node).isLeader()
+                                  && propose(node, line).join() == SubmitResult.APPLIED)));
       acknowledged.add(line);
     }
   }
@@ -282,10 +460,6 @@ final class ElectionSchedule {
         .node(leader)
         .submit(ByteString.copyFromUtf8(line))
         .completeOnTimeout(SubmitResult.UNKNOWN, timeoutNanos, TimeUnit.NANOSECONDS);
-  }
-
-  private ConfState confState() {
-    return cluster.node(cluster.awaitLatestLeader()).group().confState();
   }
 
   private long highestTerm() {
@@ -311,7 +485,8 @@ final class ElectionSchedule {
   }
 
   @FormatMethod
-  private static void trace(String format, Object... arguments) {
-    System.out.println("schedule: " + String.format(format, arguments));
+  private void step(String format, Object... arguments) {
+    LOG.info("schedule: {}", String.format(format, arguments));
+    ConfigurationChecker.check(cluster);
   }
 }

@@ -1,8 +1,12 @@
 package io.tidemark.raftcore.ratis.election;
 
+import io.tidemark.common.failpoint.Failpoint;
+import io.tidemark.raftcore.ratis.election.ElectionSchedule.Origin;
 import io.tidemark.raftcore.testing.ToyCluster;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Tag;
@@ -21,26 +25,34 @@ final class ElectionSimulationTest {
 
   @TempDir Path directory;
 
+  @AfterEach
+  void disableFailpoints() {
+    List.of(Failpoint.values()).forEach(Failpoint::disable);
+  }
+
   @ParameterizedTest
-  @CsvSource({"3, 35", "5, 2"})
-  void anyMajorityCommits(int voters, long seed) {
-    run(voters, Long.getLong("election.seed", seed), 6);
+  @CsvSource({"GROWN_FROM_ONE, 3, 35", "RESTORED, 5, 2"})
+  void anyMajorityCommits(Origin origin, int voters, long seed) {
+    run(origin, voters, Long.getLong("election.seed", seed), 6);
   }
 
   @Tag("long")
   @RepeatedTest(12)
   void anyMajorityCommitsWithFreshSeeds(RepetitionInfo repetition) {
+    int n = repetition.getCurrentRepetition();
     run(
-        3 + repetition.getCurrentRepetition() % 2 * 2,
+        Origin.values()[n % 3],
+        3 + n % 2 * 2,
         Long.getLong("election.seed", System.nanoTime()),
         18);
   }
 
-  private void run(int voters, long seed, int rounds) {
-    System.out.println("election.seed=" + seed + " with " + voters + " voters");
-    try (ToyCluster cluster =
-        new ToyCluster(directory, voters, ToyCluster.SMALL_LIMITS, ELECTION_TIMEOUT)) {
-      ElectionSchedule schedule = new ElectionSchedule(cluster, seed, ELECTION_TIMEOUT);
+  private void run(Origin origin, int voters, long seed, int rounds) {
+    System.out.println("election.seed=" + seed + " with " + voters + " voters, " + origin);
+    int initialMembers = origin == Origin.GROWN_FROM_ONE ? 1 : voters;
+    try (ToyCluster cluster = new ToyCluster(directory, initialMembers, ELECTION_TIMEOUT)) {
+      ElectionSchedule schedule =
+          new ElectionSchedule(cluster, origin, voters, seed, ELECTION_TIMEOUT);
       for (int round = 0; round < rounds; round++) {
         schedule.runRound();
       }

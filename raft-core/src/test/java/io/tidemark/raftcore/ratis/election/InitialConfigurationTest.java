@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.fixtures.FakeRaftPeer;
 import io.tidemark.raftcore.testing.ToyCluster;
 import java.nio.file.Path;
@@ -17,14 +18,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that the initial members stop counting once a member has stored a configuration. */
+/** Tests that only its log and a complete snapshot give a member its configuration. */
 @Timeout(120)
 @Tag("slow")
 final class InitialConfigurationTest {
-  /**
-   * The unfinished transfer replaces the stored configuration with one that is ahead of the log,
-   * and Ratis discards that when the next entry arrives. The purged log has no other.
-   */
+  /** The purged log has no configuration entry, and each chunk carries the sender's. */
   @ParameterizedTest(name = "{0} initial members")
   @ValueSource(ints = {1, 2})
   void memberOfAGrownCluster_doesNotReturnToTheInitialMembers(int size, @TempDir Path directory) {
@@ -46,16 +44,19 @@ final class InitialConfigurationTest {
       cluster.runningNodes().forEach(cluster::stop);
 
       cluster.start(0);
+      ConfState three = cluster.confState(voters, Set.of());
       try (FakeRaftPeer leader = new FakeRaftPeer(cluster, 1, term + 1, 0)) {
         assertTrue(leader.beginSnapshot(last + 100).getServerReply().getSuccess());
+        assertEquals(three, cluster.node(0).confState());
       }
       cluster.abort(0);
       cluster.start(0);
 
       try (FakeRaftPeer leader = new FakeRaftPeer(cluster, 2, term + 2, 0)) {
         assertEquals(last + 1, leader.append(term, last + 1, last + 1).join().getMatchIndex());
-        assertEquals(Set.of(), cluster.node(0).group().confState().voters());
-        assertFalse(leader.timeoutNow(last + 1));
+        assertEquals(three, cluster.node(0).confState());
+        assertTrue(leader.timeoutNow(last + 1));
+        assertFalse(cluster.node(0).isLeader());
       }
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }

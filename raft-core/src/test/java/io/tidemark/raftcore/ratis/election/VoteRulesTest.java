@@ -136,7 +136,7 @@ final class VoteRulesTest {
           "a campaign",
           () -> {
             assertEquals(2, deposed.commit(0).getTerm());
-            assertTrue(deposed.sendChunk().handle((reply, rejection) -> rejection != null).join());
+            assertEquals(2, deposed.sendChunk().join().getTerm());
             assertTrue(candidate.grantsPreVote());
             return cluster.node(0).isCandidate();
           });

@@ -72,10 +72,10 @@ final class LogDurabilityTest {
                 cluster.start(0);
                 cluster.committedIndex(0);
               });
-      // "current" holds raft-meta.conf, and "group" the renamed directory.
+      // "group" holds the renamed directory.
       assertEquals(
-          List.of("snapshot", "checkpoint", "lines", "current", "current", "group"),
-          fsyncs.stream().dropWhile(name -> !name.equals("snapshot")).limit(6).toList());
+          List.of("snapshot", "checkpoint", "lines", "current", "group"),
+          fsyncs.stream().dropWhile(name -> !name.equals("snapshot")).limit(5).toList());
     }
   }
 

@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -115,34 +115,23 @@ final class InlineLogAppenderTest {
     }
   }
 
-  /** Such a response can be on a network thread during the replacement, and has a high call ID. */
+  /** Ratis would take a new appender for a new member's, and might not count its responses. */
   @Test
-  void responseToAReplacedAppenderConfirmsNoRead() {
+  void appenderOutlastsItsFailures() {
     try (ToyCluster cluster = new ToyCluster(directory, 2, ELECTION_TIMEOUT).startAll()) {
       int leader = cluster.awaitLeader(-1);
-      int follower = 1 - leader;
-      InlineLogAppender replaced = appender(cluster, leader, follower);
-      AtomicBoolean failed = new AtomicBoolean();
+      InlineLogAppender appender = appender(cluster, leader, 1 - leader);
+      AtomicInteger failures = new AtomicInteger(10);
       onSend(
           request -> {
-            if (failed.compareAndSet(false, true)) {
+            if (request.getEntriesCount() > 0 && failures.getAndDecrement() > 0) {
               throw new IllegalStateException("injected appender failure");
             }
           });
-      ToyCluster.await(
-          "a new appender", () -> !appender(cluster, leader, follower).equals(replaced));
-      long index = cluster.committedIndex(leader);
-      AppendEntriesReplyProto.Builder ack =
-          AppendEntriesReplyProto.newBuilder().setTerm(cluster.node(leader).term());
-      ack.getServerReplyBuilder().setSuccess(true).setCallId(1_000_000);
-      cluster.isolate(leader);
-      CompletableFuture<Long> read = cluster.node(leader).readIndexCoordinator().readIndex();
 
-      replaced.onReply(ack.build());
-      assertFalse(read.isDone());
+      assertEquals(1, cluster.append(leader, "v"));
 
-      appender(cluster, leader, follower).onReply(ack.build());
-      assertEquals(index, read.getNow(-1L));
+      assertEquals(appender, appender(cluster, leader, 1 - leader));
     }
   }
 

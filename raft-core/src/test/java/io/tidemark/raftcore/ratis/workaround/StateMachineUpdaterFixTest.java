@@ -125,7 +125,7 @@ final class StateMachineUpdaterFixTest {
   }
 
   private boolean installSnapshot(long index) {
-    String content = "1\n%d\nsnapshot %d\n".formatted(index, index);
+    String content = "1\n%d\nmembers::\nsnapshot %d\n".formatted(index, index);
     return leader.installSnapshot(index, "sm/checkpoint-1_" + index + "/lines", content);
   }
 

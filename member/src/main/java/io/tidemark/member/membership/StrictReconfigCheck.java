@@ -1,7 +1,8 @@
-package io.tidemark.statemachine.cluster;
+package io.tidemark.member.membership;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.statemachine.cluster.MemberChange;
 import java.util.List;
 import java.util.Optional;
 
@@ -38,10 +39,6 @@ public record StrictReconfigCheck(List<Member> members)
     boolean learner = members.stream().anyMatch(m -> m.getID() == id && m.getIsLearner());
     if (learner) {
       return ALLOWED;
-    }
-    boolean voter = members.stream().anyMatch(m -> m.getID() == id);
-    if (voter && countVoters(id, false) == 0) {
-      return NOT_ENOUGH_STARTED; // the last voter can never be removed, even if not strict
     }
     return remove.strict() ? checkQuorum(countVoters(id, false), countVoters(id, true)) : ALLOWED;
   }

@@ -1,4 +1,4 @@
-package io.tidemark.statemachine.apply;
+package io.tidemark.statemachine.cluster;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Member;
@@ -6,7 +6,6 @@ import io.tidemark.api.etcdserverpb.MemberAddResponse;
 import io.tidemark.api.etcdserverpb.MemberPromoteResponse;
 import io.tidemark.api.etcdserverpb.MemberRemoveResponse;
 import io.tidemark.api.etcdserverpb.MemberUpdateResponse;
-import io.tidemark.statemachine.cluster.MemberChange;
 import java.util.List;
 
 /**
@@ -15,7 +14,8 @@ import java.util.List;
  *
  * @param members all members after the change
  */
-record MemberResponseEncoder(List<Member> members) implements MemberChange.Visitor<ByteString> {
+public record MemberResponseEncoder(List<Member> members)
+    implements MemberChange.Visitor<ByteString> {
   @Override
   public ByteString add(MemberChange.Add add) {
     return MemberAddResponse.newBuilder()

@@ -1,0 +1,70 @@
+package io.tidemark.raftcore.ratis.configuration;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.raftcore.ConfState;
+import java.util.Base64;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+
+/**
+ * Encodes and decodes Ratis's configuration entries.
+ *
+ * <p>The entry of a change also holds a command for the state machine, like the {@code Context} of
+ * etcd's {@code ConfChange}. Ratis has no field for that, so it is stored in Base64 as the first
+ * voter's {@code dataStreamAddress}, which is otherwise unused.
+ */
+public final class ConfigurationEntries {
+  private ConfigurationEntries() {}
+
+  /** Returns a configuration entry. The command may be empty. */
+  public static LogEntryProto encode(long term, long index, ConfState conf, ByteString command) {
+    RaftConfigurationProto.Builder body =
+        RaftConfigurationProto.newBuilder()
+            .addAllPeers(peers(conf.voters(), RaftPeerRole.FOLLOWER))
+            .addAllListeners(peers(conf.learners(), RaftPeerRole.LISTENER));
+    body.getPeersBuilder(0)
+        .setDataStreamAddress(Base64.getEncoder().encodeToString(command.toByteArray()));
+    return LogEntryProto.newBuilder()
+        .setTerm(term)
+        .setIndex(index)
+        .setConfigurationEntry(body)
+        .build();
+  }
+
+  /** Returns the members of a configuration entry. */
+  public static ConfState confState(LogEntryProto entry) {
+    RaftConfigurationProto body = entry.getConfigurationEntry();
+    return new ConfState(ids(body.getPeersList()), ids(body.getListenersList()));
+  }
+
+  /** Returns the command of any kind of entry, which is empty if the entry has none. */
+  public static ByteString command(LogEntryProto entry) {
+    if (!entry.hasConfigurationEntry()) {
+      return entry.getStateMachineLogEntry().getLogData();
+    }
+    String encoded = entry.getConfigurationEntry().getPeers(0).getDataStreamAddress();
+    return ByteString.copyFrom(Base64.getDecoder().decode(encoded));
+  }
+
+  static RaftPeerProto peer(long id, RaftPeerRole role) {
+    return RaftPeerProto.newBuilder()
+        .setId(ByteString.copyFromUtf8(Long.toHexString(id)))
+        .setStartupRole(role)
+        .build();
+  }
+
+  private static List<RaftPeerProto> peers(Set<Long> ids, RaftPeerRole role) {
+    return ids.stream().sorted(Long::compareUnsigned).map(id -> peer(id, role)).toList();
+  }
+
+  private static Set<Long> ids(List<RaftPeerProto> peers) {
+    return peers.stream()
+        .map(peer -> Long.parseUnsignedLong(peer.getId().toStringUtf8(), 16))
+        .collect(Collectors.toSet());
+  }
+}

@@ -1,0 +1,8 @@
+/**
+ * The Raft configuration: its entries in the log, which of them is in effect, and how a leader
+ * changes it. See ADR 21.
+ */
+@NullMarked
+package io.tidemark.raftcore.ratis.configuration;
+
+import org.jspecify.annotations.NullMarked;
