@@ -331,9 +331,7 @@ final class DistantReadReplicaIT {
     assertEquals(4, leader.memberList().orThrow().getMembersCount());
   }
 
-  /**
-   * Until a new member is in the Raft configuration, no other membership change can take effect.
-   */
+  /** A membership change never waits for the new member. */
   private static void assertJoinedDuringSnapshot(int leader, String id) throws IOException {
     Path log = cluster.directory().resolve(cluster.member(leader).spec().name() + ".log");
     Pattern step = Pattern.compile("switched to configuration|sent database snapshot");

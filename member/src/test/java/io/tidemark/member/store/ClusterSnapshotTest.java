@@ -116,7 +116,7 @@ public class ClusterSnapshotTest {
    * to a follower that lacks only a few entries.
    */
   @Test
-  void appenderRestartDoesNotTriggerSnapshot() throws Exception {
+  void appenderFailureDoesNotTriggerSnapshot() throws Exception {
     AtomicBoolean failed = new AtomicBoolean();
     try (TestCluster cluster = new TestCluster(directory, 3, SMALL_LIMITS).startAll()) {
       int leader = cluster.awaitLeader(-1);

@@ -275,7 +275,8 @@ final class ElectionSchedule {
   }
 
   private void purgeBeyond(int node, long index, Set<Integer> quorum) {
-    while (cluster.gauge(node, "tidemark_raft_log_start_index") <= index) {
+    // A leader keeps its log for a while for a member to which it has sent a snapshot.
+    for (int i = 0; i < 30 && cluster.gauge(node, "tidemark_raft_log_start_index") <= index; i++) {
       cluster.node(node).snapshotter().triggerAtNextEntry();
       commit(quorum, 1);
     }
