@@ -1,6 +1,7 @@
 package io.tidemark.member.membership;
 
-import com.google.common.collect.Iterables;
+import static com.google.common.base.Preconditions.checkArgument;
+
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
@@ -313,7 +314,9 @@ public final class MemberChangeProposer implements Proposals {
 
   /** Returns the only command of an entry. */
   static Command decode(ByteString entry) {
-    return Iterables.getOnlyElement(EntryCodec.decode(entry).commands());
+    List<Command> commands = EntryCodec.decode(entry).commands();
+    checkArgument(commands.size() == 1, "a membership change must be alone in its entry");
+    return commands.get(0);
   }
 
   /** Returns the change of a command, which must be a membership change. */

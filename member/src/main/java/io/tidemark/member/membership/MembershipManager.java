@@ -143,8 +143,7 @@ public final class MembershipManager implements ClusterAdmin {
    * address. May block on disk I/O.
    */
   public ClusterMembers loadUnappliedChanges() {
-    List<ByteString> changes =
-        node.isRunning() && node.leader() == null ? node.group().unappliedChanges() : List.of();
+    List<ByteString> changes = node.leader() == null ? node.group().unappliedChanges() : List.of();
     ClusterMembers latest =
         isLoaded() || changes.isEmpty()
             ? table

@@ -56,10 +56,14 @@ public final class ConfigurationReader {
 
   /** Returns the commands of the unapplied configuration entries, oldest first. */
   public List<ByteString> unappliedChanges() {
-    List<LogEntryProto> entries = entriesAfter(appliedIndex());
-    return entries == null
-        ? List.of()
-        : entries.stream().map(ConfigurationEntries::command).filter(c -> !c.isEmpty()).toList();
+    try {
+      List<LogEntryProto> entries = entriesAfter(appliedIndex());
+      return entries == null
+          ? List.of()
+          : entries.stream().map(ConfigurationEntries::command).filter(c -> !c.isEmpty()).toList();
+    } catch (IllegalStateException logNotOpen) {
+      return List.of();
+    }
   }
 
   /** Returns whether the log may have a configuration entry after an index. Does not block. */

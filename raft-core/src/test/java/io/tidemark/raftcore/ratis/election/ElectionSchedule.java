@@ -12,6 +12,7 @@ import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.fixtures.FakeRaftPeer;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.ratis.workaround.RatisInternals;
 import io.tidemark.raftcore.testing.ToyCluster;
 import io.tidemark.raftcore.testing.ToyNetwork;
 import java.time.Duration;
@@ -27,6 +28,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.ToIntFunction;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -241,12 +246,18 @@ final class ElectionSchedule {
   private void crashDuringSnapshot() {
     // The first member of a cluster that has grown could take itself for the only voter.
     int victim = random.nextBoolean() ? Collections.min(voters) : pick(voters);
-    SnapshotStep step = pick(List.of(SnapshotStep.values()));
+    SnapshotStep step =
+        random.nextInt(3) == 0
+            ? SnapshotStep.BEFORE_LAST_CHUNK
+            : pick(List.of(SnapshotStep.values()));
     commit(voters, 1);
     purgeBeyond(victim, cluster.committedIndex(victim), voters);
     step("snapshot for %s, crash %s, voters %s", victim, step, voters);
     Set<Integer> others = Sets.difference(voters, Set.of(victim));
+    long next = cluster.node(victim).group().lastIndex() + 1;
     cluster.abort(victim);
+    commit(others, 1);
+    Runnable lateMessage = holdBackEntry(awaitLeaderIn(others), next, victim);
     learners.add(allocateNode()); // a change that only the snapshot tells of
     cluster.configure(voters, learners);
     int leader = awaitLeaderIn(others);
@@ -265,6 +276,8 @@ final class ElectionSchedule {
     crash.finish();
     cluster.start(victim);
     step("restarted %s", victim);
+    lateMessage.run();
+    step("late entry %s", next);
 
     // Usually without the sender, so that the next leader may have a longer log.
     requireCommit(
@@ -272,6 +285,26 @@ final class ElectionSchedule {
         Set.copyOf(voters),
         Set.of());
     recover(Set.copyOf(voters));
+  }
+
+  /** Returns the delivery of a leader's message with one entry, which the network has delayed. */
+  private Runnable holdBackEntry(int leader, long index, int recipient) {
+    RaftLog log = RatisInternals.division(cluster.node(leader)).getRaftLog();
+    long term = cluster.node(leader).readyLeaderTerm();
+    try {
+      TermIndex previous = log.getTermIndex(index - 1);
+      LogEntryProto entry = log.get(index);
+      if (previous == null || entry == null || entry.getTerm() > term) {
+        return () -> {};
+      }
+      return () -> {
+        try (FakeRaftPeer sender = new FakeRaftPeer(cluster, leader, term, recipient)) {
+          var unused = sender.append(previous.getTerm(), entry);
+        }
+      };
+    } catch (RaftLogIOException purged) {
+      return () -> {};
+    }
   }
 
   private void purgeBeyond(int node, long index, Set<Integer> quorum) {

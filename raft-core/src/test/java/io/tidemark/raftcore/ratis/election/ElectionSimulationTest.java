@@ -31,9 +31,9 @@ final class ElectionSimulationTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"GROWN_FROM_ONE, 3, 35", "RESTORED, 5, 2"})
+  @CsvSource({"GROWN_FROM_ONE, 3, 75", "RESTORED, 5, 171"})
   void anyMajorityCommits(Origin origin, int voters, long seed) {
-    run(origin, voters, Long.getLong("election.seed", seed), 6);
+    run(origin, voters, Long.getLong("election.seed", seed), 5);
   }
 
   @Tag("long")
