@@ -1,10 +1,8 @@
 package io.tidemark.raftcore;
 
 import com.google.protobuf.ByteString;
-import java.util.Collection;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * The operations on the Raft group that membership management needs. Thread-safe; a method blocks
@@ -34,12 +32,6 @@ public interface ReplicationGroup {
    *     configuration after {@code appliedIndex}
    */
   OptionalLong changeConfiguration(ConfState next, ByteString command, long appliedIndex);
-
-  /**
-   * Transfers leadership to the most up-to-date candidate. The future never completes
-   * exceptionally.
-   */
-  CompletableFuture<Boolean> transferLeadership(Collection<Long> candidates);
 
   /** Returns whether a member has responded to this leader within an election timeout. */
   boolean isRecentlyActive(long id);

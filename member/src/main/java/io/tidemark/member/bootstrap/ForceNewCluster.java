@@ -94,16 +94,6 @@ final class ForceNewCluster {
       OfflineLog log, RaftMemberConfig stored, RaftMemberConfig config, LocalReplica replica)
       throws IOException {
     try {
-      AppliedPosition before = replica.applied();
-      LogReplayer.replay(log, replica);
-      AppliedPosition last = replica.applied();
-      List<Member> members = members(replica);
-      Member self =
-          Member.newBuilder()
-              .setID(config.memberId())
-              .addAllPeerURLs(
-                  config.initialMembers().get(0).peerUrls().stream().map(URI::toString).toList())
-              .build();
       try (ReadView view = replica.view()) {
         if (MemberTable.isRemoved(view, config.memberId())) {
           throw new IOException(
@@ -112,11 +102,21 @@ final class ForceNewCluster {
         }
       }
       Path directory = config.memberDirectory();
+      // The store is about to hold entries that the old cluster may never commit.
+      MetadataFile.open(directory).update(old -> old.withForceRequired(true));
+      AppliedPosition before = replica.applied();
+      LogReplayer.replay(log, replica, config.memberId());
+      AppliedPosition last = replica.applied();
+      List<Member> members = members(replica);
+      Member self =
+          Member.newBuilder()
+              .setID(config.memberId())
+              .addAllPeerURLs(
+                  config.initialMembers().get(0).peerUrls().stream().map(URI::toString).toList())
+              .build();
       // Leave the timeline first, so that a changed store can never meet the old members.
       MetadataFile.open(directory)
-          .update(
-              old ->
-                  old.withDirectory(fork(old.override(stored), members)).withForceRequired(true));
+          .update(old -> old.withDirectory(fork(old.override(stored), members)));
       // The new timeline may reuse terms.
       Files.deleteIfExists(directory.resolve(LeaderHistory.FILE_NAME));
       Files.deleteIfExists(directory.resolve(AppliedPositionFile.FILE_NAME));

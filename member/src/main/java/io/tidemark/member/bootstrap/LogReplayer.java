@@ -7,6 +7,9 @@ import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.ratis.OfflineLog;
 import io.tidemark.statemachine.cluster.InitialCluster;
+import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.EntryCodec;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -18,8 +21,10 @@ import java.nio.file.Path;
  */
 final class LogReplayer implements OfflineLog.EntryVisitor {
   private final LocalReplica replica;
+  private final long survivor;
 
-  private LogReplayer(LocalReplica replica) {
+  private LogReplayer(LocalReplica replica, long survivor) {
+    this.survivor = survivor;
     this.replica = replica;
   }
 
@@ -33,12 +38,13 @@ final class LogReplayer implements OfflineLog.EntryVisitor {
   /**
    * Applies the entries that the store lacks.
    *
+   * @param survivor the ID of a member whose removal is skipped, or 0 for none
    * @throws IOException if the log cannot be read, or entries are missing from it
    */
-  static void replay(OfflineLog log, LocalReplica replica) throws IOException {
+  static void replay(OfflineLog log, LocalReplica replica, long survivor) throws IOException {
     log.repairTornWrite(replica.applied().index());
     try {
-      log.read(new LogReplayer(replica));
+      log.read(new LogReplayer(replica, survivor));
     } catch (IllegalStateException e) {
       throw new IOException(e.getMessage(), e);
     }
@@ -47,7 +53,20 @@ final class LogReplayer implements OfflineLog.EntryVisitor {
   @Override
   public void onCommandEntry(long term, long index, ByteString entry) {
     requireNoGapBefore(index);
-    replica.apply(term, index, entry, /* responds= */ false);
+    if (removesSurvivor(entry)) {
+      replica.advance(term, index);
+    } else {
+      replica.apply(term, index, entry, /* responds= */ false);
+    }
+  }
+
+  private boolean removesSurvivor(ByteString entry) {
+    return EntryCodec.decode(entry).commands().stream()
+        .anyMatch(
+            command ->
+                command instanceof Command.ChangeMembers members
+                    && members.change() instanceof MemberChange.Remove remove
+                    && remove.id() == survivor);
   }
 
   @Override

@@ -83,7 +83,7 @@ public final class OfflineBackup {
     try (OfflineLog log = OfflineLog.open(member, initialCluster.clusterId());
         LocalReplica replica =
             LogReplayer.openStore(member, initialCluster, MvccLimits.offline(), "backup")) {
-      LogReplayer.replay(log, replica);
+      LogReplayer.replay(log, replica, 0);
       try (ReadView view = replica.view()) {
         writer.write(view);
         AppliedPosition last = view.applied();

@@ -9,12 +9,19 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Lists the members of the cluster, and moves its leadership.
  *
- * <p>Thread-safe; no method blocks. A future never completes exceptionally, and completes on a
- * member thread that must not be blocked.
+ * <p>Thread-safe; a method blocks only if it says so. A future never completes exceptionally, and
+ * completes on a member thread that must not be blocked.
  */
 public interface ClusterAdmin {
   /** Returns the last applied member list, which is empty before the first entry. */
   List<Member> members();
+
+  /**
+   * Adds the voters to a member list that an election already needs, although there is no leader to
+   * commit their entries. A pending removal is not shown, because it may yet be lost. May block on
+   * disk I/O.
+   */
+  List<Member> withPendingVoters(List<Member> applied);
 
   /** Returns whether this member is a learner. Cheap enough to be called for every RPC. */
   boolean isLearner();

@@ -256,18 +256,10 @@ public final class MemberChangeProposer implements Proposals {
               : ChangeMembersResponse.newBuilder().setErrorId(error.get().id()).build());
     }
     ConfState next = LocalReplica.confState(table.after(change).members());
-    // A leader that hands over first spares the others an election timeout.
-    CompletableFuture<Boolean> transferred =
-        removesSelf(change)
-            ? group.transferLeadership(next.voters())
-            : CompletableFuture.completedFuture(false);
-    return transferred.thenCompose(
-        done -> {
-          OptionalLong appended = group.changeConfiguration(next, entry, index);
-          return appended.isEmpty()
-              ? CompletableFuture.completedFuture(NOT_APPENDED)
-              : awaitApplied(appended.getAsLong()).thenApply(applied -> outcome(change));
-        });
+    OptionalLong appended = group.changeConfiguration(next, entry, index);
+    return appended.isEmpty()
+        ? CompletableFuture.completedFuture(NOT_APPENDED)
+        : awaitApplied(appended.getAsLong()).thenApply(applied -> outcome(change));
   }
 
   /** The member that received the request may not have applied a change of the users yet. */

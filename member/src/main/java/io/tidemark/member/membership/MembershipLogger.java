@@ -4,6 +4,7 @@ import io.tidemark.api.etcdserverpb.Member;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
@@ -23,6 +24,14 @@ record MembershipLogger(long clusterId, long self) {
     table.forEach(
         member ->
             logEvent("recovered-remote-peer", member).log("recovered/added member from store"));
+  }
+
+  /** Logs the voters that an election needs because of a change that is not applied. */
+  void logPendingVoters(Set<Long> voters) {
+    LOG.atWarn()
+        .addKeyValue("local-member-id", Long.toHexString(self))
+        .addKeyValue("voters", voters.stream().map(Long::toHexString).sorted().toList())
+        .log("a membership change is waiting for a leader; start a majority of its voters");
   }
 
   /** Logs the differences between two tables. */

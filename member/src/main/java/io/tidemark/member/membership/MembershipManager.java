@@ -23,8 +23,10 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -41,6 +43,9 @@ public final class MembershipManager implements ClusterAdmin {
   /** The time for the last responses of a removed member to reach their clients, as in etcd. */
   private static final Duration SHUTDOWN_DELAY = Duration.ofSeconds(1);
 
+  /** An ordinary election ends sooner. */
+  private static final int CHECKS_PER_WARNING = 5;
+
   private final RaftMemberConfig config;
   private final LocalReplica replica;
   private final RatisNode node;
@@ -53,6 +58,7 @@ public final class MembershipManager implements ClusterAdmin {
   private final Set<Long> slowVoters = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean removed = new AtomicBoolean();
   private volatile ClusterMembers table = new ClusterMembers(List.of(), Set.of(), Set.of());
+  private int changePendingChecks;
   private volatile List<PeerInfo> peers;
   private volatile List<Long> peerIds = List.of();
 
@@ -142,7 +148,7 @@ public final class MembershipManager implements ClusterAdmin {
    * leader to commit them. The election may need a voter that they add, so this also records its
    * address. May block on disk I/O.
    */
-  public ClusterMembers loadUnappliedChanges() {
+  private ClusterMembers loadUnappliedChanges() {
     List<ByteString> changes = node.leader() == null ? node.group().unappliedChanges() : List.of();
     ClusterMembers latest =
         isLoaded() || changes.isEmpty()
@@ -165,6 +171,32 @@ public final class MembershipManager implements ClusterAdmin {
           .forEach(this::putAddress);
     }
     return latest;
+  }
+
+  /**
+   * Logs why there is no leader, if the voters are not those in the list. Confined to the prober.
+   */
+  public void checkUnappliedChanges() {
+    Set<Long> voters = LocalReplica.confState(loadUnappliedChanges().members()).voters();
+    if (voters.equals(LocalReplica.confState(members()).voters())) {
+      changePendingChecks = 0;
+    } else if (++changePendingChecks % CHECKS_PER_WARNING == 0) {
+      log.logPendingVoters(voters);
+    }
+  }
+
+  @Override
+  public List<Member> withPendingVoters(List<Member> applied) {
+    Map<Long, Member> listed = new TreeMap<>(Long::compareUnsigned);
+    applied.forEach(member -> listed.put(member.getID(), member));
+    ClusterMembers before = table;
+    for (Member member : loadUnappliedChanges().members()) {
+      if (!member.getIsLearner()
+          && before.find(member.getID()).map(Member::getIsLearner).orElse(true)) {
+        listed.put(member.getID(), member);
+      }
+    }
+    return List.copyOf(listed.values());
   }
 
   ClusterMembers table() {

@@ -72,7 +72,7 @@ public final class PeerProber {
   }
 
   public void tick() {
-    membership.loadUnappliedChanges();
+    membership.checkUnappliedChanges();
     List<PeerInfo> all = membership.peers();
     List<PeerInfo> peers = all.stream().filter(peer -> peer.id() != config.memberId()).toList();
     List<Long> ids = peers.stream().map(PeerInfo::id).toList();

@@ -215,16 +215,41 @@ final class ForceNewClusterTest {
 
   @Test
   void removedMemberCannotForceANewCluster() throws Exception {
-    // The removal needs the member's acknowledgement, so its log has the entry.
+    // The removal needs the member's acknowledgement, so it hears of the commit.
     try (TestCluster cluster = new TestCluster(directory, 2).startAll()) {
       RaftMemberConfig flags = cluster.initialMemberConfig(1);
       ClusterMembershipTest.applyChange(
           cluster.member(0), new MemberChange.Remove(flags.memberId(), false));
+      TestCluster.await(
+          "the removal", () -> TestCluster.memberTable(cluster.member(1)).size() == 1);
       cluster.stop(1);
       assertEquals(
           "member %x has been permanently removed from the cluster".formatted(flags.memberId()),
           assertThrows(IOException.class, () -> TestCluster.force(flags)).getMessage());
       assertEquals(flags.directory(), cluster.metadata(1).get().directory());
+    }
+  }
+
+  @Test
+  void survivorOutlastsItsOwnUncommittedRemoval() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 2).startAll()) {
+      int leader = cluster.awaitLeader(-1);
+      long revision = cluster.putSync(leader, "k", "v");
+      RaftMember survivor = cluster.member(leader);
+      long id = cluster.initialMembers().get(leader).id();
+      cluster.isolate(leader);
+      var unused =
+          survivor
+              .proposals()
+              .propose(new Command.ChangeMembers(new MemberChange.Remove(id, false)));
+      TestCluster.await(
+          "the entry", () -> !survivor.log().node().group().unappliedChanges().isEmpty());
+      List.of(0, 1).forEach(cluster::abort);
+
+      assertTrue(cluster.forceNewCluster(leader).awaitReady(READY));
+
+      assertEquals(List.of(id), ids(cluster.member(leader)));
+      assertEquals(revision + 1, cluster.putSync(leader, "k", "alone"));
     }
   }
 

@@ -153,7 +153,10 @@ public final class ClusterMembershipTest {
       var unused = propose(cluster.member(0), add(added, false));
       TestCluster.await("the crash", () -> !cluster.fatalErrors.isEmpty());
       cluster.abort(0);
-      cluster.start(0);
+      ClusterAdmin admin = cluster.start(0).admin();
+      assertEquals(
+          List.of(B, cluster.initialMembers().get(0).id()),
+          admin.withPendingVoters(admin.members()).stream().map(Member::getID).toList());
 
       assertTrue(cluster.join(added, cluster.initialMembers()).awaitReady(READY));
 

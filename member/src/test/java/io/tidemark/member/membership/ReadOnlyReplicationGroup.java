@@ -3,10 +3,8 @@ package io.tidemark.member.membership;
 import com.google.protobuf.ByteString;
 import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.ReplicationGroup;
-import java.util.Collection;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * Base for fake {@link ReplicationGroup}s that report peer state and do not support configuration
@@ -30,11 +28,6 @@ public interface ReadOnlyReplicationGroup extends ReplicationGroup {
 
   @Override
   default OptionalLong changeConfiguration(ConfState next, ByteString command, long appliedIndex) {
-    throw new UnsupportedOperationException();
-  }
-
-  @Override
-  default CompletableFuture<Boolean> transferLeadership(Collection<Long> candidates) {
     throw new UnsupportedOperationException();
   }
 }

@@ -5,16 +5,11 @@ import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.ReplicationGroup;
 import io.tidemark.raftcore.ratis.configuration.ConfigurationReader;
 import io.tidemark.raftcore.ratis.configuration.LeaderConfiguration;
-import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
 import io.tidemark.raftcore.ratis.replication.InlineLogAppender;
 import io.tidemark.raftcore.ratis.replication.LogAppenderRegistry;
 import java.time.Duration;
-import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +18,6 @@ import org.jspecify.annotations.Nullable;
  * view of follower progress. Thread-safe.
  */
 final class RatisGroup implements ReplicationGroup {
-  private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(3);
   private static final double LEARNER_READY_RATIO = 0.9; // same as etcd
 
   private final RatisNode node;
@@ -66,22 +60,6 @@ final class RatisGroup implements ReplicationGroup {
   @Override
   public OptionalLong changeConfiguration(ConfState next, ByteString command, long appliedIndex) {
     return leader.append(next, command, appliedIndex);
-  }
-
-  @Override
-  public CompletableFuture<Boolean> transferLeadership(Collection<Long> candidates) {
-    Optional<String> transferee =
-        candidates.stream()
-            .filter(this::isRecentlyActive)
-            .map(id -> appenders.get(RatisNode.peerId(id)))
-            .max(Comparator.comparingLong(InlineLogAppender::matchIndex))
-            .map(InlineLogAppender::id);
-    if (transferee.isEmpty()) {
-      return CompletableFuture.completedFuture(false);
-    }
-    return node.leadershipTransfers()
-        .transferLeadership(transferee.get(), TRANSFER_TIMEOUT)
-        .thenApply(result -> result == LeadershipTransferResult.DONE);
   }
 
   @Override

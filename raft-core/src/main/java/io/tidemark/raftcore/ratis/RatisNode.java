@@ -21,6 +21,7 @@ import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.peer.PeerRpcMethods;
 import io.tidemark.raftcore.peer.PeerServices;
 import io.tidemark.raftcore.peer.SubmitResult;
+import io.tidemark.raftcore.ratis.configuration.ConfigurationEntries;
 import io.tidemark.raftcore.ratis.configuration.ConfigurationReader;
 import io.tidemark.raftcore.ratis.configuration.LeaderConfiguration;
 import io.tidemark.raftcore.ratis.election.ElectionManager;
@@ -78,6 +79,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
@@ -243,7 +245,7 @@ public final class RatisNode {
         new TruncationFlushIndexGuard(division, events, durableIndexFile, flushTracker);
     stateMachine.register(application, events);
     stateMachine.beforeEachLeaderChange(() -> fsyncNewTerm(events));
-    stateMachine.beforeEachConfiguration(leaderConfiguration::onCommitted);
+    stateMachine.beforeEachConfiguration(this::onConfigurationCommitted);
     // Entries can arrive before the guard is installed, which fsyncs the names of new segments.
     stateMachine.beforeEachFlush(() -> fsyncLogDirectory(events));
     stateMachine.beforeEachTruncate(truncationGuard::onTruncateQueued);
@@ -314,6 +316,13 @@ public final class RatisNode {
           appliedPositionFile.advance(store.applied());
         });
     electionManager.start();
+  }
+
+  private void onConfigurationCommitted(LogEntryProto entry) {
+    if (ConfigurationEntries.command(entry).isEmpty()) {
+      leaderHistory.recordFirstEntry(entry.getTerm(), entry.getIndex());
+    }
+    leaderConfiguration.onCommitted(entry);
   }
 
   private SnapshotReceiver newSnapshotReceiver(

@@ -13,6 +13,7 @@ import io.tidemark.raftcore.fixtures.LocalCluster;
 import io.tidemark.raftcore.node.ReplicatedLog;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.ratis.transport.TimelineHeader;
 import java.io.IOException;
@@ -240,6 +241,15 @@ public final class ToyCluster extends LocalCluster {
               () -> stateMachine.applied().index() >= node(leader).commitIndex());
           return stateMachine.confState().equals(conf);
         });
+  }
+
+  /** Tries once to transfer leadership, and returns whether that succeeded. */
+  public boolean transferLeadership(int leader, int transferee) {
+    return node(leader)
+            .leadershipTransfers()
+            .transferLeadership(peerId(transferee), Duration.ofSeconds(3))
+            .join()
+        == LeadershipTransferResult.DONE;
   }
 
   /** Tries once to append a configuration, and returns the index of its entry. */

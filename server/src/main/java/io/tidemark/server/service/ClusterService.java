@@ -73,7 +73,8 @@ public record ClusterService(
     return CompositeMessage.of(
         MemberListResponse.newBuilder()
             .setHeader(context.header(0))
-            .addAllMembers(MemberTable.members(view))
+            .addAllMembers(
+                context.writeHandler().admin().withPendingVoters(MemberTable.members(view)))
             .build());
   }
 

@@ -4,11 +4,12 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.mvcc.ReadView;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * The contents of the member table, and the rules for changing them. The leader derives the next
@@ -26,8 +27,8 @@ public record ClusterMembers(List<Member> members, Set<Long> readReplicas, Set<L
         members.stream()
             .sorted(Comparator.comparing(Member::getID, Long::compareUnsigned))
             .toList();
-    readReplicas = Set.copyOf(readReplicas);
-    removedIds = Set.copyOf(removedIds);
+    readReplicas = Collections.unmodifiableSet(new TreeSet<>(readReplicas));
+    removedIds = Collections.unmodifiableSet(new TreeSet<>(removedIds));
   }
 
   /** Reads the member table. Blocks on disk I/O. */
@@ -82,8 +83,8 @@ public record ClusterMembers(List<Member> members, Set<Long> readReplicas, Set<L
   public ClusterMembers after(MemberChange change) {
     long id = change.id();
     List<Member> next = new ArrayList<>(members);
-    Set<Long> replicas = new HashSet<>(readReplicas);
-    Set<Long> removed = new HashSet<>(removedIds);
+    Set<Long> replicas = new TreeSet<>(readReplicas);
+    Set<Long> removed = new TreeSet<>(removedIds);
     next.removeIf(member -> member.getID() == id);
     if (change instanceof MemberChange.Add add) {
       next.add(add.member());

@@ -6,11 +6,11 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.SystemTable;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,10 +67,10 @@ public final class MemberApplier {
    * not reject what the leader has accepted: it checks only what no other command can affect.
    */
   public Optional<EtcdError> apply(MemberChange change) {
-    Set<Long> removed = new HashSet<>();
+    Set<Long> removed = new TreeSet<>();
     txn.tableScan(
         SystemTable.REMOVED_MEMBER, (id, row) -> removed.addAll(MemberTable.decodeIds(id)));
-    ClusterMembers before = new ClusterMembers(members(), Set.copyOf(readReplicas()), removed);
+    ClusterMembers before = new ClusterMembers(members(), new TreeSet<>(readReplicas()), removed);
     Optional<EtcdError> error = before.validate(change);
     if (error.isEmpty()) {
       ClusterMembers after = before.after(change);

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  *   <li>If the leader is silent, between T and 1.5 T after its last message.
  *   <li>If a stream of the leader has closed and its peer port refuses a new connection, its
  *       process has ended. The follower forgets it, as a ZooKeeper follower does, and campaigns
- *       after a heartbeat interval.
+ *       after a heartbeat interval. It does the same if that leader has removed itself.
  * </ul>
  *
  * <p>The voters take turns in the order of their IDs, which avoids a split vote. A campaign begins
@@ -186,7 +186,9 @@ public final class ElectionTimer {
     // Dial before each attempt, since a restarted proxy lets the leader reconnect.
     long untilTimeout = timeoutNanos - silenceNanos();
     if (disconnected && suspect != null && untilTimeout > 0) {
-      if (!dialer.isRefused(suspect.toString(), untilTimeout)) {
+      boolean removed =
+          !configuration.current().voters().contains(ElectionManager.memberId(suspect));
+      if (!removed && !dialer.isRefused(suspect.toString(), untilTimeout)) {
         // An exiting process accepts connections for a moment longer than it serves them.
         long silence = silenceNanos();
         return Math.max(heartbeatNanos / 8, Math.min(silence / 4, timeoutNanos - silence));
@@ -198,7 +200,10 @@ public final class ElectionTimer {
         LOG.atWarn()
             .addKeyValue("local-member-id", division.getId())
             .addKeyValue("leader-member-id", leader)
-            .log("the leader has closed its connections and refuses new ones");
+            .log(
+                removed
+                    ? "the leader has closed its connections and is no longer a voter"
+                    : "the leader has closed its connections and refuses new ones");
       }
     }
 

@@ -33,7 +33,7 @@ final class AppendEntriesRequestFactory {
   private final LogAppender appender;
   private final RaftLog log;
   private final RaftRpcRequestProto header;
-  private final RaftRpcRequestProto headerWithHistory;
+  private final LeaderHistory history;
   private final RaftPeerProto self;
   private final long term;
 
@@ -47,8 +47,8 @@ final class AppendEntriesRequestFactory {
     this.header = template.getServerRequest();
     this.self = RaftPeerProto.newBuilder().setId(header.getRequestorId()).build();
     this.term = template.getLeaderTerm();
-    this.headerWithHistory =
-        RaftRpcHeaders.withLeaderHistory(header, history.recordLeadership(term));
+    this.history = history;
+    history.recordLeadership(term);
   }
 
   /**
@@ -98,7 +98,8 @@ final class AppendEntriesRequestFactory {
    */
   AppendEntriesRequestProto buildWithHistory(
       AppendEntriesRequestProto.Builder request, long callId) {
-    return request.setServerRequest(headerWithHistory.toBuilder().setCallId(callId)).build();
+    RaftRpcRequestProto withHistory = RaftRpcHeaders.withLeaderHistory(header, history.encoded());
+    return request.setServerRequest(withHistory.toBuilder().setCallId(callId)).build();
   }
 
   private AppendEntriesRequestProto.Builder newRequest(

@@ -3,7 +3,7 @@ package io.tidemark.raftcore.ratis.replication;
 import com.google.protobuf.ByteString;
 import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.raftcore.ratis.rpc.RaftRpcHeaders;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -64,9 +64,9 @@ public final class DivergenceDetector {
       return null; // a deposed leader may lack committed entries, and Ratis rejects it
     }
     ByteString leaders = RaftRpcHeaders.leaderHistory(request.getServerRequest());
-    OptionalLong term = leaders == null ? OptionalLong.empty() : history.merge(leaders);
-    if (term.isPresent()) {
-      return "term " + term.getAsLong() + " had two leaders";
+    Optional<String> conflict = leaders == null ? Optional.empty() : history.merge(leaders, last);
+    if (conflict.isPresent()) {
+      return conflict.get();
     }
     // Compare every position: Log Matching does not hold if a term had two leaders, and the
     // history that would show this can have been lost.
@@ -84,7 +84,7 @@ public final class DivergenceDetector {
     return null;
   }
 
-  private static String replaced(long index, long term, AppliedPosition last) {
+  static String replaced(long index, long term, AppliedPosition last) {
     return ("the leader has replaced the applied entry %d with one of term %d; this member has"
             + " applied up to entry %d of term %d")
         .formatted(index, term, last.index(), last.term());

@@ -96,7 +96,7 @@ final class CampaignTest {
       int first = cluster.startAll().awaitLatestLeader();
       int slow = (first + 2) % 3;
       network.block((from, to) -> from == slow);
-      cluster.node(first).group().transferLeadership(Set.of(cluster.id((first + 1) % 3))).join();
+      cluster.transferLeadership(first, (first + 1) % 3);
       int leader = cluster.awaitLatestLeader();
       network.isolate(leader);
       await("CheckQuorum", () -> !cluster.node(leader).isLeader());

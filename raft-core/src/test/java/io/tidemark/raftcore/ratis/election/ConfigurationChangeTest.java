@@ -17,6 +17,7 @@ import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.testing.ToyCluster;
 import io.tidemark.raftcore.testing.ToyNetwork;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiPredicate;
@@ -160,7 +161,7 @@ final class ConfigurationChangeTest {
 
     assertConfiguration(promoted, voters, Set.of(learner));
     assertEquals(1, cluster.stateMachine(promoted).restores());
-    assertTrue(cluster.node(0).group().transferLeadership(Set.of(cluster.id(promoted))).join());
+    assertTrue(cluster.transferLeadership(0, promoted));
   }
 
   @Test
@@ -179,10 +180,15 @@ final class ConfigurationChangeTest {
 
   @Test
   void leaderThatRemovesItselfStepsDown() {
+    long startNanos = System.nanoTime();
+
     cluster.configure(Set.of(1, 2), Set.of());
 
     assertFalse(cluster.node(0).isLeader());
     assertTrue(cluster.node(0).isRunning());
+    assertEquals(1, cluster.append(1, "v"));
+    Duration took = Duration.ofNanos(System.nanoTime() - startNanos);
+    assertTrue(took.compareTo(LONG_TIMEOUT) < 0, "the others waited for an election timeout");
   }
 
   @Test

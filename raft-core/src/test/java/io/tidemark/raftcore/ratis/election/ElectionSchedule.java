@@ -216,12 +216,11 @@ final class ElectionSchedule {
     step("slow learner %s", learner);
     await(
         "a leadership transfer",
-        () ->
-            cluster
-                .node(cluster.awaitLatestLeader())
-                .group()
-                .transferLeadership(cluster.ids(voters))
-                .join());
+        () -> {
+          int leader = cluster.awaitLatestLeader();
+          int other = voters.stream().filter(node -> node != leader).findFirst().orElseThrow();
+          return cluster.transferLeadership(leader, other);
+        });
   }
 
   /** Returns whether the leader has committed the change, and crashed before it applied it. */
