@@ -186,14 +186,19 @@ public final class MemberChangeProposer implements Proposals {
     }
 
     private void onResponse(ChangeMembersResponse response) {
-      if (response.hasErrorId()) {
-        complete(new CommandResult.Rejected(EtcdError.byId(response.getErrorId())));
-      } else if (response.hasIndex()) {
-        // This member's own list should show the change, but the leader no longer replicates to a
+      if (response.hasIndex()) {
+        // This member should know what the leader knew, but the leader no longer replicates to a
         // member that it has removed.
         long index = removesSelf(change) ? -1 : response.getIndex();
         Futures.whenComplete(
-            awaitApplied(index), (applied, failure) -> succeed(response.getMembersList()));
+            awaitApplied(index, waitNanos),
+            (applied, failure) -> {
+              if (response.hasErrorId()) {
+                complete(new CommandResult.Rejected(EtcdError.byId(response.getErrorId())));
+              } else {
+                succeed(response.getMembersList());
+              }
+            });
       } else {
         maybeAppended |= response.getUnknown();
         executors.retryLater(this::send);
@@ -222,7 +227,7 @@ public final class MemberChangeProposer implements Proposals {
    * follower may already have responded to a client for one that the leader has not applied.
    */
   public CompletableFuture<ChangeMembersResponse> onRequest(ChangeMembersRequest request) {
-    return awaitApplied(node.commitIndex())
+    return awaitApplied(node.commitIndex(), config.requestTimeout().toNanos())
         .thenCompose(
             applied ->
                 applied && group.isLeaderReady()
@@ -253,13 +258,16 @@ public final class MemberChangeProposer implements Proposals {
       return CompletableFuture.completedFuture(
           request.getRetry() && group.hasConfigurationAfter(index)
               ? UNKNOWN
-              : ChangeMembersResponse.newBuilder().setErrorId(error.get().id()).build());
+              : ChangeMembersResponse.newBuilder()
+                  .setIndex(index)
+                  .setErrorId(error.get().id())
+                  .build());
     }
     ConfState next = LocalReplica.confState(table.after(change).members());
     OptionalLong appended = group.changeConfiguration(next, entry, index);
     return appended.isEmpty()
         ? CompletableFuture.completedFuture(NOT_APPENDED)
-        : awaitApplied(appended.getAsLong()).thenApply(applied -> outcome(change));
+        : awaitApplied(appended.getAsLong(), waitNanos).thenApply(applied -> outcome(change));
   }
 
   /** The member that received the request may not have applied a change of the users yet. */
@@ -290,10 +298,10 @@ public final class MemberChangeProposer implements Proposals {
   }
 
   /** Returns a future with whether this member has applied an index in time. */
-  private CompletableFuture<Boolean> awaitApplied(long index) {
+  private CompletableFuture<Boolean> awaitApplied(long index, long timeoutNanos) {
     CompletableFuture<Boolean> applied = new CompletableFuture<>();
-    appliedIndex.whenReached(index, () -> applied.complete(true), waitNanos);
-    return applied.completeOnTimeout(false, waitNanos, TimeUnit.NANOSECONDS);
+    appliedIndex.whenReached(index, () -> applied.complete(true), timeoutNanos);
+    return applied.completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS);
   }
 
   private boolean removesSelf(MemberChange change) {

@@ -117,7 +117,6 @@ final class TidemarkStateMachine extends BaseStateMachine {
   /** Registers the application. Must be called before Ratis starts. */
   void register(ReplicatedStateMachine stateMachine, RaftEventListener events) {
     application = new Application(stateMachine, events);
-    appliedConfState = stateMachine.confState();
     stopping = false;
   }
 
@@ -190,6 +189,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
     storage.publishAtStart(store, stagingDir);
     AppliedPosition position = store.applied();
     LogRecovery.recover(raftStorage, position.index(), retainedLogBytes);
+    loadConfState(position.index());
     setLastAppliedTermIndex(TermIndex.valueOf(position.term(), position.index()));
     transitionToRunning();
   }

@@ -103,7 +103,7 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
   }
 
   /**
-   * Answers every failure with new streams. If it threw, Ratis would replace this appender with one
+   * Opens new streams after every failure. If it threw, Ratis would replace this appender with one
    * that it takes for a new member's, and whose acknowledgements it may not count.
    */
   @Override

@@ -22,6 +22,10 @@ final class ConfigurationChecker {
 
   static void check(ToyCluster cluster) {
     cluster.runningNodes().forEach(node -> check(cluster, node));
+    checkNoFatalError(cluster);
+  }
+
+  static void checkNoFatalError(ToyCluster cluster) {
     assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
   }
 

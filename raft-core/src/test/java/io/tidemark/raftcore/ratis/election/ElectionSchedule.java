@@ -271,7 +271,10 @@ final class ElectionSchedule {
     long purged = cluster.node(leader).commitIndex();
     await(
         "the snapshot",
-        () -> crash.isReached() || cluster.stateMachine(victim).applied().index() >= purged);
+        () -> {
+          ConfigurationChecker.checkNoFatalError(cluster);
+          return crash.isReached() || cluster.stateMachine(victim).applied().index() >= purged;
+        });
     crash.finish();
     cluster.start(victim);
     step("restarted %s", victim);
