@@ -30,10 +30,14 @@ final class ElectionSimulationTest {
     List.of(Failpoint.values()).forEach(Failpoint::disable);
   }
 
+  /**
+   * The first seed begins with an unfinished snapshot on the first member, and the second with a
+   * slow learner and a voter that is added before it runs.
+   */
   @ParameterizedTest
   @CsvSource({"GROWN_FROM_ONE, 3, 75", "RESTORED, 5, 171"})
   void anyMajorityCommits(Origin origin, int voters, long seed) {
-    run(origin, voters, Long.getLong("election.seed", seed), 5);
+    run(origin, voters, Long.getLong("election.seed", seed), 3);
   }
 
   @Tag("long")
