@@ -44,6 +44,7 @@ import io.tidemark.raftcore.ratis.replication.LeaderCommitTracker;
 import io.tidemark.raftcore.ratis.replication.LeaderHistory;
 import io.tidemark.raftcore.ratis.replication.LogAppenderRegistry;
 import io.tidemark.raftcore.ratis.rpc.LocalRequestFactory;
+import io.tidemark.raftcore.ratis.rpc.PeerIds;
 import io.tidemark.raftcore.ratis.rpc.TermFence;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
@@ -100,7 +101,8 @@ import org.slf4j.LoggerFactory;
  * Wraps the Ratis server of one member: submits entries, reports the Raft state and purges the log.
  * Comparable to etcd's {@code raftNode}.
  *
- * <p>Thread-safe. Only {@link #start}, {@link #pruneSnapshots} and {@link #close} block.
+ * <p>Thread-safe. Only {@link #start}, {@link #confState}, {@link #pruneSnapshots} and {@link
+ * #close} block.
  */
 public final class RatisNode {
   /** The injection point at which a test delays the fsync of a term or vote. */
@@ -408,12 +410,12 @@ public final class RatisNode {
 
   /** Converts a member ID to its Ratis peer ID, which is the ID in hexadecimal. */
   public static String peerId(long memberId) {
-    return Long.toHexString(memberId);
+    return PeerIds.of(memberId);
   }
 
   /** Converts a Ratis peer ID to a member ID. */
   public static long memberId(String peerId) {
-    return Long.parseUnsignedLong(peerId, 16);
+    return PeerIds.memberId(peerId);
   }
 
   /** Returns the Ratis group ID for a cluster ID. */

@@ -2,6 +2,7 @@ package io.tidemark.raftcore.ratis.configuration;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.raftcore.ConfState;
+import io.tidemark.raftcore.ratis.rpc.PeerIds;
 import java.util.Base64;
 import java.util.List;
 import java.util.Set;
@@ -53,7 +54,7 @@ public final class ConfigurationEntries {
 
   static RaftPeerProto peer(long id, RaftPeerRole role) {
     return RaftPeerProto.newBuilder()
-        .setId(ByteString.copyFromUtf8(Long.toHexString(id)))
+        .setId(ByteString.copyFromUtf8(PeerIds.of(id)))
         .setStartupRole(role)
         .build();
   }
@@ -64,7 +65,7 @@ public final class ConfigurationEntries {
 
   private static Set<Long> ids(List<RaftPeerProto> peers) {
     return peers.stream()
-        .map(peer -> Long.parseUnsignedLong(peer.getId().toStringUtf8(), 16))
+        .map(peer -> PeerIds.memberId(peer.getId().toStringUtf8()))
         .collect(Collectors.toSet());
   }
 }

@@ -9,6 +9,7 @@ import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.ReplicationGroup;
 import io.tidemark.raftcore.ratis.replication.LogAppenderRegistry;
+import io.tidemark.raftcore.ratis.rpc.PeerIds;
 import io.tidemark.raftcore.ratis.workaround.ElectionControl;
 import io.tidemark.raftcore.ratis.workaround.InlineCommitAdvancer;
 import java.util.OptionalLong;
@@ -121,7 +122,7 @@ public final class LeaderConfiguration {
       }
       setInRatis(entry.getIndex(), next);
       for (long removed : Sets.difference(current.members(), next.members())) {
-        appenders.stop(Long.toHexString(removed));
+        appenders.stop(PeerIds.of(removed));
       }
       current = next;
       InlineCommitAdvancer.updateCommit(control.leaderState()); // the quorum may have shrunk

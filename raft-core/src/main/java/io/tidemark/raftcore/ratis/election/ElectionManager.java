@@ -8,6 +8,7 @@ import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.ratis.configuration.ConfigurationReader;
 import io.tidemark.raftcore.ratis.configuration.LeaderConfiguration;
 import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
+import io.tidemark.raftcore.ratis.rpc.PeerIds;
 import io.tidemark.raftcore.ratis.rpc.TermFence;
 import io.tidemark.raftcore.ratis.transport.RaftTransport;
 import io.tidemark.raftcore.ratis.workaround.ElectionControl;
@@ -282,7 +283,7 @@ public final class ElectionManager {
   }
 
   static long memberId(RaftPeerId id) {
-    return Long.parseUnsignedLong(id.toString(), 16);
+    return PeerIds.memberId(id.toString());
   }
 
   private boolean hasLeaderOtherThan(RaftPeerId candidate) {
@@ -331,7 +332,7 @@ public final class ElectionManager {
     void start() {
       for (long voter : configuration.voters()) {
         if (voter != memberId(division.getId())) {
-          requestVote(RaftPeerId.valueOf(Long.toHexString(voter)));
+          requestVote(RaftPeerId.valueOf(PeerIds.of(voter)));
         }
       }
       count(division.getId(), true, term);
