@@ -165,12 +165,7 @@ class ClusterLeaseTest {
       TestCluster.await(
           "the snapshot to be installed",
           () -> cluster.counter(follower, "tidemark_snapshot_installs_total") == 1);
-      var moved =
-          cluster
-              .member(leader)
-              .admin()
-              .transferLeadership(cluster.initialMembers().get(follower).id());
-      assertEquals(follower, cluster.awaitLeader(leader), moved::toString);
+      cluster.moveLeaderTo(follower);
 
       long left = millisLeft(cluster, follower, 7, cluster.member(follower).leaseClock().now());
       long passed = 1 + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - grantNanos);

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.member.config.BackgroundTasksConfig;
 import io.tidemark.member.testing.TestCluster;
-import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
 import io.tidemark.statemachine.cluster.ActiveAlarms;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,13 +30,7 @@ class BackgroundTasksTest {
       awaitCompaction(cluster, leader, 0);
       long before = cluster.member(leader).store().compactRevision();
       int next = (leader + 1) % 3;
-      assertEquals(
-          LeadershipTransferResult.DONE,
-          cluster
-              .member(leader)
-              .admin()
-              .transferLeadership(cluster.member(next).statusReporter().status().memberId())
-              .get());
+      cluster.moveLeaderTo(next);
       awaitCompaction(cluster, next, before);
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }

@@ -30,6 +30,7 @@ import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.fixtures.FakeRaftPeer;
 import io.tidemark.raftcore.fixtures.FreePorts;
 import io.tidemark.raftcore.fixtures.LocalCluster;
+import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
 import io.tidemark.statemachine.cluster.MemberTable;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
@@ -371,6 +372,16 @@ public final class TestCluster extends LocalCluster {
       KvHash hash = view.hash(0);
       return new KvHash(hash.revision(), hash.compactRevision(), 0, hash.hash());
     }
+  }
+
+  /** Transfers leadership, and repeats a transfer that was aborted after an election timeout. */
+  public void moveLeaderTo(int i) {
+    await(
+        "member " + i + " to lead",
+        () ->
+            member(awaitLeader(-1)).admin().transferLeadership(peer(i).id()).join()
+                    == LeadershipTransferResult.DONE
+                && isLeader(i));
   }
 
   public void awaitRevision(int i, long revision) {

@@ -352,11 +352,8 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
     if (reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
       replicationBackoff.recordSuccess();
       follower.updateCommitIndex(reply.getFollowerCommit());
-      // A snapshot advances the match index too, and a leadership transfer may be waiting for it.
-      if (follower.updateMatchIndex(reply.getMatchIndex())
-          || follower.getMatchIndex() == follower.getSnapshotIndex()) {
-        InlineCommitAdvancer.onMatchIndexAdvanced(getServer(), getLeaderState(), follower);
-      }
+      boolean advanced = follower.updateMatchIndex(reply.getMatchIndex());
+      InlineCommitAdvancer.onAcknowledged(getServer(), getLeaderState(), follower, advanced);
     } else if (reply.getResult() == AppendEntriesReplyProto.AppendResult.NOT_LEADER
         && onFollowerTerm(reply.getTerm())) {
       return;

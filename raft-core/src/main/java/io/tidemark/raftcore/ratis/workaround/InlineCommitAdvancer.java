@@ -27,19 +27,22 @@ public final class InlineCommitAdvancer {
   private InlineCommitAdvancer() {}
 
   /**
-   * Updates the commit index after a follower's match index has advanced. Called on a network
-   * thread.
+   * Updates the commit index after a follower's successful response. Called on a network thread.
+   *
+   * @param advanced whether the response has advanced the follower's match index
    */
-  public static void onMatchIndexAdvanced(
-      RaftServer.Division division, LeaderState leader, FollowerInfo follower) {
+  public static void onAcknowledged(
+      RaftServer.Division division, LeaderState leader, FollowerInfo follower, boolean advanced) {
     if ((boolean) IS_STEPPING_DOWN.invoke(division)) {
+      // Each response repeats TimeoutNow, which a transferee ignores while it loads a snapshot.
       leader.onFollowerSuccessAppendEntries(follower);
       return;
     }
     // Ratis commits only what the leader has fsynced, and checks again after each fsync. A leader
     // with a stalled disk thus avoids the lock, under which it will persist its successor's term.
     RaftLog log = division.getRaftLog();
-    if (Math.min(follower.getMatchIndex(), log.getFlushIndex()) > log.getLastCommittedIndex()) {
+    if (advanced
+        && Math.min(follower.getMatchIndex(), log.getFlushIndex()) > log.getLastCommittedIndex()) {
       synchronized (division) {
         updateCommit(leader);
       }

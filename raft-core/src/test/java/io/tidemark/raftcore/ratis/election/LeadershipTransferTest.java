@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests leadership transfers among three voters, of which member 0 leads term 2. */
 @Timeout(120)
@@ -86,15 +86,18 @@ final class LeadershipTransferTest {
     assertStillLeads();
   }
 
-  @ParameterizedTest(name = "snapshot: {0}")
-  @ValueSource(booleans = {false, true})
-  void transfereeCatchesUpFirst(boolean snapshot) {
+  @ParameterizedTest(name = "snapshot: {0}, followed by an entry: {1}")
+  @CsvSource({"false, false", "true, false", "true, true"})
+  void transfereeCatchesUpFirst(boolean snapshot, boolean entryFollows) {
     leaveBehind(1);
     if (snapshot) {
       // Beyond the entries that are in flight.
       cluster.appendUntilPurged(0, cluster.node(0).commitIndex() + 16);
-      // No entry follows the snapshot, and the transferee is slow to load it.
       await("a snapshot of the whole log", this::trySnapshotAtLastEntry);
+      if (entryFollows) {
+        cluster.append(0, "after the snapshot");
+      }
+      // The transferee is slow to load it.
       Failpoint.BEFORE_OPEN_SNAPSHOT.enableOnce(() -> sleepUninterruptibly(Duration.ofMillis(500)));
     }
     List<String> lines = cluster.read(0);
