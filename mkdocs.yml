@@ -129,5 +129,5 @@ nav:
           - 17. Libraries for the JVM: adr/0017-jvm-libraries.md
           - 18. Timelines: adr/0018-timelines.md
           - 19. Elections: adr/0019-elections.md
-          - 20. One pool and backpressure: adr/0020-one-pool-and-backpressure.md
+          - 20. Cursors and one pool: adr/0020-one-pool-and-backpressure.md
           - 21. Membership changes: adr/0021-one-entry-membership-changes.md
