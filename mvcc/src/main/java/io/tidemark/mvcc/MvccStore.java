@@ -22,6 +22,7 @@ import io.tidemark.mvcc.txn.DeferredDeletionRunner;
 import io.tidemark.mvcc.txn.RecentWriteCache;
 import io.tidemark.mvcc.txn.TxnBatchWriter;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
@@ -58,6 +59,7 @@ public final class MvccStore implements AutoCloseable {
   private final FlushScheduler flushScheduler;
   private final CountRollupBuilder rollupBuilder;
   private final AtomicLong openViews = new AtomicLong();
+  private final PinRegistry pins;
   private final AtomicLong deletionProgress = new AtomicLong();
   private final Object lifecycleLock = new Object();
 
@@ -112,6 +114,7 @@ public final class MvccStore implements AutoCloseable {
             listener,
             this::onBatchWritten,
             this::onBackgroundFailure);
+    this.pins = new PinRegistry(memberName, openViews, () -> compactor.state().removedBytes());
     this.resumedCompaction = compactor.state().finishedRevision() < state.compactRevision();
     this.applyReadOptions = new ReadOptions();
   }
@@ -218,7 +221,7 @@ public final class MvccStore implements AutoCloseable {
         }
       }
     }
-    return new ReadView(current, openViews);
+    return new ReadView(current, openViews, pins, null);
   }
 
   /** Returns a new reference to the snapshot of the committed state, or null if none is open. */
@@ -262,6 +265,29 @@ public final class MvccStore implements AutoCloseable {
   /** Returns the number of open views. */
   public long openViews() {
     return openViews.get();
+  }
+
+  /**
+   * Returns the number of {@linkplain PinnedView pins} that have neither expired nor been closed.
+   */
+  public int pinnedViews() {
+    return pins.count();
+  }
+
+  /**
+   * Returns an estimate of the compacted bytes that pins keep on disk, which {@link #logicalBytes}
+   * does not include. Does not block.
+   */
+  public long pinnedBytes() {
+    // Large values are deleted in bulk, so a pin can also hold those of earlier compactions.
+    return pins.count() == 0 ? 0 : Math.max(pins.compactedBytes(), compactor.heldGarbageBytes());
+  }
+
+  /**
+   * Visible for testing: sets how long a pin outlasts a compaction, in time and in bytes written.
+   */
+  public void setPinLimits(Duration maxAge, long maxWrittenBytes) {
+    pins.setLimits(maxAge, maxWrittenBytes);
   }
 
   /**
@@ -436,7 +462,7 @@ public final class MvccStore implements AutoCloseable {
 
   /**
    * Stops the background threads, flushes and closes the store, blocking until that is done. Open
-   * views remain usable and keep the files open.
+   * views remain usable and keep the files open, whereas pins expire.
    */
   @Override
   public void close() {
@@ -486,6 +512,7 @@ public final class MvccStore implements AutoCloseable {
       sharedSnapshot = null;
     }
     backend.disableRateLimit();
+    pins.close();
     compactor.close();
     rollupBuilder.close();
     flushScheduler.close();
@@ -514,8 +541,10 @@ public final class MvccStore implements AutoCloseable {
     long previousCompactRevision = state.compactRevision();
     write(next, writer, commands, hasDeferredDeletions);
     if (next.compactRevision() != previousCompactRevision) {
+      pins.onCompaction(next.compactRevision());
       try (ReadView uncompacted =
-          new ReadView(SharedSnapshot.create(backend, previousCompactRevision), openViews)) {
+          new ReadView(
+              SharedSnapshot.create(backend, previousCompactRevision), openViews, pins, null)) {
         compactionHandler.accept(uncompacted, next.compactRevision());
       }
       compactor.schedule(next.compactRevision());
@@ -535,6 +564,7 @@ public final class MvccStore implements AutoCloseable {
       throw new StorageException("the store is unusable after an earlier failure", previousFailure);
     }
     flushScheduler.awaitCapacity(writer.sizeBytes());
+    pins.onWrite(writer.sizeBytes());
     if (hasDeferredDeletions) {
       // The deletion takes several write batches. Hold a view open, so that new readers share its
       // snapshot and never see a partial deletion. After a failure it stays open for the same
@@ -568,6 +598,7 @@ public final class MvccStore implements AutoCloseable {
             committed,
             bytes -> {
               onBatchWritten(bytes);
+              pins.onWrite(bytes);
               onDeletionProgress();
               onDeletionBatch.run();
             });

@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Not thread-safe, but may be passed between threads. Reads may block on disk I/O. A revision
  * argument of 0 or less means the view's own revision. A view pins a RocksDB snapshot, so it must
- * be closed promptly. It may outlive the store, whose files then stay open until the view is
- * closed.
+ * be closed promptly; what waits for a client holds a {@link #pin} instead. It may outlive the
+ * store, whose files then stay open until the view is closed.
  *
  * <p>Reads throw {@link RevisionException} for a revision outside {@code [compactRevision,
  * revision]} and {@link StorageException} if RocksDB fails.
@@ -46,11 +46,23 @@ public final class ReadView implements AutoCloseable {
   private final SharedSnapshot snapshot;
   private final StoreReader reader;
   private final AtomicLong openViews;
+  private final PinRegistry pins;
+  private final PinRegistry.@Nullable Mark compactedAt;
   private long remainingResponseBytes = Long.MAX_VALUE;
   private boolean closed;
 
-  /** Takes ownership of one reference to {@code snapshot}. */
-  ReadView(SharedSnapshot snapshot, AtomicLong openViews) {
+  /**
+   * Takes ownership of one reference to {@code snapshot}.
+   *
+   * @param compactedAt that of the pin from which the view is opened, if any
+   */
+  ReadView(
+      SharedSnapshot snapshot,
+      AtomicLong openViews,
+      PinRegistry pins,
+      PinRegistry.@Nullable Mark compactedAt) {
+    this.pins = pins;
+    this.compactedAt = compactedAt;
     this.openViews = openViews;
     openViews.incrementAndGet();
     this.snapshot = snapshot;
@@ -69,7 +81,23 @@ public final class ReadView implements AutoCloseable {
 
   /** Opens another view of the same state, which the caller must close. Does not block. */
   public ReadView duplicate() {
-    return new ReadView(snapshot.share(), openViews);
+    return new ReadView(snapshot.share(), openViews, pins, compactedAt);
+  }
+
+  /**
+   * Keeps this view's state readable, whether or not the view is closed, until the pin expires or
+   * the caller closes it. Does not block.
+   */
+  public PinnedView pin() {
+    return pins.pin(snapshot, compactedAt, true);
+  }
+
+  /**
+   * Like {@link #pin}, for a backup, which no compaction may fail. The pin is reported, but expires
+   * only when the store is closed.
+   */
+  public PinnedView pinWithoutLimit() {
+    return pins.pin(snapshot, compactedAt, false);
   }
 
   public AppliedPosition applied() {

@@ -71,6 +71,8 @@ record RaftGauges(
     scrape.add("tidemark_store_block_cache_hits_total", (double) stats.blockCacheHits());
     scrape.add("tidemark_store_block_cache_misses_total", (double) stats.blockCacheMisses());
     scrape.add("tidemark_store_write_stall_seconds_total", stats.stallMicros() / 1e6);
+    scrape.add("tidemark_store_pinned_views", store.pinnedViews());
+    scrape.add("tidemark_store_pinned_bytes", (double) store.pinnedBytes());
     DiskUsage usage = DiskUsage.of(config);
     scrape.add("tidemark_disk_used_bytes", (double) usage.storeBytes(), "component", "store");
     scrape.add("tidemark_disk_used_bytes", (double) usage.logBytes(), "component", "log");

@@ -117,7 +117,7 @@ public final class StatusReporter {
         leaderCommit.age(),
         replica.revision(),
         watchableStore.notifiedRevision(),
-        replica.logicalBytes(),
+        replica.logicalBytes() + replica.pinnedBytes(),
         replica.logicalBytesInUse());
   }
 

@@ -348,6 +348,16 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
   }
 
   @Override
+  public int pinnedViews() {
+    return store.pinnedViews();
+  }
+
+  @Override
+  public long pinnedBytes() {
+    return store.pinnedBytes();
+  }
+
+  @Override
   public CompletableFuture<Void> physicalCompaction(long revision) {
     return store.physicalCompaction(revision);
   }

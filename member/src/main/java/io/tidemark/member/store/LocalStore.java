@@ -54,6 +54,12 @@ public interface LocalStore extends HistorySource {
   /** Returns the number of open read views. */
   long openViews();
 
+  /** Returns the number of views that are pinned for clients. */
+  int pinnedViews();
+
+  /** Returns an estimate of the compacted bytes that pinned views keep on disk. */
+  long pinnedBytes();
+
   /**
    * Returns a future that completes once the history compacted at {@code revision} has been removed
    * from disk.

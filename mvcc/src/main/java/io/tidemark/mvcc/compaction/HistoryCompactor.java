@@ -78,6 +78,11 @@ public final class HistoryCompactor implements AutoCloseable {
     return batchRunner.getAndResetRemovedVersions();
   }
 
+  /** Returns the size of the deleted large values whose files wait for an older view to close. */
+  public long heldGarbageBytes() {
+    return manualCompactions.heldGarbageBytes();
+  }
+
   public CompactionState state() {
     return state;
   }

@@ -7,8 +7,8 @@ import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -42,6 +42,19 @@ final class ManualCompactionScheduler implements AutoCloseable {
   /** The bytes that physical compaction has deleted since their space was last reclaimed. */
   private final AtomicLong freedBytes = new AtomicLong();
 
+  private volatile long heldGarbageBytes;
+
+  /** RocksDB's sequence number at the end of the last physical compaction. */
+  private volatile long compactedSequence;
+
+  /**
+   * The column families in which a rewrite kept deleted rows, for a view from before {@link
+   * #heldSequence}. Both are confined to the thread.
+   */
+  private final Set<ColumnFamily> heldFamilies = EnumSet.noneOf(ColumnFamily.class);
+
+  private long heldSequence;
+
   @GuardedBy("lock")
   private boolean requested;
 
@@ -73,11 +86,16 @@ final class ManualCompactionScheduler implements AutoCloseable {
 
   /** Records a finished physical compaction, and reclaims space if enough has accumulated. */
   void onCompacted(long deletedBytes) {
+    compactedSequence = backend.latestSequence();
     freedBytes.addAndGet(deletedBytes);
     synchronized (lock) {
       requested = true;
       lock.notifyAll();
     }
+  }
+
+  long heldGarbageBytes() {
+    return heldGarbageBytes;
   }
 
   /** Returns a future that completes when the garbage that is now listed has been collected. */
@@ -109,6 +127,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
               new StorageException(
                   "failed to rewrite the files of compacted values; check that the disk has free space, and defragment again"));
         }
+        reclaimHeldRows();
         reclaimIfDue();
       }
     } catch (InterruptedException e) {
@@ -125,8 +144,8 @@ final class ManualCompactionScheduler implements AutoCloseable {
   private boolean awaitRequest() throws InterruptedException {
     synchronized (lock) {
       while (!stopped && !requested) {
-        if (garbage.isPending()) {
-          // Poll until the views that can read the deleted values are closed.
+        if (garbage.isPending() || !heldFamilies.isEmpty()) {
+          // Poll until the views that can read the deleted rows are closed.
           TimeUnit.SECONDS.timedWait(lock, 1);
           break;
         }
@@ -147,6 +166,13 @@ final class ManualCompactionScheduler implements AutoCloseable {
 
   /** Returns false if a collection was due and did not finish. */
   private boolean collectGarbageIfDue(boolean force) {
+    // The garbage that was listed while a view delayed a collection may be due as well.
+    boolean collected = (force || reclaimGarbage()) && deleteAndReclaimIfDue(force);
+    heldGarbageBytes = garbage.isPending() ? ValueGarbageCollector.garbageBytes(backend) : 0;
+    return collected;
+  }
+
+  private boolean deleteAndReclaimIfDue(boolean force) {
     // Collecting rewrites the live values. Waiting until the garbage is as large bounds both the
     // bytes rewritten per written byte and the wasted space.
     long minGarbageBytes = force ? 1 : Math.max(thresholdBytes, logicalBytes.getAsLong());
@@ -154,6 +180,10 @@ final class ManualCompactionScheduler implements AutoCloseable {
         && ValueGarbageCollector.garbageBytes(backend) >= minGarbageBytes) {
       garbage.delete();
     }
+    return reclaimGarbage();
+  }
+
+  private boolean reclaimGarbage() {
     return garbage.reclaim(options, logicalBytes, this::awaitSpace);
   }
 
@@ -183,11 +213,18 @@ final class ManualCompactionScheduler implements AutoCloseable {
     long freed = freedBytes.get();
     if (freed >= thresholdBytes) {
       freedBytes.addAndGet(-freed);
-      backend.flush();
-      for (ColumnFamily family :
-          List.of(ColumnFamily.EVENTS, ColumnFamily.HISTORY, ColumnFamily.COUNT)) {
-        backend.compactRange(family, null, null, options);
-      }
+      rewrite(
+          EnumSet.of(ColumnFamily.EVENTS, ColumnFamily.HISTORY, ColumnFamily.COUNT),
+          BottommostLevelCompaction.kIfHaveCompactionFilter);
+    }
+  }
+
+  /** Repeats a rewrite when the views for which it kept rows in the last level are closed. */
+  private void reclaimHeldRows() {
+    if (!heldFamilies.isEmpty() && !backend.hasSnapshotBefore(heldSequence)) {
+      Set<ColumnFamily> families = EnumSet.copyOf(heldFamilies);
+      heldFamilies.clear();
+      rewrite(families, BottommostLevelCompaction.kForceOptimized);
     }
   }
 
@@ -202,14 +239,24 @@ final class ManualCompactionScheduler implements AutoCloseable {
       return;
     }
     freedBytes.addAndGet(-freed);
-    backend.flush();
     // A file of tombstones may have been moved to the last level as it is.
-    options.setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized);
-    for (ColumnFamily family : EnumSet.complementOf(EnumSet.of(ColumnFamily.VALUES))) {
-      backend.compactRange(family, null, null, options);
-    }
-    options.setBottommostLevelCompaction(BottommostLevelCompaction.kIfHaveCompactionFilter);
+    rewrite(
+        EnumSet.complementOf(EnumSet.of(ColumnFamily.VALUES)),
+        BottommostLevelCompaction.kForceOptimized);
     backend.fileBoundaries().measure();
+  }
+
+  private void rewrite(Set<ColumnFamily> families, BottommostLevelCompaction lastLevel) {
+    long sequence = compactedSequence;
+    backend.flush();
+    if (backend.hasSnapshotBefore(sequence)) {
+      // Keep an earlier sequence number, so that newer views cannot postpone the repetition.
+      heldSequence = heldFamilies.isEmpty() ? sequence : heldSequence;
+      heldFamilies.addAll(families);
+    }
+    options.setBottommostLevelCompaction(lastLevel);
+    families.forEach(family -> backend.compactRange(family, null, null, options));
+    options.setBottommostLevelCompaction(BottommostLevelCompaction.kIfHaveCompactionFilter);
   }
 
   private void stop() {

@@ -84,6 +84,11 @@ public final class SharedSnapshot {
     return this;
   }
 
+  /** Releases a reference and returns true, unless it is the last, whose release may block. */
+  public boolean releaseUnlessLast() {
+    return refCount.getAndUpdate(count -> count > 1 ? count - 1 : count) > 1;
+  }
+
   public void release() {
     if (refCount.decrementAndGet() == 0) {
       free(backend, snapshot, options);

@@ -1,0 +1,203 @@
+package io.tidemark.mvcc;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.common.concurrent.DaemonThreads;
+import io.tidemark.mvcc.read.SharedSnapshot;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the {@link PinnedView pins} of a store, and makes them expire.
+ *
+ * <p>Until the next compaction, a pin needs no limit. The key-values that it keeps RocksDB from
+ * dropping are copies of versions in the history, which the quota bounds.
+ *
+ * <p>Thread-safe; only {@link #close} blocks. Owns the thread {@code tidemark-<member>-pins}, which
+ * exists only while it has work.
+ */
+final class PinRegistry implements AutoCloseable {
+  private static final Duration MAX_AGE = Duration.ofMinutes(5);
+  private static final long MAX_WRITTEN_BYTES = 64L << 20;
+
+  /** The time since the store was opened, and its counters, at a compaction. */
+  record Mark(long nanos, long writtenBytes, long removedBytes) {}
+
+  private final long startNanos = System.nanoTime();
+  private final AtomicLong openViews;
+  private final LongSupplier removedBytes;
+  private final ScheduledThreadPoolExecutor executor;
+  private final AtomicLong writtenBytes = new AtomicLong();
+
+  /** The value of {@link #writtenBytes} at which the next pin expires. */
+  private volatile long nextExpiryBytes = Long.MAX_VALUE;
+
+  @GuardedBy("this")
+  private final Set<PinnedView> uncompacted = new HashSet<>();
+
+  /** The pins that hold compacted history, in the order in which they expire. */
+  @GuardedBy("this")
+  private final NavigableSet<PinnedView> compacted =
+      new TreeSet<>(
+          Comparator.<PinnedView>comparingLong(pin -> markOf(pin).nanos)
+              .thenComparingLong(pin -> pin.id));
+
+  @GuardedBy("this")
+  private long maxAgeNanos = MAX_AGE.toNanos();
+
+  @GuardedBy("this")
+  private long maxWrittenBytes = MAX_WRITTEN_BYTES;
+
+  @GuardedBy("this")
+  private long compactRevision = -1;
+
+  @GuardedBy("this")
+  private long nextId;
+
+  @GuardedBy("this")
+  private @Nullable Future<?> timer;
+
+  /**
+   * Creates a registry without pins.
+   *
+   * @param removedBytes the total size of the rows that physical compaction has deleted
+   */
+  PinRegistry(String memberName, AtomicLong openViews, LongSupplier removedBytes) {
+    this.openViews = openViews;
+    this.removedBytes = removedBytes;
+    this.executor =
+        new ScheduledThreadPoolExecutor(
+            1, DaemonThreads.factory("tidemark-" + memberName + "-pins"));
+    executor.setKeepAliveTime(1, TimeUnit.MINUTES);
+    executor.allowCoreThreadTimeOut(true);
+    executor.setRemoveOnCancelPolicy(true);
+    executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+  }
+
+  synchronized void setLimits(Duration maxAge, long maxBytes) {
+    maxAgeNanos = maxAge.toNanos();
+    maxWrittenBytes = maxBytes;
+    expireDue();
+  }
+
+  /**
+   * Pins a snapshot to which the caller holds a reference.
+   *
+   * @param compactedAt that of the pin from which the snapshot was opened, if any
+   */
+  synchronized PinnedView pin(
+      SharedSnapshot snapshot, @Nullable Mark compactedAt, boolean expires) {
+    PinnedView pin = new PinnedView(this, snapshot, openViews, nextId++, expires);
+    if (executor.isShutdown()) {
+      pin.released = true;
+      return pin;
+    }
+    snapshot.share();
+    if (pin.compactRevision() < compactRevision) {
+      pin.compactedAt = compactedAt == null ? mark() : compactedAt;
+      compacted.add(pin);
+      expireDue();
+    } else {
+      uncompacted.add(pin);
+    }
+    return pin;
+  }
+
+  synchronized void release(PinnedView pin) {
+    if (pin.released) {
+      return;
+    }
+    pin.released = true;
+    (pin.compactedAt == null ? uncompacted : compacted).remove(pin);
+    if (!pin.snapshot.releaseUnlessLast()) {
+      executor.execute(pin.snapshot::release);
+    }
+  }
+
+  /** Starts the limits of the pins that can read below a new compact revision. */
+  synchronized void onCompaction(long revision) {
+    compactRevision = revision;
+    Mark now = mark();
+    for (PinnedView pin : List.copyOf(uncompacted)) {
+      if (pin.compactRevision() < revision) {
+        uncompacted.remove(pin);
+        pin.compactedAt = now;
+        compacted.add(pin);
+      }
+    }
+    expireDue();
+  }
+
+  /** Records a write of the apply thread. Takes no lock unless a pin may be due. */
+  void onWrite(long bytes) {
+    if (writtenBytes.addAndGet(bytes) >= nextExpiryBytes) {
+      expireDue();
+    }
+  }
+
+  synchronized int count() {
+    return uncompacted.size() + compacted.size();
+  }
+
+  /** Returns the bytes that physical compaction has deleted since it affected the oldest pin. */
+  synchronized long compactedBytes() {
+    return compacted.isEmpty()
+        ? 0
+        : removedBytes.getAsLong() - markOf(compacted.first()).removedBytes;
+  }
+
+  /** Releases the pins that have reached a limit, and arms the timer for the next one. */
+  private synchronized void expireDue() {
+    if (timer != null) {
+      timer.cancel(false);
+      timer = null;
+    }
+    nextExpiryBytes = Long.MAX_VALUE;
+    Mark now = mark();
+    PinnedView pin = compacted.isEmpty() ? null : compacted.first();
+    for (; pin != null; pin = compacted.higher(pin)) {
+      if (!pin.expires) {
+        continue;
+      }
+      long nanosLeft = markOf(pin).nanos + maxAgeNanos - now.nanos;
+      long expiryBytes = markOf(pin).writtenBytes + maxWrittenBytes;
+      if (nanosLeft > 0 && now.writtenBytes < expiryBytes) {
+        nextExpiryBytes = expiryBytes;
+        timer = executor.schedule(this::expireDue, nanosLeft, TimeUnit.NANOSECONDS);
+        return;
+      }
+      release(pin);
+    }
+  }
+
+  private Mark mark() {
+    return new Mark(System.nanoTime() - startNanos, writtenBytes.get(), removedBytes.getAsLong());
+  }
+
+  private static Mark markOf(PinnedView pin) {
+    return Objects.requireNonNull(pin.compactedAt);
+  }
+
+  /** Makes all pins expire, and waits until their snapshots are released. */
+  @Override
+  public void close() {
+    synchronized (this) {
+      List.copyOf(uncompacted).forEach(this::release);
+      List.copyOf(compacted).forEach(this::release);
+      executor.shutdown();
+    }
+    Uninterruptibles.awaitTerminationUninterruptibly(executor);
+  }
+}

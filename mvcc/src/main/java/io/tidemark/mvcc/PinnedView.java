@@ -1,0 +1,64 @@
+package io.tidemark.mvcc;
+
+import io.tidemark.mvcc.read.SharedSnapshot;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the state of a {@link ReadView} readable for a client that may be slow, at a bounded cost
+ * in disk space.
+ *
+ * <p>A pin does not expire before the store has compacted history that it can read. From then on,
+ * it expires after five minutes or when 64 MiB more have been written, whichever is first. All pins
+ * expire when the store is closed, as it is when a Raft snapshot replaces it.
+ *
+ * <p>Thread-safe; never blocks.
+ */
+public final class PinnedView implements AutoCloseable {
+  private final PinRegistry registry;
+  private final AtomicLong openViews;
+  final SharedSnapshot snapshot;
+  final long id;
+  final boolean expires;
+
+  // These are written under the lock of the registry.
+  volatile PinRegistry.@Nullable Mark compactedAt;
+  volatile boolean released;
+
+  PinnedView(
+      PinRegistry registry,
+      SharedSnapshot snapshot,
+      AtomicLong openViews,
+      long id,
+      boolean expires) {
+    this.registry = registry;
+    this.snapshot = snapshot;
+    this.openViews = openViews;
+    this.id = id;
+    this.expires = expires;
+  }
+
+  /**
+   * Opens a view for one read, or returns null if the pin has expired or is closed. The caller must
+   * close the view, which may block. A pin of that view expires together with this one.
+   */
+  public @Nullable ReadView open() {
+    return !released && snapshot.retain()
+        ? new ReadView(snapshot, openViews, registry, compactedAt)
+        : null;
+  }
+
+  /** Returns whether the pin has expired or is closed. */
+  public boolean isExpired() {
+    return released;
+  }
+
+  @Override
+  public void close() {
+    registry.release(this);
+  }
+
+  long compactRevision() {
+    return snapshot.reader().state().compactRevision();
+  }
+}
