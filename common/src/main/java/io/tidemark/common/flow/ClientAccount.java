@@ -35,14 +35,13 @@ public final class ClientAccount {
     INBOUND_BYTES,
     /** The declared size of large requests that are being received or processed. */
     ADMITTED_BYTES,
-    /** The heap by which requests have grown through decompression and parsing. */
-    PARSED_BYTES,
-    /** The bytes of responses in network buffers, other than those of watches. */
-    RESPONSE_BYTES,
-    /** The responses to writes that wait for network buffers. Further writes wait for them. */
+    CONNECTIONS,
+    /** The estimated heap of connections, calls, watchers and requests. */
+    HEAP_BYTES,
+    /** The bytes in network buffers, most of which are unsent responses. */
+    BUFFER_BYTES,
+    /** The recent responses of connections that leave much unread. Further writes wait for them. */
     WAITING_RESPONSES,
-    /** The bytes of watch responses in network buffers. */
-    WATCH_RESPONSE_BYTES,
     /** The lease renewals that are in progress. */
     PENDING_RENEWALS;
 

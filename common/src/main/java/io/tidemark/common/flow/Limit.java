@@ -6,10 +6,6 @@ import java.util.Locale;
 public enum Limit {
   /** The pool for connections, streams, watchers and requests. */
   CLIENT_MEMORY("give the member more memory, or close unused connections, streams and watchers"),
-  /** The network buffers and the pool, for responses that their client has not read. */
-  UNREAD_RESPONSES("make the client read its responses, or give the member more memory"),
-  /** The time for which a client may hold up others by not sending or reading a message. */
-  STALLED_CLIENT("check the client and its network, or give the member more memory"),
   /** The size of one response that is built on the heap. */
   RESPONSE_SIZE("read in pages, set fragment on the watch, or give the member more memory"),
   /** What one write may contain, read, overwrite or return. */

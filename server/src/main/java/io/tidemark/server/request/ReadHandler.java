@@ -15,7 +15,8 @@ import io.tidemark.member.store.LocalStore;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
 import io.tidemark.mvcc.model.RevisionException;
-import io.tidemark.server.rpc.Budget;
+import io.tidemark.server.flow.Charge;
+import io.tidemark.server.flow.ConnectionMemory;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallStage;
 import io.tidemark.server.rpc.CompositeMessage;
@@ -410,7 +411,7 @@ public final class ReadHandler {
     }
   }
 
-  /** Returns the response if it may be sent now, or null if the read will be repeated. */
+  /** Returns the response, or null if the read will be repeated with a larger limit. */
   private @Nullable CompositeMessage readOrRetry(
       ReadView view,
       RequiredPermission required,
@@ -439,13 +440,7 @@ public final class ReadHandler {
     successSeconds.observe(elapsedNanos / 1e9);
     responder.recordRead(elapsedNanos, response.size());
     responder.enterStage(CallStage.REPLY);
-    // If the network buffers are full, drop the response and repeat the read once they have
-    // capacity. Keeping every waiting response would take unbounded memory.
-    Runnable retry =
-        oversize
-            ? () -> submitOversize(oversizeExecutor, responder, again)
-            : () -> submit(scanExecutor, responder, () -> again.accept(maxBytes));
-    return responder.reserve(response.size(), retry) ? response : null;
+    return response;
   }
 
   /**
@@ -485,10 +480,12 @@ public final class ReadHandler {
         executor,
         responder,
         () -> {
-          Budget.Permit permit =
-              CallAttributes.newPoolPermit(responder.attributes(), responder.flow());
+          ConnectionMemory memory = CallAttributes.memory(responder.attributes());
+          Charge borrowed = memory.newCharge();
           long least = MAX_RESPONSE_BYTES + 1;
-          long limit = least + permit.addUpTo(MAX_OVERSIZE_RESPONSE_BYTES - least);
+          borrowed.set(
+              Math.min(MAX_OVERSIZE_RESPONSE_BYTES - least, memory.pool().freeBytes() * 2 / 3));
+          long limit = least + borrowed.bytes();
           try {
             read.accept(limit);
           } catch (ResponseTooLargeException e) {
@@ -497,7 +494,7 @@ public final class ReadHandler {
             }
             responder.reject(Limit.CLIENT_MEMORY, RpcStatus.of(EtcdError.TOO_MANY_REQUESTS));
           } finally {
-            permit.release();
+            borrowed.release();
           }
         });
   }

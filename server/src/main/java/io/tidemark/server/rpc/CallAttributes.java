@@ -7,6 +7,7 @@ import io.tidemark.clusterconfig.tls.SubjectNames;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
+import io.tidemark.server.flow.ConnectionMemory;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.util.Objects;
@@ -15,9 +16,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
@@ -30,17 +29,9 @@ public final class CallAttributes {
   public static final Attributes.Key<ScheduledExecutorService> EVENT_LOOP =
       Attributes.Key.create("tidemark-call-loop");
 
-  /** Creates the limiter of a call's parsed requests; present on every call. */
-  public static final Attributes.Key<Supplier<RequestLimiter>> REQUEST_LIMITERS =
-      Attributes.Key.create("tidemark-request-limiters");
-
-  /** Creates the limiter of a call's unsent responses; present on every call. */
-  public static final Attributes.Key<ResponseLimiter.Factory> RESPONSE_LIMITERS =
-      Attributes.Key.create("tidemark-response-limiters");
-
-  /** Tells whether few calls are open on the member; see {@link #hasFewCalls}. */
-  public static final Attributes.Key<BooleanSupplier> HAS_FEW_CALLS =
-      Attributes.Key.create("tidemark-has-few-calls");
+  /** The account of the call's connection in the pool; present on every call. */
+  public static final Attributes.Key<ConnectionMemory> MEMORY =
+      Attributes.Key.create("tidemark-memory");
 
   /** Creates the part writer of a call from its request metadata; present on every call. */
   public static final Attributes.Key<Function<Metadata, MessagePartWriter>> PART_WRITER =
@@ -58,32 +49,12 @@ public final class CallAttributes {
     return account != null ? account : Flow.shared(Priority.NORMAL).client();
   }
 
-  /**
-   * Returns whether a new call may leave small responses unsent without charging them. That saves
-   * work for each response, but is affordable only for a bounded number of calls.
-   */
-  public static boolean hasFewCalls(Attributes attributes) {
-    BooleanSupplier few = attributes.get(HAS_FEW_CALLS);
-    return few == null || few.getAsBoolean();
-  }
-
-  /** Returns a permit of the pool for the work of a short call. May be called from any thread. */
-  public static Budget.Permit newPoolPermit(Attributes attributes, Flow flow) {
-    return newRequestLimiter(attributes).newShortLivedPermit(flow);
+  public static ConnectionMemory memory(Attributes attributes) {
+    return Objects.requireNonNull(attributes.get(MEMORY));
   }
 
   public static MessagePartWriter newPartWriter(Attributes attributes, Metadata headers) {
     return Objects.requireNonNull(attributes.get(PART_WRITER)).apply(headers);
-  }
-
-  public static RequestLimiter newRequestLimiter(Attributes attributes) {
-    return Objects.requireNonNull(attributes.get(REQUEST_LIMITERS)).get();
-  }
-
-  /** Creates the limiter of a call's unsent responses; see {@link ResponseLimiter.Factory}. */
-  public static ResponseLimiter newResponseLimiter(
-      Attributes attributes, Flow flow, Metadata headers, boolean watch) {
-    return Objects.requireNonNull(attributes.get(RESPONSE_LIMITERS)).create(flow, headers, watch);
   }
 
   /**

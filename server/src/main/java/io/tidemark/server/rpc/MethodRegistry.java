@@ -16,6 +16,9 @@ import io.tidemark.common.flow.ClientOptions;
 import io.tidemark.common.flow.ClientRegistry;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Limit;
+import io.tidemark.server.flow.AdmissionQueue.Ticket;
+import io.tidemark.server.flow.Charge;
+import io.tidemark.server.flow.ConnectionMemory;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -30,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Populated by one thread before the port opens, and read by all event loops afterwards.
  */
 public final class MethodRegistry {
+  /** The growth by decompression and parsing that the flat charge of a call covers. */
+  private static final int INCLUDED_GROWTH_BYTES = 2 * 1024;
+
   private final Map<String, ServerMethodDefinition<RawRequest, CompositeMessage>> byName =
       new HashMap<>();
   private final RequestParser parser;
@@ -212,16 +218,28 @@ public final class MethodRegistry {
    *     closed with the exception's status
    */
   public <ReqT extends Message> ReqT parse(
-      RawRequest rawRequest, ReqT prototype, RequestLimiter limiter, Flow flow)
-      throws InvalidMessageException {
-    boolean acquired = limiter.acquire(flow, parser.decompressionBytes(rawRequest), () -> {});
-    limiter.releaseAcquired();
-    if (!acquired) {
-      flow.client().recordRejection(Limit.CLIENT_MEMORY);
-      throw new InvalidMessageException(RpcStatus.of(EtcdError.TOO_MANY_REQUESTS));
+      RawRequest rawRequest, ReqT prototype, Attributes attributes) throws InvalidMessageException {
+    int growth = parser.decompressionBytes(rawRequest);
+    if (growth > INCLUDED_GROWTH_BYTES) {
+      ConnectionMemory memory = CallAttributes.memory(attributes);
+      Ticket turn = memory.expansions().enter(growth, () -> false, () -> {});
+      if (!turn.isAdmitted()) {
+        turn.end();
+        memory.client().recordRejection(Limit.CLIENT_MEMORY);
+        throw new InvalidMessageException(RpcStatus.of(EtcdError.TOO_MANY_REQUESTS));
+      }
+      endLater(turn, attributes);
     }
     var unused = parser.heapBytes(rawRequest, prototype);
     return parser.parse(rawRequest, prototype);
+  }
+
+  /**
+   * Ends a turn after the event loop has served its connections again. One read can expand to 64
+   * MB, and the turns thereby also bound the work of one iteration.
+   */
+  private static void endLater(Ticket turn, Attributes attributes) {
+    CallAttributes.executeInNextIteration(CallAttributes.eventLoop(attributes), turn::end);
   }
 
   /** Thrown when a request message is too large or malformed, or its metadata is invalid. */
@@ -248,7 +266,9 @@ public final class MethodRegistry {
     private final boolean timed;
 
     private final Responder responder;
-    private final RequestLimiter limiter;
+    private final ConnectionMemory memory;
+    private final Charge growth;
+    private @Nullable Ticket turn;
     private @Nullable RawRequest rawRequest;
 
     SingleRequestListener(
@@ -261,7 +281,8 @@ public final class MethodRegistry {
       this.handler = handler;
       this.timed = timed;
       this.responder = responder;
-      this.limiter = CallAttributes.newRequestLimiter(call.getAttributes());
+      this.memory = CallAttributes.memory(call.getAttributes());
+      this.growth = memory.newCharge();
 
       // Request two messages, to detect a client that sends more than one.
       call.request(2);
@@ -286,40 +307,55 @@ public final class MethodRegistry {
       rawRequest = null;
       try {
         Flow flow = classify(responder.headers(), responder.attributes()).flow();
-        whenAcquired(flow, parser.decompressionBytes(received), () -> measure(received, flow));
+        grow(parser.decompressionBytes(received), () -> measure(received, flow));
       } catch (InvalidMessageException e) {
         responder.fail(e.status());
       }
     }
 
-    private void whenAcquired(Flow flow, long bytes, Runnable action) {
-      if (bytes <= RequestLimiter.UNTRACKED_BYTES) {
+    /** Waits for a turn, charges the bytes, and runs the action that allocates them. */
+    private void grow(long bytes, Runnable action) {
+      endTurn();
+      if (bytes <= INCLUDED_GROWTH_BYTES) {
+        growth.release();
         action.run();
         return;
       }
+      Runnable charged =
+          responder
+              .scope()
+              .bind(
+                  () -> {
+                    growth.set(bytes);
+                    if (!memory.isClosed()) {
+                      action.run();
+                    }
+                  });
+      growth.release();
       // A client that does not read its response must not keep other requests waiting.
       Executor eventLoop = CallAttributes.eventLoop(responder.attributes());
-      responder.setOnCloseHandler(
-          () -> CallAttributes.execute(eventLoop, limiter::releaseAcquired));
-      Runnable once = responder.scope().bind(action);
-      if (limiter.acquire(flow, bytes, once)) {
-        once.run();
+      responder.setOnCloseHandler(() -> CallAttributes.execute(eventLoop, this::endTurn));
+      Ticket next = memory.expansions().enter(bytes, () -> !responder.hasResponded(), charged);
+      turn = next;
+      if (next.isAdmitted()) {
+        charged.run();
+      }
+    }
+
+    private void endTurn() {
+      Ticket ended = turn;
+      if (ended != null) {
+        turn = null;
+        endLater(ended, responder.attributes());
       }
     }
 
     private void measure(RawRequest received, Flow flow) {
-      limiter.releaseAcquired();
       try {
         long heapBytes = parser.heapBytes(received, prototype);
-        long growth = Math.max(heapBytes, received.size()) - received.bytes().size();
-        if (timed) {
-          whenAcquired(flow, growth, () -> handle(received, heapBytes, flow));
-        } else if (limiter.tryHold(flow, growth)) {
-          handle(received, heapBytes, flow);
-        } else {
-          flow.client().recordRejection(Limit.CLIENT_MEMORY);
-          responder.fail(RpcStatus.of(EtcdError.TOO_MANY_REQUESTS));
-        }
+        grow(
+            Math.max(heapBytes, received.size()) - received.bytes().size(),
+            () -> handle(received, heapBytes, flow));
       } catch (InvalidMessageException e) {
         boolean tooLarge = e.status().getCode() == Status.Code.INVALID_ARGUMENT;
         responder.reject(tooLarge ? Limit.WRITE_SIZE : null, e.status());
@@ -327,9 +363,8 @@ public final class MethodRegistry {
     }
 
     private void handle(RawRequest received, long heapBytes, Flow flow) {
-      if (!limiter.tryHoldExcess(flow)) {
-        responder.reject(Limit.CLIENT_MEMORY, RpcStatus.of(EtcdError.TOO_MANY_REQUESTS));
-        return;
+      if (!timed) {
+        endTurn(); // the call may wait for another client
       }
       try {
         ReqT message = parser.parse(received, prototype);
@@ -353,7 +388,8 @@ public final class MethodRegistry {
 
     @Override
     public void onCancel() {
-      limiter.release();
+      endTurn();
+      growth.release();
       responder.notifyDone();
     }
 

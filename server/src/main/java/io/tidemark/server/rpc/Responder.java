@@ -16,9 +16,13 @@ import io.tidemark.common.flow.FairExecutor;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Limit;
 import io.tidemark.common.flow.Priority;
+import io.tidemark.server.flow.Charge;
+import io.tidemark.server.flow.ConnectionMemory;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -34,14 +38,14 @@ import org.slf4j.LoggerFactory;
  */
 public final class Responder extends CallStageTimer {
 
-  /**
-   * Responses up to this size do not count against the limit on unsent response bytes; the limit on
-   * open calls bounds their memory.
-   */
+  /** The most that a stream of responses buffers before it is no longer ready. */
   public static final int UNTRACKED_RESPONSE_BYTES = 8 * 1024;
 
-  /** The size of a response that the fixed charge of its call covers, however many are open. */
+  /** The size of a response that the flat charge of its call covers. */
   private static final int INCLUDED_RESPONSE_BYTES = 256;
+
+  /** How long an unread response delays its client's writes, which may use other connections. */
+  private static final long MAX_WRITE_DELAY_SECONDS = 2;
 
   /** The limit of each method for {@link #startOperation}: 256 calls with small requests. */
   static final int MAX_OPERATION_BYTES = 256 * FairExecutor.TASK_OVERHEAD_BYTES;
@@ -50,7 +54,8 @@ public final class Responder extends CallStageTimer {
 
   private final ServerCall<RawRequest, CompositeMessage> call;
   private final Metadata headers;
-  private final int untrackedBytes;
+  private final ConnectionMemory memory;
+  private final Charge unsent;
   private final CallInterceptors interceptors;
   private final @Nullable CallAuditor auditor;
   private final Semaphore operationBytes;
@@ -80,9 +85,12 @@ public final class Responder extends CallStageTimer {
   @GuardedBy("lock")
   private long sentBytes;
 
-  /** Null until the call has a response above {@link #untrackedBytes}. */
+  /** What a stream may still have in network buffers while it is ready. */
   @GuardedBy("lock")
-  private @Nullable ResponseLimiter limiter;
+  private long readyBytes;
+
+  @GuardedBy("lock")
+  private boolean delaysWrites;
 
   // Set on the event loop before the request is handled. Until then, the flow is that of the
   // connection.
@@ -107,10 +115,8 @@ public final class Responder extends CallStageTimer {
     this.headers = headers;
 
     this.flow = connectionFlow(call);
-    this.untrackedBytes =
-        CallAttributes.hasFewCalls(call.getAttributes())
-            ? UNTRACKED_RESPONSE_BYTES
-            : INCLUDED_RESPONSE_BYTES;
+    this.memory = CallAttributes.memory(call.getAttributes());
+    this.unsent = memory.newBufferCharge();
   }
 
   /** Assigns the call to its flow, and counts its request. */
@@ -229,38 +235,10 @@ public final class Responder extends CallStageTimer {
     return call.getAttributes();
   }
 
-  /**
-   * Reserves network buffer capacity for the next message (backpressure). A caller that can discard
-   * its response and compute it again later should call this before it sends. Without it, a final
-   * message waits on the heap.
-   *
-   * @param bytes the expected size of the message
-   * @param onReserved runs on the event loop when capacity has become available; the next attempt
-   *     then succeeds
-   * @return whether the message may be sent now
-   */
-  public boolean reserve(long bytes, Runnable onReserved) {
-    if (bytes <= untrackedBytes) {
-      return true;
-    }
+  /** Returns whether the call has sent anything, so that it may be waiting for its client. */
+  boolean hasResponded() {
     synchronized (lock) {
-      return done || closed || limiter().acquire(bytes, onReserved);
-    }
-  }
-
-  /**
-   * Sends the only response of a read, or drops it and runs {@code retry}; see {@link #reserve}.
-   */
-  public void sendOrRetry(MessageLite message, Runnable retry) {
-    if (reserve(message.getSerializedSize(), retry)) {
-      sendAndClose(message);
-    }
-  }
-
-  /** Gives up the capacity that {@link #reserve} has asked for, if there is no longer a message. */
-  public void cancelReservation() {
-    synchronized (lock) {
-      releaseIfWritten();
+      return headersSent || !isOpen();
     }
   }
 
@@ -274,19 +252,41 @@ public final class Responder extends CallStageTimer {
       if (!isOpen()) {
         return;
       }
-      if (message.size() > untrackedBytes) {
-        if (!limiter().acquireFirst(message.size(), () -> sendAndClose(message))) {
+      if (message.size() > INCLUDED_RESPONSE_BYTES) {
+        unsent.add(message.size());
+        if (memory.isClosed()) {
           audit(Status.OK, message);
-          if (!limiter()
-              .tryRetain(CallAttributes.newPoolPermit(attributes(), flow), message.size())) {
-            reject(Limit.UNREAD_RESPONSES, RpcStatus.RESPONSE_DISCARDED);
-          }
           return;
         }
-        limiter().onUnsent(message.size(), () -> false);
+        if (memory.hasMuchUnsent()) {
+          delayWrites();
+        }
       }
       writeMessage(message);
       close(Status.OK);
+    }
+  }
+
+  /** Keeps a burst of writes with large responses from outrunning the client that reads them. */
+  @GuardedBy("lock")
+  private void delayWrites() {
+    delaysWrites = true;
+    flow.client().add(Usage.WAITING_RESPONSES, 1);
+    Runnable resume = this::resumeWrites;
+    ScheduledExecutorService eventLoop = CallAttributes.eventLoop(attributes());
+    CallAttributes.execute(
+        task -> {
+          var unused = eventLoop.schedule(task, MAX_WRITE_DELAY_SECONDS, TimeUnit.SECONDS);
+        },
+        resume);
+  }
+
+  private void resumeWrites() {
+    synchronized (lock) {
+      if (delaysWrites) {
+        delaysWrites = false;
+        flow.client().add(Usage.WAITING_RESPONSES, -1);
+      }
     }
   }
 
@@ -294,14 +294,15 @@ public final class Responder extends CallStageTimer {
   public void sendMessage(CompositeMessage message) {
     synchronized (lock) {
       if (isOpen()) {
-        call.setOnReadyThreshold(Math.min(untrackedBytes, message.readyThreshold()));
+        int threshold = Math.min(memory.partBytes() / 16, message.readyThreshold());
+        call.setOnReadyThreshold(threshold);
+        unsent.add(message.size());
         writeMessage(message);
-        // Count the message as unsent only if the call is not ready now. Otherwise gRPC would not
-        // call onReady, which is what releases the bytes.
-        if (message.size() > untrackedBytes && !call.isReady()) {
-          limiter().onUnsent(message.size(), () -> false);
+        readyBytes = Math.min(sentBytes, threshold);
+        // gRPC calls onReady, which releases the bytes, only if the call is not ready now.
+        if (call.isReady()) {
+          unsent.set(readyBytes);
         }
-        releaseIfWritten();
       }
     }
   }
@@ -339,7 +340,7 @@ public final class Responder extends CallStageTimer {
     synchronized (lock) {
       if (isOpen()) {
         partUnwritten = true;
-        limiter().onUnsent(part.size(), () -> false);
+        unsent.set(part.size());
         partWriter()
             .write(
                 part,
@@ -435,8 +436,8 @@ public final class Responder extends CallStageTimer {
 
   void notifyReady() {
     synchronized (lock) {
-      if (limiter != null && limiter.hasUnsent() && !closed && isReady()) {
-        limiter.release();
+      if (isOpen() && isReady()) {
+        unsent.set(readyBytes);
       }
     }
     Runnable action = readyCallback;
@@ -449,9 +450,8 @@ public final class Responder extends CallStageTimer {
     done = true;
     scope.close();
     synchronized (lock) {
-      if (limiter != null) {
-        limiter.release();
-      }
+      unsent.release();
+      resumeWrites();
       audit(Status.CANCELLED, null);
       recordCompletion(Status.CANCELLED);
     }
@@ -462,21 +462,6 @@ public final class Responder extends CallStageTimer {
     Runnable action = doneCallback.getAndSet(null);
     if (action != null) {
       action.run();
-    }
-  }
-
-  @GuardedBy("lock")
-  private ResponseLimiter limiter() {
-    if (limiter == null) {
-      limiter = CallAttributes.newResponseLimiter(attributes(), flow, headers, false);
-    }
-    return limiter;
-  }
-
-  @GuardedBy("lock")
-  private void releaseIfWritten() {
-    if (limiter != null && !limiter.hasUnsent()) {
-      limiter.release();
     }
   }
 
@@ -507,7 +492,6 @@ public final class Responder extends CallStageTimer {
     closed = true;
     closeCallback.run();
     audit(status, null);
-    releaseIfWritten();
     call.close(status, new Metadata());
     recordCompletion(status);
   }

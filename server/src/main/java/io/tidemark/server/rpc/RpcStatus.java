@@ -14,11 +14,6 @@ public final class RpcStatus {
   public static final Status RESPONSE_TOO_LARGE =
       Status.RESOURCE_EXHAUSTED.withDescription("etcdserver: response is too large");
 
-  /** The status of a call that succeeded, but whose response there is no memory to send. */
-  static final Status RESPONSE_DISCARDED =
-      Status.UNKNOWN.withDescription(
-          "etcdserver: the request succeeded, but its response was discarded: the client has left too many responses unread");
-
   private RpcStatus() {}
 
   public static Status of(EtcdError error) {

@@ -198,9 +198,6 @@ final class ChunkedRangeCall {
     }
     pinned.limitResponseBytes(maxSortedBytes);
     RangeResult chunk = source.peek();
-    if (step != Step.MEASURE && !responder.reserve(chunk.kvs().size(), this::scheduleNextChunk)) {
-      return;
-    }
     source.advance(chunk);
     boolean last = !source.hasNext();
     ByteString bytes =

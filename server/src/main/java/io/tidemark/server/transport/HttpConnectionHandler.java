@@ -1,7 +1,6 @@
 package io.tidemark.server.transport;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Metadata;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -9,7 +8,6 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelPromise;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
@@ -26,11 +24,10 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.ssl.SslHandler;
-import io.netty.util.concurrent.PromiseNotifier;
 import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.flow.Flow;
-import io.tidemark.common.flow.Limit;
+import io.tidemark.server.flow.Charge;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.http.HttpRequestContext;
 import io.tidemark.server.http.ServerHttpRequest;
@@ -40,7 +37,6 @@ import io.tidemark.server.http.WebSocket;
 import io.tidemark.server.rpc.Budget;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.Responder;
-import io.tidemark.server.rpc.ResponseLimiter;
 import io.tidemark.server.transport.limits.CallKind;
 import io.tidemark.server.transport.limits.ClientConnection;
 import io.tidemark.server.transport.limits.ConnectionLimiter;
@@ -90,8 +86,6 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
 
   /** The memory of the request currently being handled. */
   private Budget.@Nullable Permit currentPermit;
-
-  private @Nullable ResponseLimiter currentResponse;
 
   /** The context of the request currently being handled. */
   private HttpRequestContext currentContext = HttpRequestContext.detached();
@@ -265,9 +259,6 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     scope.close();
     discardPending();
     release(currentPermit);
-    if (currentResponse != null) {
-      currentResponse.release();
-    }
     currentContext.markDisconnected();
     currentContext.markDone();
     ctx.fireChannelInactive();
@@ -399,7 +390,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     var unused = ctx.executor().schedule(() -> ctx.close(), LINGER_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /** Charges a large body, such as the metrics, to the budget of responses until it is written. */
+  /** Charges a large body, such as the metrics, to the pool until it is written. */
   private ChannelFuture chargeAndWrite(
       ChannelHandlerContext ctx,
       PendingRequest request,
@@ -409,26 +400,9 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     if (bytes <= Responder.UNTRACKED_RESPONSE_BYTES || request.rejected()) {
       return write(ctx, request, response, keepAlive);
     }
-    ResponseLimiter limiter =
-        CallAttributes.newResponseLimiter(
-            request.context().attributes(), requestLimiter.flow(), new Metadata(), false);
-    ChannelPromise written = ctx.newPromise();
-    Runnable send =
-        () -> {
-          limiter.onUnsent(bytes, () -> false);
-          var unused =
-              write(ctx, request, response, keepAlive).addListener(new PromiseNotifier<>(written));
-        };
-    Flow flow = requestLimiter.flow();
-    currentResponse = limiter;
-    if (limiter.acquireFirst(bytes, send)) {
-      send.run();
-    } else if (!limiter.tryRetain(
-        CallAttributes.newPoolPermit(request.context().attributes(), flow), bytes)) {
-      flow.client().recordRejection(Limit.UNREAD_RESPONSES);
-      return write(ctx, request, HttpErrorResponses.tooManyRequests(), keepAlive);
-    }
-    return written.addListener(done -> limiter.release());
+    Charge unsent = CallAttributes.memory(request.context().attributes()).newBufferCharge();
+    unsent.set(bytes);
+    return write(ctx, request, response, keepAlive).addListener(done -> unsent.release());
   }
 
   private static ChannelFuture write(

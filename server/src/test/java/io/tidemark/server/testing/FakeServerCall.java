@@ -7,16 +7,12 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
-import io.netty.util.concurrent.GlobalEventExecutor;
-import io.tidemark.common.flow.ClientAccount.Usage;
-import io.tidemark.server.rpc.Budget;
+import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.server.flow.MemoryPool;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
-import io.tidemark.server.rpc.RequestLimiter;
-import io.tidemark.server.rpc.ResponseLimiter;
-import io.tidemark.server.rpc.StallDetector;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -44,32 +40,17 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
       ServerMethodDefinition<RawRequest, CompositeMessage> method,
       Metadata headers,
       ScheduledExecutorService loop,
-      Budget.@Nullable Account responses) {
+      @Nullable MemoryPool pool) {
     this.method = method;
-    Budget.Account account =
-        responses != null
-            ? responses
-            : new Budget(Integer.MAX_VALUE, Usage.RESPONSE_BYTES).newAccount(loop);
-    StallDetector neverStalls = new StallDetector(GlobalEventExecutor.INSTANCE, () -> {});
     this.attributes =
         Attributes.newBuilder()
             .set(CallAttributes.EVENT_LOOP, loop)
-            .set(CallAttributes.REQUEST_LIMITERS, () -> unlimitedRequests(loop))
             .set(
-                CallAttributes.RESPONSE_LIMITERS,
-                (flow, metadata, watch) ->
-                    new ResponseLimiter(
-                        account.newPermit(flow),
-                        neverStalls,
-                        () -> StallDetector.NOTHING_TO_TRANSFER))
+                CallAttributes.MEMORY,
+                (pool != null ? pool : new MemoryPool(1L << 40, 1L << 40))
+                    .open(new ClientAccount("fake"), loop, () -> {}))
             .build();
     this.listener = method.getServerCallHandler().startCall(this, headers);
-  }
-
-  /** Returns a limiter with ample memory. */
-  public static RequestLimiter unlimitedRequests(ScheduledExecutorService loop) {
-    Budget.Account account = new Budget(Integer.MAX_VALUE, Usage.INBOUND_BYTES).newAccount(loop);
-    return new RequestLimiter(account, account, account, loop);
   }
 
   /** Starts a call, delivers one request and half-closes. */
@@ -78,13 +59,13 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
       MethodDescriptor<?, ?> method,
       MessageLite request,
       ScheduledExecutorService loop,
-      Budget.@Nullable Account responses) {
+      @Nullable MemoryPool pool) {
     return start(
         Objects.requireNonNull(methodRegistry.find(method.getFullMethodName())),
         new Metadata(),
         request,
         loop,
-        responses);
+        pool);
   }
 
   /** Starts a call with headers, delivers one request and half-closes. */
@@ -93,8 +74,8 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
       Metadata headers,
       MessageLite request,
       ScheduledExecutorService loop,
-      Budget.@Nullable Account responses) {
-    FakeServerCall call = new FakeServerCall(method, headers, loop, responses);
+      @Nullable MemoryPool pool) {
+    FakeServerCall call = new FakeServerCall(method, headers, loop, pool);
     RawRequest message = RawRequest.of(request.toByteString(), ServiceFixture.MAX_MESSAGE_BYTES);
     // Listener callbacks must run on the event loop, which may already have tasks for this call.
     CompletableFuture.runAsync(

@@ -9,6 +9,7 @@ import io.tidemark.member.propose.Proposals;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.Member;
+import io.tidemark.server.flow.MemoryPool;
 import io.tidemark.server.request.AuthenticationResult;
 import io.tidemark.server.request.Authenticator;
 import io.tidemark.server.request.Authorizer;
@@ -19,7 +20,6 @@ import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.request.WriteHandler;
-import io.tidemark.server.rpc.Budget;
 import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.server.rpc.CallFilter;
 import io.tidemark.server.rpc.CallInterceptors;
@@ -68,8 +68,8 @@ public final class ServiceFixture implements AutoCloseable {
 
   public final ManualTimerEventLoop manualTimerEventLoop = new ManualTimerEventLoop();
 
-  /** The response account of the calls' connection; null unless a test sets it. */
-  public Budget.@Nullable Account responses;
+  /** The pool of the calls; null for an ample one. */
+  public @Nullable MemoryPool pool;
 
   public final LocalStore store;
   public final Authorizer authorizer;
@@ -153,7 +153,7 @@ public final class ServiceFixture implements AutoCloseable {
   }
 
   public FakeServerCall call(MethodDescriptor<?, ?> method, MessageLite request) {
-    return FakeServerCall.start(methodRegistry, method, request, manualTimerEventLoop, responses);
+    return FakeServerCall.start(methodRegistry, method, request, manualTimerEventLoop, pool);
   }
 
   @Override

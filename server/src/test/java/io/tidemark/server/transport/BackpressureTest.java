@@ -1,11 +1,9 @@
 package io.tidemark.server.transport;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.BytesValue;
-import com.google.protobuf.Int64Value;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -14,10 +12,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Headers;
-import io.netty.util.concurrent.GlobalEventExecutor;
-import io.tidemark.common.flow.ClientAccount;
-import io.tidemark.common.flow.Flow;
-import io.tidemark.common.flow.Priority;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.rpc.Budget;
 import io.tidemark.server.rpc.CompositeMessage;
@@ -113,20 +107,6 @@ final class BackpressureTest {
   }
 
   @Test
-  void aClientThatStopsSendingIsDisconnectedWhenAnotherWaits() throws Exception {
-    try (Http2FrameClient stalled = Http2FrameClient.connect(server)) {
-      stalled.openStream(
-          1, post("/" + TestTransportServer.ECHO.getFullMethodName(), "application/grpc"));
-      stalled.write(Http2FrameClient.DATA, 0, 1, PREFIX);
-      send(stalled, 1, WINDOW_BYTES - PREFIX.length);
-      await(() -> requests.usedBytes() == LARGE_BYTES);
-
-      assertEquals(LARGE, call(TestTransportServer.ECHO, LARGE).get());
-      await(() -> server.transport.connectionCount() == 1);
-    }
-  }
-
-  @Test
   void aDeclaredLengthReservesNothing() throws Exception {
     try (Http2FrameClient grpc = Http2FrameClient.connect(server);
         Http2FrameClient http = Http2FrameClient.connect(server)) {
@@ -170,44 +150,6 @@ final class BackpressureTest {
     }
     pendingReply.sendAndClose(CompositeMessage.of(ByteString.EMPTY));
     assertEquals(LARGE, waiting.get());
-  }
-
-  /**
-   * The stream's window is exhausted at every check, and the transfer lasts longer than the stall
-   * timeout.
-   */
-  @Test
-  void aSlowReaderIsNotDisconnected() throws Exception {
-    // The response far exceeds this capacity, and a second one waits for it.
-    TransportLimits limits = new TransportLimits(1 << 30, 1 << 30, 1 << 30, 1000, 0, 100);
-    try (TestTransportServer tight =
-            TestTransportServer.open(limits, TransportConfig.Timeouts.defaults());
-        Http2FrameClient client = Http2FrameClient.connect(tight)) {
-      client.openStream(
-          1, post("/" + TestTransportServer.BIG.getFullMethodName(), "application/grpc"));
-      byte[] size = Int64Value.of(LARGE_BYTES).toByteArray();
-      ByteBuffer message = ByteBuffer.allocate(5 + size.length).put((byte) 0).putInt(size.length);
-      client.write(
-          Http2FrameClient.DATA, Http2FrameClient.END_STREAM, 1, message.put(size).array());
-      client.write(Http2FrameClient.WINDOW_UPDATE, 0, 0, increment(LARGE_BYTES));
-      Budget responses = tight.transport.limiters().responseBytes();
-      await(() -> responses.usedBytes() > 0);
-      Flow other = new Flow(new ClientAccount("other"), Priority.NORMAL);
-      assertFalse(
-          responses
-              .newAccount(GlobalEventExecutor.INSTANCE)
-              .newPermit(other)
-              .acquire(1000, () -> {}));
-      for (int i = 0; i < 32; i++) {
-        assertFalse(client.receivesGoAwayBefore(System.nanoTime() + 200_000_000));
-        client.write(Http2FrameClient.WINDOW_UPDATE, 0, 1, increment(4096));
-      }
-      assertEquals(1, tight.transport.connectionCount());
-    }
-  }
-
-  private static byte[] increment(int bytes) {
-    return ByteBuffer.allocate(4).putInt(bytes).array();
   }
 
   @Test

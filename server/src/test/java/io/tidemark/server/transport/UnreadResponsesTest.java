@@ -1,7 +1,6 @@
 package io.tidemark.server.transport;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -10,22 +9,15 @@ import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.common.flow.ClientAccount;
-import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.RevisionException;
-import io.tidemark.server.request.ReadHandler;
-import io.tidemark.server.request.RequiredPermission;
-import io.tidemark.server.rpc.Budget;
-import io.tidemark.server.rpc.CompositeMessage;
+import io.tidemark.server.flow.MemoryPool;
+import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.service.KvService;
 import io.tidemark.server.testing.FakeServerCall;
 import io.tidemark.server.testing.ServiceFixture;
 import io.tidemark.server.testing.SingleMemberCluster;
-import io.tidemark.statemachine.kv.KvReader;
 import java.nio.file.Path;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -54,50 +46,10 @@ final class UnreadResponsesTest {
     server.close();
   }
 
-  private FakeServerCall range(long limit) {
-    return services.call(
-        KVGrpc.getRangeMethod(), RangeRequest.newBuilder().setLimit(limit).build());
-  }
-
-  /** Registers a Range method whose first attempt runs on the calling thread. */
-  private void serve(
-      ReadHandler readHandler, BiFunction<ReadView, RangeRequest, ByteString> responder) {
-    services.methodRegistry.add(
-        KVGrpc.getRangeMethod(),
-        (request, reply) ->
-            readHandler.read(
-                false,
-                Runnable::run,
-                RequiredPermission.NONE,
-                reply,
-                view -> CompositeMessage.of(responder.apply(view, request))));
-  }
-
   @Test
-  void largeResponsesWaitWithoutAThread() throws Exception {
-    Budget responses = limitResponses();
-    BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
-    ReadHandler readHandler = services.newReadHandler(waiting::add);
-    serve(readHandler, (view, request) -> ByteString.copyFrom(new byte[(int) request.getLimit()]));
-    FakeServerCall unread = range(LARGE_BYTES);
-    assertEquals(LARGE_BYTES, unread.messages.remove().size());
-    FakeServerCall large = range(LARGE_BYTES);
-    assertFalse(large.closed.isDone());
-    assertEquals(0, waiting.size());
-    assertEquals(1, responses.waiters());
-    assertEquals(7, range(7).messages.remove().size());
-    unread.listener.onComplete();
-    waiting.take().run();
-    assertEquals(LARGE_BYTES, large.messages.remove().size());
-    assertEquals(Status.OK, large.closed.join());
-    assertEquals(0, waiting.size());
-    large.listener.onComplete();
-    assertEquals(0, responses.usedBytes());
-  }
-
-  @Test
-  void writeResponsesAreCountedAndStreamedRangesWaitForThem() throws Exception {
-    Budget responses = limitResponses();
+  void writeResponsesAreChargedAndDelayFurtherWrites() throws Exception {
+    MemoryPool pool = new MemoryPool(MIB, 2 * LARGE_BYTES);
+    services.pool = pool;
     serveKv(LARGE_BYTES);
     ByteString key = ByteString.copyFromUtf8("k");
     PutRequest put =
@@ -108,67 +60,19 @@ final class UnreadResponsesTest {
             .build();
     assertEquals(Status.OK, services.call(KVGrpc.getPutMethod(), put).closed.join());
     FakeServerCall unread = services.call(KVGrpc.getPutMethod(), put);
-    assertTrue(unread.messages.take().size() > LARGE_BYTES);
-    assertEquals(LARGE_BYTES * 2 / 3, responses.usedBytes());
+    int size = unread.messages.take().size();
+    assertTrue(size > LARGE_BYTES);
+    assertEquals(size, pool.usedBufferBytes());
+    ClientAccount client = CallAttributes.connectionAccount(unread.getAttributes());
+    assertEquals(1, client.get(ClientAccount.Usage.WAITING_RESPONSES));
 
-    FakeServerCall stream =
-        services.call(KVGrpc.getRangeStreamMethod(), RangeRequest.newBuilder().setKey(key).build());
-    while (responses.waiters() == 0) {
-      Thread.onSpinWait();
-    }
-    assertEquals(0, stream.messages.size());
-    unread.listener.onCancel();
-    assertTrue(stream.messages.take().size() > LARGE_BYTES);
-    assertEquals(LARGE_BYTES * 2 / 3, responses.usedBytes());
-    stream.listener.onComplete();
-    assertEquals(0, responses.usedBytes());
-  }
-
-  /** Limits the response capacity to one large response. */
-  private Budget limitResponses() {
-    Budget responses = new Budget(LARGE_BYTES, ClientAccount.Usage.RESPONSE_BYTES);
-    services.responses = responses.newAccount(services.manualTimerEventLoop);
-    return responses;
+    unread.listener.onComplete();
+    assertEquals(0, pool.usedBufferBytes());
+    assertEquals(0, client.get(ClientAccount.Usage.WAITING_RESPONSES));
   }
 
   private void serveKv(int chunkBytes) {
     new KvService(services.newContext(), chunkBytes).register(services.methodRegistry);
-  }
-
-  /** Two such responses together could exceed the heap. */
-  @Test
-  void hugeRangeIsReadOnlyAfterEarlierResponsesAreSent() throws Exception {
-    limitResponses();
-    KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(server.channel);
-    int keys = 2 + (int) (MemoryBudget.Heap.current().readBytes() / MIB);
-    for (int key = 0; key < keys; key++) {
-      var put =
-          kv.put(
-              PutRequest.newBuilder()
-                  .setKey(ByteString.copyFromUtf8("k" + key))
-                  .setValue(ByteString.copyFrom(new byte[MIB]))
-                  .build());
-    }
-    BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
-    ReadHandler readHandler = services.newReadHandler(waiting::add);
-    serve(readHandler, (view, request) -> KvReader.range(view, request).kvs());
-    RangeRequest all =
-        RangeRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8("k"))
-            .setRangeEnd(ByteString.copyFromUtf8("l"))
-            .build();
-    FakeServerCall first = services.call(KVGrpc.getRangeMethod(), all);
-    FakeServerCall second = services.call(KVGrpc.getRangeMethod(), all);
-    assertEquals(2, waiting.size());
-    assertEquals(0, first.messages.size());
-    waiting.remove().run();
-    assertTrue(first.messages.remove().size() > keys * MIB);
-    waiting.remove().run();
-    assertEquals(0, second.messages.size());
-    first.listener.onComplete();
-    waiting.take().run();
-    assertTrue(second.messages.remove().size() > keys * MIB);
-    assertEquals(Status.OK, second.closed.join());
   }
 
   @Test

@@ -87,11 +87,6 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
     this.attributes =
         context.attributes().toBuilder()
             .set(CallAttributes.PART_WRITER, headers -> new PartWriter())
-            .set(
-                CallAttributes.RESPONSE_LIMITERS,
-                (flow, headers, watch) ->
-                    CallAttributes.newResponseLimiter(context.attributes(), flow, headers, watch)
-                        .withOverhead(JsonResponseWriter::chunkBytes))
             .build();
   }
 

@@ -222,8 +222,8 @@ public record AuthService(ServiceContext context, AuthenticationManager authMana
   }
 
   /**
-   * Runs a linearizable query against the same auth state that authorized it, and again if its
-   * response had to wait for memory. The query returns null if it has failed the call.
+   * Runs a linearizable query against the same auth state that authorized it. The query returns
+   * null if it has failed the call.
    */
   private void query(
       Responder responder,
@@ -245,7 +245,7 @@ public record AuthService(ServiceContext context, AuthenticationManager authMana
               MessageLite response =
                   query.apply(authorization.state(), context.header(context.store().revision()));
               if (response != null) {
-                responder.sendOrRetry(response, () -> query(responder, required, query));
+                responder.sendAndClose(response);
               }
             });
   }

@@ -109,10 +109,7 @@ public final class ConcurrencyServices implements AutoCloseable {
         responder,
         client
             .range(WaitQueueKeys.firstCreate(WaitQueueKeys.prefix(request.getName())))
-            .thenAccept(
-                found ->
-                    responder.sendOrRetry(
-                        leaderResponse(client, found), () -> leader(request, responder))));
+            .thenAccept(found -> responder.sendAndClose(leaderResponse(client, found))));
   }
 
   private static LeaderResponse leaderResponse(LocalKvClient client, RangeResponse found) {

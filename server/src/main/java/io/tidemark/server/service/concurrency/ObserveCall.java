@@ -102,7 +102,6 @@ final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.Termin
   private void onCurrentLeader(RangeResponse oldest) {
     long revision = oldest.getHeader().getRevision();
     if (oldest.getKvsCount() == 0) {
-      responder.cancelReservation();
       hasLeader = false;
       watcher.start(KeyRange.prefix(prefix), revision + 1, false);
       return;
@@ -121,7 +120,7 @@ final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.Termin
   private synchronized boolean trySend(KeyValue leader, long revision, Runnable onCapacity) {
     LeaderResponse response =
         LeaderResponse.newBuilder().setHeader(client.header(revision)).setKv(leader).build();
-    if (responder.isReady() && responder.reserve(response.getSerializedSize(), this::resume)) {
+    if (responder.isReady()) {
       responder.sendMessage(CompositeMessage.of(response));
       return true;
     }

@@ -10,16 +10,14 @@ import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientAccount.Usage;
-import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Limit;
-import io.tidemark.common.flow.Priority;
 import io.tidemark.member.lease.KeepAliveResult;
+import io.tidemark.server.flow.Charge;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
-import io.tidemark.server.rpc.RequestLimiter;
 import io.tidemark.server.rpc.RpcStatus;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -35,9 +33,8 @@ import java.util.function.Consumer;
  *
  * <p>At most {@value #MAX_PENDING_RENEWALS} renewals are pending, and only one while the client's
  * streams together have {@value #MAX_PENDING_PER_CLIENT} or the member has a backlog, so that open
- * streams do not fill the queues that all renewals share. At either limit, or if the client has no
- * memory left for them, the call stops reading requests (backpressure). Confined to the
- * connection's event loop.
+ * streams do not fill the queues that all renewals share. At either limit, the call stops reading
+ * requests (backpressure). Confined to the connection's event loop.
  */
 final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     implements LeaderLossMonitor.TerminableStream {
@@ -54,7 +51,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
 
   private final ScheduledExecutorService eventLoop;
   private final Consumer<KeepAliveCall> onClose;
-  private final RequestLimiter limiter;
+  private final Charge pendingBytes;
   private final CallScope scope = new CallScope();
   private final Deque<PendingRenewal> pending = new ArrayDeque<>();
   private final AtomicBoolean flushScheduled = new AtomicBoolean();
@@ -81,7 +78,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     this.renewer = renewer;
     this.eventLoop = CallAttributes.eventLoop(call.getAttributes());
     this.onClose = onClose;
-    this.limiter = CallAttributes.newRequestLimiter(call.getAttributes());
+    this.pendingBytes = CallAttributes.memory(call.getAttributes()).newCharge();
     this.client = CallAttributes.connectionAccount(call.getAttributes());
   }
 
@@ -108,7 +105,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     try {
       long id =
           methodRegistry
-              .parse(message, LeaseKeepAliveRequest.getDefaultInstance(), limiter, flow())
+              .parse(message, LeaseKeepAliveRequest.getDefaultInstance(), call.getAttributes())
               .getID();
       // Read the revision before the renewal, so that the response proves that the lease was alive
       // at that revision.
@@ -208,18 +205,16 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
                 && !renewer.keepAlives().isBacklogged()
             ? MAX_PENDING_RENEWALS
             : 1;
-    requestsPaused = !chargePending() || stopping || pending.size() + unsent >= limit;
+    chargePending();
+    requestsPaused = stopping || pending.size() + unsent >= limit;
     if (!requestsPaused) {
       call.request(1);
     }
   }
 
-  private boolean chargePending() {
-    return limiter.tryHold(flow(), (pending.size() + unsent) * RENEWAL_BYTES);
-  }
-
-  private Flow flow() {
-    return new Flow(client, Priority.LOW);
+  /** The flat charge of the call covers one renewal. */
+  private void chargePending() {
+    pendingBytes.set(Math.max(0, pending.size() + unsent - 1) * RENEWAL_BYTES);
   }
 
   private void end(Status status) {
@@ -232,7 +227,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
   private void cleanUp() {
     closed = true;
     scope.close();
-    limiter.release();
+    pendingBytes.release();
     pending.clear();
     onClose.accept(this);
   }

@@ -12,23 +12,19 @@ import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.ClientOptions;
 import io.tidemark.common.flow.Flow;
-import io.tidemark.common.flow.Limit;
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.server.flow.Charge;
+import io.tidemark.server.flow.ConnectionMemory;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.StreamAuthorizer;
-import io.tidemark.server.rpc.Budget;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MessagePartWriter;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
-import io.tidemark.server.rpc.RequestLimiter;
-import io.tidemark.server.rpc.ResponseLimiter;
 import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.watch.WatchStream;
-import io.tidemark.watch.WatcherMemory;
-import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
@@ -45,8 +41,8 @@ import org.slf4j.LoggerFactory;
 /**
  * One gRPC Watch stream, comparable to etcd's {@code serverWatchStream}. All its ready responses go
  * into one buffer, and the next buffer is filled when the socket has taken that one (backpressure).
- * {@link ResponseLimiter} bounds the buffers of all calls. A client that half-closes keeps
- * receiving events until its last watcher ends; a cancelled call is released immediately.
+ * The pool is charged for a buffer that waits. A client that half-closes keeps receiving events
+ * until its last watcher ends; a cancelled call is released immediately.
  *
  * <p>Confined to the connection's event loop, except for {@link #terminate}.
  *
@@ -62,14 +58,6 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
 
   /** The bytes that the scheduler charges for handling a request. */
   private static final long REQUEST_COST = 1024;
-
-  // A client is a slow reader if it takes longer for a buffer than half a second plus a second per
-  // megabyte.
-  private static final long SLOW_READ_NANOS = 500_000_000;
-  private static final long SLOW_READ_NANOS_PER_BYTE = 1_000;
-
-  /** The size beyond which no further response joins a buffer. */
-  private static final int MAX_BUFFER_BYTES = 128 * 1024;
 
   /** The heap of a buffer that is queued in the transport, however small it is. */
   static final int BUFFER_OVERHEAD_BYTES = 300;
@@ -91,18 +79,14 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private final ScheduledExecutorService eventLoop;
   private final WatchSendScheduler scheduler;
   private final WatchStream stream;
-  private final ResponseLimiter limiter;
-  private final RequestLimiter requestLimiter;
-  private final Budget.Permit watcherBytes;
+  private final ConnectionMemory memory;
+  private final Charge unsentBytes;
+  private final Charge requestBytes;
   private final MessagePartWriter writer;
-
-  /** The size up to which a buffer need not wait for the limiter. */
-  private final int unlimitedBytes;
 
   private final boolean javaClient;
   private final CallScope scope = new CallScope();
   private final LongPredicate hasCapacity = this::reserve;
-  private final Runnable onCapacity = this::scheduleSend;
 
   /** Returns the options for a new watcher. Replaced when the call starts. */
   private Supplier<ClientOptions> options = () -> ClientOptions.NONE;
@@ -116,11 +100,6 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
 
   /** The size of the buffer that is being filled, or that the socket has yet to take. */
   private long bufferBytes;
-
-  /** The size up to which that buffer may grow without asking the limiter again. */
-  private long reservedBytes;
-
-  private long bufferStartNanos;
 
   /** Whether a watcher was rejected for its credentials, on which jetcd opens another stream. */
   private boolean denied;
@@ -138,19 +117,21 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     this.service = service;
     this.eventLoop = eventLoop;
     this.scheduler = scheduler;
-    this.stream = service.openStream(call.getAttributes(), authorizer, onCapacity);
+    this.stream = service.openStream(call.getAttributes(), authorizer, this::scheduleSend);
     if (headers.containsKey(CLIENT_API_VERSION)) {
       stream.allowUnrequestedFragments();
     }
-    this.requestLimiter = CallAttributes.newRequestLimiter(call.getAttributes());
-    this.watcherBytes = requestLimiter.newWatcherPermit(stream.flow());
-    stream.setMemory(watcherBytes::tryResize);
+    this.memory = CallAttributes.memory(call.getAttributes());
+    this.unsentBytes = memory.newBufferCharge();
+    this.requestBytes = memory.newCharge();
+    Charge watcherBytes = memory.newCharge();
+    stream.setMemory(
+        bytes -> {
+          watcherBytes.set(bytes);
+          return true;
+        });
     this.writer = CallAttributes.newPartWriter(call.getAttributes(), headers);
-    this.unlimitedBytes =
-        CallAttributes.hasFewCalls(call.getAttributes()) ? WatchLimits.SMALL_BATCH_BYTES : 0;
     this.javaClient = String.valueOf(headers.get(USER_AGENT)).contains("grpc-java");
-    this.limiter =
-        CallAttributes.newResponseLimiter(call.getAttributes(), stream.flow(), headers, true);
   }
 
   /** Starts reading requests. The member must be able to verify the call's credentials by now. */
@@ -164,9 +145,6 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
       end(e.status());
       return;
     }
-    limiter.setFlow(flow());
-
-    watcherBytes.setFlow(flow());
     call.sendHeaders(new Metadata());
     call.request(1);
   }
@@ -189,7 +167,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
       handle(
           service
               .methodRegistry()
-              .parse(message, WatchRequest.getDefaultInstance(), requestLimiter, flow()));
+              .parse(message, WatchRequest.getDefaultInstance(), call.getAttributes()));
     } catch (MethodRegistry.InvalidMessageException e) {
       end(e.status());
       return;
@@ -254,7 +232,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     if (bufferBytes > 0) {
       mustPoll = true;
       stream.onUnwritable();
-      limiter.onUnsent(bufferBytes + BUFFER_OVERHEAD_BYTES, stream::delaysOtherStreams);
+      unsentBytes.set(bufferBytes + BUFFER_OVERHEAD_BYTES);
     }
   }
 
@@ -279,21 +257,16 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
 
   private long writeBuffer() {
     mustPoll = false;
-    reservedBytes = unlimitedBytes;
-    bufferStartNanos = System.nanoTime();
+    long bufferStartNanos = System.nanoTime();
     List<CompositeMessage> responses = new ArrayList<>();
     for (WatchMessage message = poll(); message != null; message = poll()) {
       bufferBytes += scheduler.encoder().encode(message, responses);
       service.recordDelay(message, bufferStartNanos);
     }
-    stream.setAwaitsBuffer(mustPoll && responses.isEmpty());
     if (closed || responses.isEmpty()) {
       bufferBytes = 0;
-      if (!mustPoll) {
-        limiter.release();
-        if (stream.isFinished()) {
-          finish();
-        }
+      if (!mustPoll && stream.isFinished()) {
+        finish();
       }
       return 0;
     }
@@ -306,18 +279,8 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   }
 
   private void onWritten() {
-    boolean slow =
-        limiter.hasUnsent()
-            && System.nanoTime() - bufferStartNanos
-                > SLOW_READ_NANOS + bufferBytes * SLOW_READ_NANOS_PER_BYTE;
-    // A small buffer proves nothing while more waits: it may just have fitted the window.
-    boolean prompt = bufferBytes >= MAX_BUFFER_BYTES || !mustPoll;
     bufferBytes = 0;
-    limiter.release();
-    if (slow != stream.isSlowReader() && (slow || prompt)) {
-      stream.setSlowReader(slow);
-      limiter.setFlow(stream.memoryFlow());
-    }
+    unsentBytes.release();
     if (mustPoll) {
       scheduleSend();
     }
@@ -330,28 +293,15 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
       denied |=
           rejected.reason().contains(EtcdError.PERMISSION_DENIED.message())
               || rejected.reason().contains(EtcdError.INVALID_AUTH_TOKEN.message());
-      if (rejected.reason().equals(WatcherMemory.EXHAUSTED)) {
-        onMemoryExhausted();
-      }
     }
     return message;
   }
 
-  /** Makes room in the buffer. Only its first message waits for the limiter. */
+  /** Returns whether the buffer has room. Its first message may have any size. */
   private boolean reserve(long bytes) {
-    long needed = bufferBytes + bytes;
-    if (needed <= reservedBytes) {
-      return true;
-    }
-    // Doubling takes the limiter's lock only a few times for each buffer.
-    long size = Math.max(needed, Math.min(2 * bufferBytes, MAX_BUFFER_BYTES));
-    boolean granted =
-        bufferBytes == 0
-            ? limiter.acquire(size + BUFFER_OVERHEAD_BYTES, onCapacity)
-            : size <= MAX_BUFFER_BYTES && limiter.tryResize(size + BUFFER_OVERHEAD_BYTES);
-    reservedBytes = granted ? size : reservedBytes;
-    mustPoll |= !granted;
-    return granted;
+    boolean fits = bufferBytes == 0 || bufferBytes + bytes <= memory.partBytes();
+    mustPoll |= !fits;
+    return fits;
   }
 
   /** Charges the requests that await a response, and reads another if there is room for it. */
@@ -359,25 +309,13 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     if (requestsInTurn >= REQUESTS_PER_TURN) {
       enqueue();
     }
+    requestBytes.set(closed ? 0 : stream.pendingRequestBytes());
     if (!closed
-        && requestLimiter.tryHold(flow(), stream.pendingRequestBytes())
         && requestsPaused
         && requestsInTurn < REQUESTS_PER_TURN
         && stream.acceptsRequests()) {
       requestsPaused = false;
       call.request(1);
-    }
-  }
-
-  /**
-   * Ends the stream, because clients retry a stream, perhaps on another member, but never a
-   * rejected watcher. A stream that holds much of the pool itself would only fail again, so it
-   * continues.
-   */
-  private void onMemoryExhausted() {
-    flow().client().recordRejection(Limit.CLIENT_MEMORY);
-    if (watcherBytes.bytes() < watcherBytes.budgetCapacity() / 16) {
-      end(RpcStatus.of(EtcdError.TOO_MANY_REQUESTS));
     }
   }
 
@@ -415,7 +353,6 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     service.methodRegistry().audit(call, authorizer.credentials(), request, rejection);
     if (rejection == null) {
       stream.create(spec);
-      limiter.setFlow(stream.memoryFlow());
     } else {
       stream.reject(RpcStatus.toGoErrorString(rejection));
     }
@@ -460,9 +397,9 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     requestsPaused = false;
     stream.close();
     scope.close();
-    requestLimiter.release();
+    requestBytes.release();
     if (bufferBytes == 0) {
-      limiter.release();
+      unsentBytes.release();
     }
     service.unregister(this);
   }

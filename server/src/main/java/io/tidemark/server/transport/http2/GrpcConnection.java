@@ -84,14 +84,12 @@ public final class GrpcConnection {
 
     // Each listener wraps the one before it, so a frame passes them from the last to the first.
     Http2ConnectionDecoder decoder = grpc.decoder();
-    SendProgressTracker progress = new SendProgressTracker(grpc, connection);
-    decoder.frameListener(progress);
     decoder.frameListener(
         new GrpcFlowControl(grpc, backpressure, connection, callKey, maxMessageBytes));
     decoder.frameListener(new Http2StreamRouter(grpc, mode, httpInitializer));
     decoder.frameListener(
         new Http2StreamLimiter(grpc, backpressure, connection, attributes.build(), callKey, mode));
-    connection.useHttp2(grpc.connection(), () -> HeaderTable.heapBytes(grpc), progress::forCall);
+    connection.useHttp2(grpc.connection(), () -> HeaderTable.heapBytes(grpc));
 
     // The handler must be in the pipeline before handleProtocolNegotiationCompleted is called.
     pipeline.addAfter(ctx.name(), null, grpc);
@@ -103,7 +101,7 @@ public final class GrpcConnection {
     ChannelHandlerContext grpcContext = pipeline.context(grpc);
     attributes.set(
         CallAttributes.PART_WRITER,
-        headers -> new Http2PartWriter(grpcContext, grpc, SendProgressTracker.streamId(headers)));
+        headers -> new Http2PartWriter(grpcContext, grpc, StreamIdHeader.get(headers)));
     grpc.handleProtocolNegotiationCompleted(attributes.build(), null);
     backpressure.start(grpcContext);
   }

@@ -7,17 +7,17 @@ import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MessagePartWriter;
-import io.tidemark.server.transport.limits.RequestAdmission;
 import java.nio.ByteBuffer;
 import java.util.List;
 
 /** Writes DATA frames of one stream, beside the frames that grpc-netty writes. */
 record Http2PartWriter(ChannelHandlerContext ctx, Http2ConnectionHandler http2, int streamId)
     implements MessagePartWriter {
+  private static final int PREFIX_BYTES = 5;
+
   @Override
   public ByteString prefix(int size) {
-    return ByteString.copyFrom(
-        putPrefix(ByteBuffer.allocate(RequestAdmission.PREFIX_BYTES), size).flip());
+    return ByteString.copyFrom(putPrefix(ByteBuffer.allocate(PREFIX_BYTES), size).flip());
   }
 
   /** gRPC over HTTP/2, "Length-Prefixed-Message": the compression flag, and the length. */
@@ -36,7 +36,7 @@ record Http2PartWriter(ChannelHandlerContext ctx, Http2ConnectionHandler http2, 
   public void writeMessages(List<CompositeMessage> messages, Runnable onWritten) {
     int size = 0;
     for (CompositeMessage message : messages) {
-      size = Math.addExact(size, RequestAdmission.PREFIX_BYTES + message.size());
+      size = Math.addExact(size, PREFIX_BYTES + message.size());
     }
     ByteBuf data = ctx.alloc().ioBuffer(size).writerIndex(size);
     ByteBuffer target = data.nioBuffer();

@@ -82,6 +82,7 @@ final class Http2StreamRouter extends Http2FrameListenerDecorator {
     } else if (ConnectionLimiter.isOverflow(ctx.channel())) {
       EventLoops.closeNow(ctx.channel());
     } else {
+      StreamIdHeader.add(headers, streamId);
       super.onHeadersRead(
           ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream);
     }

@@ -61,10 +61,6 @@ final class HttpStreamChannel extends AbstractChannel {
     return channel;
   }
 
-  int streamId() {
-    return stream.id();
-  }
-
   /** Passes a frame to the pipeline, which releases it. */
   void receive(Http2StreamFrame frame) {
     if (open) {

@@ -21,17 +21,13 @@ import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Limit;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.common.net.EventLoops;
+import io.tidemark.server.flow.ConnectionMemory;
 import io.tidemark.server.rpc.Budget;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.MethodRegistry;
-import io.tidemark.server.rpc.RequestLimiter;
-import io.tidemark.server.rpc.ResponseLimiter;
-import io.tidemark.server.rpc.StallDetector;
 import java.security.cert.Certificate;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.BiFunction;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -79,23 +75,16 @@ public final class ClientConnection extends ChannelDuplexHandler {
   private final Budget.Account calls;
   private final Budget.Account inbound;
   private final Budget.Account admitted;
-  private final Budget.Account parsed;
-  private final Budget.Account responses;
-  private final Budget.Account watchResponses;
-  private final StallDetector stallDetector;
+  private final ConnectionMemory memory;
   private final OnDemandTimer unwrittenRecheck;
   private @Nullable Http2 http2;
   private boolean anonymous;
   private int peakStreams;
   private long decoderBytes;
   private long unwrittenBytes;
-  private long readBytes;
   private long submittedBytes;
 
-  private record Http2(
-      Http2Connection connection,
-      LongSupplier tableBytes,
-      BiFunction<Channel, Metadata, LongSupplier> sendProgress) {}
+  private record Http2(Http2Connection connection, LongSupplier tableBytes) {}
 
   private ClientConnection(
       Channel channel, TransportLimiters limiters, MethodRegistry methodRegistry) {
@@ -105,16 +94,14 @@ public final class ClientConnection extends ChannelDuplexHandler {
     this.client = methodRegistry.clients().openConnection(channel.remoteAddress());
     EventLoop eventLoop = channel.eventLoop();
     Flow flow = classifyHttp(name -> null);
+    this.memory =
+        limiters.memory().open(flow.client(), eventLoop, () -> EventLoops.closeNow(channel));
     this.anonymous = methodRegistry.clients().isAnonymous(flow.client());
     this.ownBytes = limiters.pool().newLongLivedAccount(eventLoop).newPermit(flow);
     this.streams = limiters.pool().newLongLivedAccount(eventLoop);
     this.calls = limiters.pool().newAccount(eventLoop);
     this.inbound = limiters.inboundBytes().newAccount(eventLoop);
     this.admitted = limiters.requestBytes().newAccount(eventLoop);
-    this.parsed = limiters.parsedBytes().newAccount(eventLoop);
-    this.responses = limiters.responseBytes().newAccount(eventLoop);
-    this.watchResponses = limiters.watchResponseBytes().newAccount(eventLoop);
-    this.stallDetector = new StallDetector(eventLoop, this::closeStalled);
     this.unwrittenRecheck =
         new OnDemandTimer(eventLoop, Duration.ofSeconds(1), this::chargeUnwritten);
   }
@@ -218,14 +205,9 @@ public final class ClientConnection extends ChannelDuplexHandler {
    * Switches to HTTP/2. Must be called before the connection has any streams.
    *
    * @param tableBytes the heap of the header table that the client has filled
-   * @param sendProgress returns, for the channel and the metadata of a call, a byte count that
-   *     grows while the client reads its responses
    */
-  public void useHttp2(
-      Http2Connection connection,
-      LongSupplier tableBytes,
-      BiFunction<Channel, Metadata, LongSupplier> sendProgress) {
-    http2 = new Http2(connection, tableBytes, sendProgress);
+  public void useHttp2(Http2Connection connection, LongSupplier tableBytes) {
+    http2 = new Http2(connection, tableBytes);
   }
 
   /**
@@ -240,17 +222,7 @@ public final class ClientConnection extends ChannelDuplexHandler {
         .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, callChannel.remoteAddress())
         .set(CallAttributes.EVENT_LOOP, callChannel.eventLoop())
         .set(CallAttributes.ACCOUNT, client)
-        .set(CallAttributes.HAS_FEW_CALLS, limiters::hasFewCalls)
-        .set(
-            CallAttributes.REQUEST_LIMITERS,
-            () -> new RequestLimiter(calls, streams, parsed, channel.eventLoop()))
-        .set(
-            CallAttributes.RESPONSE_LIMITERS,
-            (flow, headers, watch) ->
-                new ResponseLimiter(
-                    (watch ? watchResponses : responses).newPermit(flow),
-                    stallDetector,
-                    sendProgress(callChannel, headers)));
+        .set(CallAttributes.MEMORY, memory);
   }
 
   /**
@@ -270,6 +242,9 @@ public final class ClientConnection extends ChannelDuplexHandler {
     try {
       Flow flow = methodRegistry.classify(metadata, attributes).flow();
       if (!methodRegistry.clients().isAnonymous(flow.client())) {
+        if (anonymous) {
+          memory.setClient(flow.client());
+        }
         leaveAnonymous();
       }
       return flow;
@@ -370,14 +345,6 @@ public final class ClientConnection extends ChannelDuplexHandler {
         && admission.usedBytes() <= admission.capacity();
   }
 
-  /**
-   * Starts checking that the client keeps sending an admitted request. The bytes of the whole
-   * connection count as its progress, because a client may send its requests one after another.
-   */
-  StallDetector.Transfer beginReceiving(long bytes, BooleanSupplier mustClose) {
-    return stallDetector.begin(bytes, () -> readBytes, mustClose);
-  }
-
   /** Returns whether calls are handled, and not held back until the member has started. */
   public boolean isReady() {
     return methodRegistry.readiness().isOpen();
@@ -394,9 +361,6 @@ public final class ClientConnection extends ChannelDuplexHandler {
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
-    if (message instanceof ByteBuf bytes) {
-      readBytes += bytes.readableBytes();
-    }
     ctx.fireChannelRead(message);
     if (http2 != null) {
       peakStreams = Math.max(peakStreams, http2.connection().numActiveStreams());
@@ -410,6 +374,7 @@ public final class ClientConnection extends ChannelDuplexHandler {
   @Override
   public void handlerRemoved(ChannelHandlerContext ctx) {
     ownBytes.release();
+    memory.close();
   }
 
   @Override
@@ -421,10 +386,7 @@ public final class ClientConnection extends ChannelDuplexHandler {
   /** Charges what waits for the socket besides large responses, such as acknowledgements. */
   private void chargeUnwritten() {
     long bytes =
-        hasUnwritten()
-            ? Math.max(
-                0, submittedBytes - writtenBytes() - responses.bytes() - watchResponses.bytes())
-            : 0;
+        hasUnwritten() ? Math.max(0, submittedBytes - writtenBytes() - memory.bufferBytes()) : 0;
     if (bytes != unwrittenBytes) {
       charge(bytes - unwrittenBytes);
       unwrittenBytes = bytes;
@@ -442,13 +404,6 @@ public final class ClientConnection extends ChannelDuplexHandler {
     var unused = ctx.write(message, promise);
   }
 
-  private LongSupplier sendProgress(Channel callChannel, Metadata headers) {
-    if (http2 == null) {
-      return () -> hasUnwritten() ? writtenBytes() : StallDetector.NOTHING_TO_TRANSFER;
-    }
-    return http2.sendProgress().apply(callChannel, headers);
-  }
-
   /**
    * Returns the number of bytes written to the socket. Approximate, because it subtracts Netty's
    * count of queued bytes, which includes a small overhead per buffer.
@@ -463,10 +418,5 @@ public final class ClientConnection extends ChannelDuplexHandler {
   public boolean hasUnwritten() {
     ChannelOutboundBuffer pending = channel.unsafe().outboundBuffer();
     return pending != null && !pending.isEmpty();
-  }
-
-  private void closeStalled() {
-    client.recordRejection(Limit.STALLED_CLIENT);
-    EventLoops.closeNow(channel);
   }
 }

@@ -7,7 +7,6 @@ import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Limit;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.server.rpc.Budget;
-import io.tidemark.server.rpc.StallDetector;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -67,11 +66,10 @@ public final class RequestAdmission {
   private Budget.@Nullable Permit declared;
 
   /** Not null while an admitted request is arriving. */
-  private StallDetector.@Nullable Transfer transfer;
+  private Budget.@Nullable Permit transfer;
 
   private long receivedBytes;
   private long admissionBytes;
-  private boolean retainsBuffers;
   private boolean waiting;
   private boolean paused;
   private @Nullable Future<?> expiry;
@@ -131,7 +129,6 @@ public final class RequestAdmission {
         transfer != null
             && admissionBytes > 4L * WINDOW_BYTES
             && chunk.readableBytes() >= SMALL_WINDOW_BYTES;
-    retainsBuffers |= retained;
     return retained;
   }
 
@@ -187,19 +184,9 @@ public final class RequestAdmission {
     if (permit != declared || !waiting) {
       return; // the request has ended meanwhile
     }
-    transfer =
-        connection.beginReceiving(permit.bytes(), () -> permit.delaysWaiter() && !tryRevoke());
-    retainsBuffers = false;
+    transfer = permit;
     stopWaiting();
     reader.onAdmitted();
-  }
-
-  /** Lets others go first while the client is not sending, unless it holds network buffers. */
-  private boolean tryRevoke() {
-    if (!retainsBuffers) {
-      endAdmission();
-    }
-    return !retainsBuffers;
   }
 
   private void stopWaiting() {
@@ -227,7 +214,6 @@ public final class RequestAdmission {
 
   private void endTransfer() {
     if (transfer != null) {
-      transfer.end();
       transfer = null;
     }
   }

@@ -1,7 +1,7 @@
 package io.tidemark.server.transport.limits;
 
 import io.tidemark.common.flow.ClientAccount.Usage;
-import io.tidemark.common.memory.MemoryBudget;
+import io.tidemark.server.flow.MemoryPool;
 import io.tidemark.server.rpc.Budget;
 import java.util.function.IntSupplier;
 
@@ -13,9 +13,7 @@ public record TransportLimiters(
     Budget pool,
     Budget inboundBytes,
     Budget requestBytes,
-    Budget parsedBytes,
-    Budget responseBytes,
-    Budget watchResponseBytes,
+    MemoryPool memory,
     AnonymousConnections anonymousConnections,
     IntSupplier openConnections) {
 
@@ -25,9 +23,8 @@ public record TransportLimiters(
         pool,
         new Budget(limits.maxInboundBytes(), Usage.INBOUND_BYTES),
         new Budget(limits.maxAdmittedBytes(), Usage.ADMITTED_BYTES),
-        new Budget(MemoryBudget.Heap.current().parsedRequestBytes(), Usage.PARSED_BYTES),
-        new Budget(limits.maxResponseBytes(), Usage.RESPONSE_BYTES),
-        new Budget(limits.maxWatchResponseBytes(), Usage.WATCH_RESPONSE_BYTES),
+        new MemoryPool(
+            limits.maxPoolBytes(), limits.maxResponseBytes() + limits.maxWatchResponseBytes()),
         new AnonymousConnections(() -> limits.maxConnections() - openConnections.getAsInt()),
         openConnections);
   }
@@ -55,10 +52,5 @@ public record TransportLimiters(
   public boolean hasSpare(long bytes) {
     return requestBytes.usedBytes() <= requestBytes.capacity() / 2
         && pool.shortLivedBytes() + bytes <= pressureBytes() / 2;
-  }
-
-  /** Returns whether so few calls are open that the small responses of a new one need no limit. */
-  boolean hasFewCalls() {
-    return pool.usedBytes() <= pool.capacity() / 16;
   }
 }

@@ -20,28 +20,22 @@ import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.Change;
 import io.tidemark.mvcc.model.RevisionBatch;
+import io.tidemark.server.flow.MemoryPool;
 import io.tidemark.server.request.Authenticator;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.request.TokenProvider;
-import io.tidemark.server.rpc.Budget;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
-import io.tidemark.server.rpc.RequestLimiter;
-import io.tidemark.server.rpc.Responder;
-import io.tidemark.server.rpc.ResponseLimiter;
-import io.tidemark.server.rpc.StallDetector;
 import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.history.HistorySource;
 import io.tidemark.watch.model.WatchLimits;
-import io.tidemark.watch.queue.WatchSendQueue;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -60,7 +54,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Timeout(30)
 final class WatchCallTest {
   private static final int MIB = 1 << 20;
-  private static final int MAX_BUFFER_BYTES = 5 * MIB;
   private static final ResponseHeaders HEADERS = new ResponseHeaders(1, 2, () -> 3);
 
   /** A history source that fails the test if it is read. */
@@ -103,10 +96,7 @@ final class WatchCallTest {
   private final SteppedEventLoop loop = new SteppedEventLoop();
   private final SteppedServerCall.Buffers buffers = new SteppedServerCall.Buffers();
   private final List<SteppedServerCall> calls = new ArrayList<>();
-  private final Budget budget =
-      new Budget(MAX_BUFFER_BYTES, ClientAccount.Usage.WATCH_RESPONSE_BYTES);
-  private Budget pool = Budget.pool(Integer.MAX_VALUE);
-  private boolean fewCalls = true;
+  private final MemoryPool pool = new MemoryPool(1L << 40, 1L << 40);
   private WatchService service;
   private ServerCallHandler<RawRequest, CompositeMessage> handler;
 
@@ -147,24 +137,10 @@ final class WatchCallTest {
             calls.stream()
                 .filter(call -> call.connection == self.get())
                 .forEach(SteppedServerCall::disconnect);
-    Budget.Account account = budget.newAccount(loop);
-    StallDetector stallDetector = new StallDetector(loop, disconnect);
     Attributes attributes =
         Attributes.newBuilder()
             .set(CallAttributes.EVENT_LOOP, loop)
-            .set(
-                CallAttributes.REQUEST_LIMITERS,
-                () ->
-                    new RequestLimiter(
-                        pool.newAccount(loop),
-                        pool.newLongLivedAccount(loop),
-                        pool.newAccount(loop),
-                        loop))
-            .set(CallAttributes.HAS_FEW_CALLS, () -> fewCalls)
-            .set(
-                CallAttributes.RESPONSE_LIMITERS,
-                (flow, headers, watch) ->
-                    new ResponseLimiter(account.newPermit(flow), stallDetector, () -> 0))
+            .set(CallAttributes.MEMORY, pool.open(client, loop, disconnect))
             .set(CallAttributes.ACCOUNT, client)
             .build();
     self.set(attributes);
@@ -217,14 +193,6 @@ final class WatchCallTest {
     return revision;
   }
 
-  /** Lets five seconds pass, after which a client that reads nothing has stalled. */
-  private void runStallChecks() {
-    for (int i = 0; i < 5; i++) {
-      loop.runTimers();
-      loop.runAll();
-    }
-  }
-
   private static void spin() {
     assertFalse(Thread.interrupted(), "test timed out");
     Thread.onSpinWait();
@@ -263,30 +231,7 @@ final class WatchCallTest {
   }
 
   @Test
-  void watcherWithoutRoomEndsItsStreamUnlessThatStreamHoldsTheMemory() {
-    pool = Budget.pool(90 * 451 * 8 / 7 + 1); // 90 watchers, of which one client gets 8/9
-    SteppedServerCall greedy = open(new Metadata());
-    for (int i = 1; i <= 100; i++) {
-      int responses = i;
-      greedy.create("a");
-      runUntil(() -> greedy.received.size() == responses);
-    }
-    assertEquals(20, greedy.received.stream().filter(WatchResponse::getCanceled).count());
-    assertNull(greedy.closeStatus);
-    for (int i = 0; i < 10; i++) {
-      SteppedServerCall other = open(new Metadata());
-      other.create("a");
-      runUntil(() -> other.received.size() == 1);
-    }
-    SteppedServerCall late = open(new Metadata());
-    late.create("a");
-    assertEquals(Status.Code.UNAVAILABLE, awaitEnd(late));
-    assertEquals(List.of(), late.received);
-  }
-
-  @Test
-  void smallResponsesAreChargedAndWaitWhenManyCallsAreOpen() {
-    fewCalls = false;
+  void unreadResponseIsCharged() {
     SteppedServerCall call = watch("a", 1).get(0);
     call.clientReading = false;
     long first = put("a", 10);
@@ -294,14 +239,12 @@ final class WatchCallTest {
     long second = put("a", 10);
     loop.runAll();
     assertEquals(List.of(first), call.events());
-    long eventBytes = call.received.get(1).toBuilder().clearHeader().build().getSerializedSize();
-    assertEquals(
-        eventBytes + WatchSendQueue.MESSAGE_OVERHEAD_BYTES + WatchCall.BUFFER_OVERHEAD_BYTES,
-        budget.usedBytes());
+    long eventBytes = call.received.get(1).getSerializedSize();
+    assertEquals(eventBytes + WatchCall.BUFFER_OVERHEAD_BYTES, pool.usedBufferBytes());
     call.resumeReading();
     loop.runAll();
     assertEquals(List.of(first, second), call.events());
-    assertEquals(0, budget.usedBytes());
+    assertEquals(0, pool.usedBufferBytes());
   }
 
   @Test
@@ -401,186 +344,5 @@ final class WatchCallTest {
     assertTrue(
         buffers.peakBytes < WatchSendScheduler.MAX_BYTES_PER_RUN + 2 * MIB,
         () -> "" + buffers.peakBytes);
-  }
-
-  @Test
-  void clientsThatDoNotReadHoldNoMoreThanTheBudget() {
-    List<SteppedServerCall> stalled = watch("a", 20);
-    SteppedServerCall small = watch("b", 1).get(0);
-    stalled.forEach(call -> call.clientReading = false);
-    long revision = put("a", MIB);
-    loop.runAll();
-    List<SteppedServerCall> holders =
-        stalled.stream().filter(call -> call.events().equals(List.of(revision))).toList();
-    assertEquals(4, holders.size());
-    assertTrue(buffers.bytes <= MAX_BUFFER_BYTES, () -> "" + buffers.bytes);
-    long other = put("b", 10);
-    loop.runAll();
-    assertEquals(List.of(other), small.events());
-    holders.get(0).disconnect();
-    loop.runAll();
-    assertEquals(5, stalled.stream().filter(call -> !call.events().isEmpty()).count());
-    SteppedServerCall waiting =
-        stalled.stream().filter(call -> call.events().isEmpty()).findFirst().orElseThrow();
-    waiting.disconnect();
-    for (SteppedServerCall call : stalled) {
-      call.resumeReading();
-      loop.runAll();
-      assertTrue(buffers.bytes <= MAX_BUFFER_BYTES, () -> "" + buffers.bytes);
-    }
-    stalled.stream()
-        .filter(call -> call != waiting)
-        .forEach(call -> assertEquals(List.of(revision), call.events()));
-    assertEquals(0, buffers.bytes);
-  }
-
-  @Test
-  void stalledClientBlocksOnlyItself() {
-    ClientAccount user = new ClientAccount("user");
-    List<SteppedServerCall> stalled =
-        watch("a", Stream.generate(() -> connection(user)).limit(20).toList());
-    stalled.forEach(call -> call.clientReading = false);
-    long first = put("a", MIB);
-    loop.runAll();
-    assertEquals(4, stalled.stream().filter(call -> !call.events().isEmpty()).count());
-
-    List<SteppedServerCall> reading = watch("a", 10);
-    long second = put("a", MIB / 2);
-    loop.runAll();
-    reading.forEach(call -> assertEquals(List.of(second), call.events()));
-    for (SteppedServerCall call : stalled) {
-      call.resumeReading();
-      loop.runAll();
-    }
-    // The second event exceeded the connection's share of the send queues, so some watchers are
-    // victims, which the dispatcher thread retries as the queues drain.
-    awaitWatchers();
-    loop.runAll();
-    stalled.forEach(call -> assertEquals(List.of(first, second), call.events()));
-  }
-
-  @Test
-  void clientsThatDoNotReadLoseTheirConnectionsWhenOthersWait() {
-    List<SteppedServerCall> stalled = watch("a", 4);
-    stalled.forEach(call -> call.clientReading = false);
-    long first = put("a", MIB);
-    loop.runAll();
-    stalled.forEach(call -> assertEquals(List.of(first), call.events()));
-    runStallChecks();
-    assertEquals(4, store.stats().streams()); // no call is waiting for capacity
-    SteppedServerCall reading = watch("b", 1).get(0);
-    long second = put("b", MIB + MIB / 4);
-    loop.runAll();
-    assertEquals(List.of(), reading.events());
-    loop.runTimers();
-    loop.runAll();
-    assertEquals(List.of(second), reading.events());
-    assertEquals(4, store.stats().streams()); // one disconnect freed enough capacity
-    stalled.forEach(SteppedServerCall::resumeReading);
-    loop.runAll();
-    assertEquals(0, buffers.bytes);
-  }
-
-  /** Only the first call has sent its response, so only its queue is empty. */
-  @Test
-  void clientWhoseStreamsFillAllQueuesIsDisconnected() {
-    List<SteppedServerCall> stalled = watch("a", Collections.nCopies(450, connection()));
-    stalled.forEach(call -> call.clientReading = false);
-    put("a", MIB);
-    loop.runAll();
-    assertTrue(store.stats().victims() > 0);
-    runStallChecks();
-    stalled.forEach(call -> assertTrue(call.isCancelled()));
-  }
-
-  @Test
-  void unreadSmallResponsesAreBounded() {
-    List<SteppedServerCall> stalled = watch("a", Collections.nCopies(400, connection()));
-    SteppedServerCall reading = watch("b", 1).get(0);
-    stalled.forEach(call -> call.clientReading = false);
-    long first = put("a", 60 * 1024);
-    loop.runAll();
-    // 75 responses exhaust the client's share, and one more fits into the reserve.
-    assertEquals(75 + 1, stalled.stream().filter(call -> !call.events().isEmpty()).count());
-    long other = put("b", 10);
-    loop.runAll();
-    assertEquals(List.of(other), reading.events());
-    stalled.forEach(SteppedServerCall::resumeReading);
-    loop.runAll();
-    stalled.forEach(call -> assertEquals(List.of(first), call.events()));
-    assertEquals(0, buffers.bytes);
-  }
-
-  @Test
-  void clientWithUnreadSmallResponsesIsDisconnectedOnlyWhenBlockingOthers() {
-    SteppedServerCall small = watch("s", 1).get(0);
-    small.clientReading = false;
-    put("s", Responder.UNTRACKED_RESPONSE_BYTES);
-    watch("a", 6).forEach(call -> call.clientReading = false);
-    put("a", MIB);
-    loop.runAll();
-    runStallChecks();
-    assertFalse(small.isCancelled());
-
-    fillSmallResponseBudget(1000, Responder.UNTRACKED_RESPONSE_BYTES);
-    runStallChecks();
-    assertTrue(small.isCancelled());
-  }
-
-  @Test
-  void tinyResponsesBypassExhaustedBudget() {
-    SteppedServerCall reading = watch("b", 1).get(0);
-    fillSmallResponseBudget(200);
-    long tiny = put("b", 500);
-    loop.runAll();
-    put("b", 70_000);
-    loop.runAll();
-    assertEquals(List.of(tiny), reading.events());
-  }
-
-  @Test
-  void tinyResponsesAreNotCoalescedIntoOneThatWouldBlock() {
-    SteppedServerCall reading = watch("b", 1).get(0);
-    fillSmallResponseBudget(400, 20_000);
-    List<Long> revisions = List.of(put("b", 500), put("b", 500), put("b", 500));
-    loop.runAll();
-    assertEquals(revisions, reading.events());
-    assertEquals(1 + 3, reading.received.size());
-  }
-
-  @Test
-  void smallResponseUsesTheReserveAndALargerOneIsSentOnceBudgetIsReleased() {
-    SteppedServerCall reading = watch("b", 1).get(0);
-    List<SteppedServerCall> stalledCalls = fillSmallResponseBudget(85);
-    long small = put("b", 2_000);
-    long larger = put("b", 100_000);
-    loop.runAll();
-    assertEquals(List.of(small), reading.events());
-
-    stalledCalls.subList(0, 2).forEach(SteppedServerCall::resumeReading);
-    loop.runAll();
-    assertEquals(List.of(small, larger), reading.events());
-  }
-
-  /** Opens calls that each leave a small response unread. 85 of them exhaust the budget. */
-  private List<SteppedServerCall> fillSmallResponseBudget(int count) {
-    return fillSmallResponseBudget(count, 60 * 1024);
-  }
-
-  private List<SteppedServerCall> fillSmallResponseBudget(int count, int valueBytes) {
-    List<SteppedServerCall> stalled = watch("clog", count);
-    stalled.forEach(call -> call.clientReading = false);
-    put("clog", valueBytes);
-    loop.runAll();
-    return stalled;
-  }
-
-  @Test
-  void responseLargerThanBudgetIsSentExclusively() {
-    List<SteppedServerCall> two = watch("a", 2);
-    long revision = put("a", MAX_BUFFER_BYTES + MIB);
-    loop.runAll();
-    two.forEach(call -> assertEquals(List.of(revision), call.events()));
-    assertTrue(buffers.peakBytes < MAX_BUFFER_BYTES + 2 * MIB, () -> "" + buffers.peakBytes);
   }
 }

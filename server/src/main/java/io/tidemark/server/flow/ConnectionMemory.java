@@ -1,0 +1,194 @@
+package io.tidemark.server.flow;
+
+import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.common.flow.ClientAccount.Usage;
+import io.tidemark.common.flow.Limit;
+import io.tidemark.server.flow.MemoryPool.Region;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The account of one connection in the {@link MemoryPool}. A charge never fails, but may evict any
+ * connection, so check {@link #isClosed} between charging much and allocating it.
+ *
+ * <p>Thread-safe. Changes are guarded by this object's monitor, which other event loops take only
+ * to evict it.
+ */
+public final class ConnectionMemory {
+  private enum State {
+    OPEN,
+    EVICTED,
+    CLOSED
+  }
+
+  final long sequence;
+  private final MemoryPool pool;
+  private final ScheduledExecutorService eventLoop;
+  private final Runnable disconnect;
+  private final AdmissionQueue.Lane uploads;
+  private final AdmissionQueue.Lane expansions;
+  private volatile ClientAccount client;
+  private volatile State state = State.OPEN;
+  private volatile long heapBytes;
+  private volatile long bufferBytes;
+
+  ConnectionMemory(
+      MemoryPool pool,
+      long sequence,
+      ClientAccount client,
+      ScheduledExecutorService eventLoop,
+      Runnable disconnect) {
+    this.pool = pool;
+    this.sequence = sequence;
+    this.client = client;
+    this.eventLoop = eventLoop;
+    this.disconnect = disconnect;
+    this.uploads = pool.uploads.newLane(this);
+    this.expansions = pool.expansions.newLane(this);
+    client.add(Usage.CONNECTIONS, 1);
+  }
+
+  /** Charges heap, or releases it if negative. */
+  public void charge(long bytes) {
+    add(pool.heap, bytes);
+    evictIfFull(pool.heap, bytes);
+  }
+
+  /** Returns a handle for the heap of one thing, which holds nothing yet. */
+  public Charge newCharge() {
+    return new Charge(this, pool.heap);
+  }
+
+  /** Returns a handle for the network buffers of one thing, such as an unsent response. */
+  public Charge newBufferCharge() {
+    return new Charge(this, pool.buffers);
+  }
+
+  /** Returns how much one write of a response may have: from 4 to 128 KiB. */
+  public int partBytes() {
+    return pool.partBytes();
+  }
+
+  /** Returns whether this connection alone holds a quarter of the network buffers. */
+  public boolean hasMuchUnsent() {
+    return bufferBytes > pool.buffers.capacity() / 4;
+  }
+
+  /** Returns the queue of the requests that exceed their flow-control window. */
+  public AdmissionQueue.Lane uploads() {
+    return uploads;
+  }
+
+  /** Returns the queue of the requests that grow when they are decompressed or parsed. */
+  public AdmissionQueue.Lane expansions() {
+    return expansions;
+  }
+
+  public MemoryPool pool() {
+    return pool;
+  }
+
+  public long heapBytes() {
+    return heapBytes;
+  }
+
+  public long bufferBytes() {
+    return bufferBytes;
+  }
+
+  /** Returns the client that is charged. */
+  public ClientAccount client() {
+    return client;
+  }
+
+  /** Moves the connection, with all that it holds, to another client. */
+  public synchronized void setClient(ClientAccount other) {
+    if (state == State.OPEN) {
+      addToClient(-1);
+      client = other;
+      addToClient(1);
+    }
+  }
+
+  /** Returns whether the connection has been evicted or closed, so that it must take no more. */
+  public boolean isClosed() {
+    return state != State.OPEN;
+  }
+
+  /** Releases all bytes, and ignores later charges. */
+  public synchronized void close() {
+    leavePool();
+    if (state == State.EVICTED) {
+      pool.closingBytes.addAndGet(-heapBytes - bufferBytes);
+    }
+    state = State.CLOSED;
+  }
+
+  void evict() {
+    if (leavePool()) {
+      client.recordRejection(Limit.CLIENT_MEMORY);
+      execute(disconnect);
+    }
+  }
+
+  private synchronized boolean leavePool() {
+    if (state != State.OPEN) {
+      return false;
+    }
+    state = State.EVICTED;
+    pool.connections.remove(this);
+    pool.closingBytes.addAndGet(heapBytes + bufferBytes);
+    pool.heap.used().addAndGet(-heapBytes);
+    pool.buffers.used().addAndGet(-bufferBytes);
+    addToClient(-1);
+    return true;
+  }
+
+  private void addToClient(int sign) {
+    client.add(Usage.CONNECTIONS, sign);
+    client.add(Usage.HEAP_BYTES, sign * heapBytes);
+    client.add(Usage.BUFFER_BYTES, sign * bufferBytes);
+  }
+
+  long bytes(Region region) {
+    return region.usage() == Usage.HEAP_BYTES ? heapBytes : bufferBytes;
+  }
+
+  synchronized void add(Region region, long bytes) {
+    if (region.usage() == Usage.HEAP_BYTES) {
+      heapBytes += bytes;
+    } else {
+      bufferBytes += bytes;
+    }
+    if (state == State.OPEN) {
+      region.used().addAndGet(bytes);
+      client.add(region.usage(), bytes);
+    } else if (state == State.EVICTED) {
+      pool.closingBytes.addAndGet(bytes);
+    }
+  }
+
+  /** Must be called without this monitor, because the thread that evicts takes it. */
+  void evictIfFull(Region region, long addedBytes) {
+    if (addedBytes > 0 && region.free() < 0) {
+      pool.evictWhileFull(region);
+    }
+  }
+
+  void execute(Runnable task) {
+    try {
+      eventLoop.execute(task);
+    } catch (RejectedExecutionException stopping) {
+      // The event loop has closed its connections.
+    }
+  }
+
+  void schedule(Runnable task, long millis) {
+    try {
+      var unused = eventLoop.schedule(task, millis, TimeUnit.MILLISECONDS);
+    } catch (RejectedExecutionException stopping) {
+      // The event loop has closed its connections.
+    }
+  }
+}

@@ -1,0 +1,127 @@
+package io.tidemark.server.flow;
+
+import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.common.flow.ClientAccount.Usage;
+import io.tidemark.common.flow.Limit;
+import java.util.Comparator;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The memory that the connections of one server hold, on the heap and in network buffers. A charge
+ * never fails. When either kind is exhausted, the client that holds the most of it loses its
+ * largest connection, as with Redis's {@code maxmemory-clients}.
+ *
+ * <p>Thread-safe. The pool's lock is taken only to evict.
+ */
+public final class MemoryPool {
+  public static final int MIN_PART_BYTES = 4 * 1024;
+  public static final int MAX_PART_BYTES = 128 * 1024;
+
+  /**
+   * Holders of up to this much count as equal, and the oldest goes first. A new connection that
+   * logs in or probes would otherwise be larger than any idle one.
+   */
+  private static final long SMALL_HOLDER_BYTES = 64 * 1024;
+
+  /** One kind of memory. {@code used} leaves out the connections that are being closed. */
+  record Region(long capacity, Usage usage, AtomicLong used) {
+    long free() {
+      return capacity - used.get();
+    }
+  }
+
+  final Region heap;
+  final Region buffers;
+
+  /** What evicted connections hold until their event loops have closed them. */
+  final AtomicLong closingBytes = new AtomicLong();
+
+  final Set<ConnectionMemory> connections = ConcurrentHashMap.newKeySet();
+
+  // A request may wait for its expansion while it holds its turn to upload, so one queue for both
+  // could deadlock. Expansions get less, because they also take the time of the event loops.
+  final AdmissionQueue uploads = new AdmissionQueue(() -> freeBytes() / 8);
+  final AdmissionQueue expansions = new AdmissionQueue(() -> freeBytes() / 32);
+
+  private final AtomicLong opened = new AtomicLong();
+
+  /**
+   * Creates an empty pool.
+   *
+   * @param heapBytes the capacity for connections, calls, watchers and requests
+   * @param bufferBytes the capacity for direct memory, most of which holds unsent responses
+   */
+  public MemoryPool(long heapBytes, long bufferBytes) {
+    heap = new Region(heapBytes, Usage.HEAP_BYTES, new AtomicLong());
+    buffers = new Region(bufferBytes, Usage.BUFFER_BYTES, new AtomicLong());
+  }
+
+  /**
+   * Opens the account of a connection, which must be {@linkplain ConnectionMemory#close closed}.
+   *
+   * @param disconnect closes the connection; runs on its event loop if it is evicted
+   */
+  public ConnectionMemory open(
+      ClientAccount client, ScheduledExecutorService eventLoop, Runnable disconnect) {
+    ConnectionMemory connection =
+        new ConnectionMemory(this, opened.incrementAndGet(), client, eventLoop, disconnect);
+    connections.add(connection);
+    return connection;
+  }
+
+  /** Returns the heap that is charged. */
+  public long usedBytes() {
+    return heap.used.get();
+  }
+
+  /** Returns the network buffers that are charged. */
+  public long usedBufferBytes() {
+    return buffers.used.get();
+  }
+
+  /** Returns the heap that can be charged without an eviction. */
+  public long freeBytes() {
+    return Math.max(0, heap.free());
+  }
+
+  /** Returns whether the heap is filling up, so that bursts should wait in their clients. */
+  public boolean isUnderPressure() {
+    return heap.free() < heap.capacity / 2;
+  }
+
+  /** Returns whether so much is yet to be freed by evictions that no socket should be read. */
+  public boolean isOverdrawn() {
+    return closingBytes.get() > heap.capacity / 32;
+  }
+
+  /** Parts shrink so that all connections can leave one unread in half of the buffers. */
+  int partBytes() {
+    long share = (buffers.free() - buffers.capacity / 2) / Math.max(64, connections.size());
+    return (int) Math.max(MIN_PART_BYTES, Math.min(share, MAX_PART_BYTES));
+  }
+
+  synchronized void evictWhileFull(Region region) {
+    Comparator<ConnectionMemory> order =
+        Comparator.<ConnectionMemory>comparingLong(c -> rank(region, c.client().get(region.usage)))
+            .thenComparingLong(c -> rank(region, c.bytes(region)))
+            .thenComparingLong(c -> -c.sequence);
+    while (region.free() < 0 && !connections.isEmpty()) {
+      connections.stream().max(order).ifPresent(ConnectionMemory::evict);
+    }
+  }
+
+  private long rank(Region region, long bytes) {
+    return region.equals(heap) ? Math.max(bytes, SMALL_HOLDER_BYTES) : bytes;
+  }
+
+  /** Evicts the oldest connection of a client, at {@link Limit#CLIENT_MEMORY}. */
+  public synchronized void evictOldest(ClientAccount client) {
+    connections.stream()
+        .filter(connection -> connection.client() == client)
+        .min(Comparator.comparingLong(connection -> connection.sequence))
+        .ifPresent(ConnectionMemory::evict);
+  }
+}
