@@ -175,7 +175,9 @@ public final class SnapshotRestore {
 
   private static RaftMemberConfig newMemberConfig(List<String> flags) throws IOException {
     ConfigResult parsed = MemberConfigReader.read(flags.toArray(String[]::new), Map.of());
-    RaftMemberConfig raftConfig = RaftConfigMapper.map(parsed.accept(new ConfigExtractor()), null);
+    MemberConfig config = parsed.accept(new ConfigExtractor());
+    RaftMemberConfig raftConfig =
+        RaftConfigMapper.map(config, RaftConfigMapper.memoryBudget(config.limits()), null);
     requireEmpty("data-dir", raftConfig.dataDirectory());
     Path walDir = raftConfig.wal().directory();
     if (walDir != null) {

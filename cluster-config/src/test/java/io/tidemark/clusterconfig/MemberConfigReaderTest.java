@@ -306,7 +306,7 @@ class MemberConfigReaderTest {
                     + "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305,"
                     + "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256")
             .security();
-    List<String> enabled = TlsConfig.of(security.client(), security).enabledCipherSuites();
+    List<String> enabled = TlsConfig.of(security.client(), security, 1 << 20).enabledCipherSuites();
     assertEquals(
         List.of(
             "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256",

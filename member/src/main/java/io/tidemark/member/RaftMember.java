@@ -207,6 +207,7 @@ public final class RaftMember implements AutoCloseable {
             () -> log.readIndex(config.requestTimeout().toNanos()),
             appliedIndex,
             config.requestTimeout(),
+            config.memory().heap(),
             requestTimer::arm,
             executors.completion);
     resources.add("reads", readIndexBatcher::close);

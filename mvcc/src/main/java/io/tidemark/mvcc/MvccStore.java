@@ -2,6 +2,7 @@ package io.tidemark.mvcc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.compaction.CompactionListener;
 import io.tidemark.mvcc.compaction.HistoryCompactor;
 import io.tidemark.mvcc.count.CountBucketWriter;
@@ -52,6 +53,7 @@ public final class MvccStore implements AutoCloseable {
   private static final long DELETION_BATCH_BYTES = 1 << 20;
 
   private final Path directory;
+  private final MemoryBudget.Heap heap;
   private final RocksDbBackend backend;
   private final ReadOptions applyReadOptions;
   private final HistoryCompactor compactor;
@@ -80,7 +82,7 @@ public final class MvccStore implements AutoCloseable {
 
   // The fields below are confined to the apply thread.
   private final CountBucketWriter bucketWriter;
-  private final RecentWriteCache recentWrites = new RecentWriteCache();
+  private final RecentWriteCache recentWrites;
   private @Nullable WriteTxn activeTxn;
   private long defaultMaxSupersededBytes = 16L << 20;
   private long deletionBatchBytes = DELETION_BATCH_BYTES;
@@ -100,7 +102,9 @@ public final class MvccStore implements AutoCloseable {
     this.state = StoreState.decode(backend.get(ColumnFamily.META, StoreState.key()));
     this.rollupBuilder =
         new CountRollupBuilder(backend, () -> state, memberName, this::onBackgroundFailure);
-    this.bucketWriter = new CountBucketWriter(backend);
+    this.heap = limits.heap();
+    this.bucketWriter = new CountBucketWriter(backend, heap.applyBufferBytes());
+    this.recentWrites = new RecentWriteCache(heap);
     this.flushScheduler =
         new FlushScheduler(backend, limits, memberName, this::onBackgroundFailure);
     // Native objects are created last, so that none leaks if a metadata row cannot be read.
@@ -188,6 +192,11 @@ public final class MvccStore implements AutoCloseable {
       backend.release();
       throw e;
     }
+  }
+
+  /** Returns the heap budget, from which the store and its state machine size their caches. */
+  public MemoryBudget.Heap heap() {
+    return heap;
   }
 
   /** Returns the term and index of the last applied entry. */

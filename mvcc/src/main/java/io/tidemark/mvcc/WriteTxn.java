@@ -81,7 +81,7 @@ public final class WriteTxn implements AutoCloseable {
     this.loadsPrevKv = store.isPrevKvWatched();
     this.term = term;
     this.index = index;
-    this.keys = new KeyOverlay(base, store.recentWrites());
+    this.keys = new KeyOverlay(base, store.recentWrites(), store.heap());
     this.tables = new SystemTableOverlay(base);
   }
 

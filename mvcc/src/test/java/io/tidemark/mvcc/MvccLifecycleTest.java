@@ -16,6 +16,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.compaction.CompactionListener;
 import io.tidemark.mvcc.history.BackupCursor;
 import io.tidemark.mvcc.history.HistoryCursor;
@@ -144,7 +145,18 @@ class MvccLifecycleTest {
   @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   void writeBurstIsNotStalledByTheRateLimit() {
     MvccLimits limits =
-        new MvccLimits(MIB, MIB, 8 * MIB, MIB, 50_000, 1_000, Duration.ZERO, MIB, 100 << 10, 1_000);
+        new MvccLimits(
+            MIB,
+            MIB,
+            8 * MIB,
+            MIB,
+            50_000,
+            1_000,
+            Duration.ZERO,
+            MIB,
+            100 << 10,
+            1_000,
+            MemoryBudget.DEFAULT.heap());
     try (MvccStore store = MvccStore.open(directory.resolve("db"), limits, "test")) {
       putLarge(store, 30);
       assertEquals(31, store.revision());

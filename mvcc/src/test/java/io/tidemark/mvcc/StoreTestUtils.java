@@ -25,7 +25,8 @@ public final class StoreTestUtils {
         limits.compactionSleepInterval(),
         limits.reclaimThresholdBytes(),
         limits.backgroundBytesPerSecond(),
-        limits.openFiles());
+        limits.openFiles(),
+        limits.heap());
   }
 
   public static MvccLimits withCompactionThresholds(
@@ -40,7 +41,8 @@ public final class StoreTestUtils {
         limits.compactionSleepInterval(),
         reclaimAfterBytes,
         limits.backgroundBytesPerSecond(),
-        limits.openFiles());
+        limits.openFiles(),
+        limits.heap());
   }
 
   public static MvccLimits withBackgroundBytesPerSecond(MvccLimits limits, long bytes) {
@@ -54,7 +56,8 @@ public final class StoreTestUtils {
         limits.compactionSleepInterval(),
         limits.reclaimThresholdBytes(),
         bytes,
-        limits.openFiles());
+        limits.openFiles(),
+        limits.heap());
   }
 
   /** Opens a cursor over all changes from a revision on. */

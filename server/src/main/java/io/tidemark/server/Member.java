@@ -9,7 +9,9 @@ import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.clusterconfig.model.TracingConfig;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.io.ResourceCloser;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.RaftMember;
+import io.tidemark.member.config.RaftConfigMapper;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.datadir.StorageOpener;
 import io.tidemark.member.monitor.RaftStatus;
@@ -89,18 +91,20 @@ public final class Member implements AutoCloseable {
         audit == null
             ? null
             : resources.add("audit log", AuditLog.openWriter(audit, auditDropped, name));
-    ReadExecutors readExecutors = resources.add("read executors", new ReadExecutors(name));
+    MemoryBudget memory = RaftConfigMapper.memoryBudget(config.limits());
+    ReadExecutors readExecutors =
+        resources.add("read executors", new ReadExecutors(name, memory.heap()));
 
     // As in etcd, bind the ports and read the key files before writing to the data directory. A
     // start that fails because of a wrong flag then leaves no state that would override the
     // corrected flags.
-    RaftMemberConfig configured = MemberConfigMapper.raftConfig(config);
+    RaftMemberConfig configured = MemberConfigMapper.raftConfig(config, memory);
     StorageOpener.probePeerPort(configured);
     ArchiveWiring.validate(config.backup());
-    AuthenticationManager.Config authConfig = MemberConfigMapper.authConfig(config);
+    AuthenticationManager.Config authConfig = MemberConfigMapper.authConfig(config, memory);
     AuthenticationManager.validate(authConfig);
     // Closed after the Raft member, so that clients still get responses to the last writes.
-    TransportConfig transportConfig = MemberConfigMapper.transportConfig(config);
+    TransportConfig transportConfig = MemberConfigMapper.transportConfig(config, memory);
     this.transport = resources.add("client transport", TransportServer.listen(transportConfig));
     List<URI> metricsUrls = config.urls().listenMetrics();
     TransportServer metricsTransport =

@@ -5,6 +5,7 @@ import io.tidemark.clusterconfig.model.MemberUrls;
 import io.tidemark.clusterconfig.model.TlsInfo;
 import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.clusterconfig.types.Urls;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.config.RaftConfigMapper;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.server.service.auth.AuthenticationManager;
@@ -24,11 +25,11 @@ import org.jspecify.annotations.Nullable;
 final class MemberConfigMapper {
   private MemberConfigMapper() {}
 
-  static RaftMemberConfig raftConfig(MemberConfig config) {
-    return RaftConfigMapper.map(config, peerTls(config));
+  static RaftMemberConfig raftConfig(MemberConfig config, MemoryBudget memory) {
+    return RaftConfigMapper.map(config, memory, peerTls(config, memory));
   }
 
-  static TransportConfig transportConfig(MemberConfig config) {
+  static TransportConfig transportConfig(MemberConfig config, MemoryBudget memory) {
     MemberUrls urls = config.urls();
     // As in etcd, the TLS files need not exist if no URL uses TLS.
     boolean usesTls =
@@ -39,7 +40,7 @@ final class MemberConfigMapper {
         config.name(),
         config.urls().listenClient(),
         config.urls().listenClientHttp(),
-        usesTls ? tls(config.security().client(), clientFixturesDir(config), config) : null,
+        usesTls ? tls(config.security().client(), clientFixturesDir(config), config, memory) : null,
         config.limits().maxMessageBytes(),
         (int) Math.min(Integer.MAX_VALUE, config.limits().maxConcurrentStreams()),
         new TransportConfig.Keepalive(
@@ -47,21 +48,22 @@ final class MemberConfigMapper {
             config.keepalive().interval(),
             config.keepalive().timeout()),
         TransportConfig.Timeouts.defaults(),
-        TransportLimits.forProcess(
-            RaftConfigMapper.memoryBudget(config.limits()), config.limits().maxMessageBytes()),
+        TransportLimits.forProcess(memory, config.limits().maxMessageBytes()),
         new HttpAccessPolicy(
             Set.copyOf(config.http().cors()), Set.copyOf(config.http().hostWhitelist())));
   }
 
-  static AuthenticationManager.Config authConfig(MemberConfig config) {
+  static AuthenticationManager.Config authConfig(MemberConfig config, MemoryBudget memory) {
     return new AuthenticationManager.Config(
         config.security().authToken(),
         config.security().authTokenTtl(),
+        memory.heap().tokenBytes(),
         config.security().bcryptCost(),
         config.security().client().clientCertAuth());
   }
 
-  private static @Nullable TlsConfig tls(TlsInfo files, Path selfSignedDir, MemberConfig config) {
+  private static @Nullable TlsConfig tls(
+      TlsInfo files, Path selfSignedDir, MemberConfig config, MemoryBudget memory) {
     if (!files.enabled()) {
       return null;
     }
@@ -71,7 +73,7 @@ final class MemberConfigMapper {
                 SelfSignedCertificates.certificateFile(selfSignedDir),
                 SelfSignedCertificates.keyFile(selfSignedDir))
             : files;
-    return TlsConfig.of(effective, config.security());
+    return TlsConfig.of(effective, config.security(), memory.heap().handshakeBytes());
   }
 
   /** Returns the directory of the self-signed certificate for client connections. */
@@ -90,7 +92,7 @@ final class MemberConfigMapper {
    *
    * @throws IllegalArgumentException if the peer URLs mix TCP and Unix sockets
    */
-  private static @Nullable TlsConfig peerTls(MemberConfig config) {
+  private static @Nullable TlsConfig peerTls(MemberConfig config, MemoryBudget memory) {
     boolean unix = Urls.isUnix(config.urls().listenPeer().get(0));
     List<URI> urls = new ArrayList<>(config.urls().listenPeer());
     if (!config.isInitialized()) {
@@ -109,7 +111,7 @@ final class MemberConfigMapper {
             });
     TlsInfo files = config.security().peer();
     return files.enabled() || files.trustedCaFile() == null
-        ? tls(files, peerFixturesDir(config), config)
-        : TlsConfig.of(files, config.security());
+        ? tls(files, peerFixturesDir(config), config, memory)
+        : TlsConfig.of(files, config.security(), memory.heap().handshakeBytes());
   }
 }

@@ -25,6 +25,7 @@ import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.common.flow.ClientRegistry;
 import io.tidemark.common.flow.Priority;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.RaftMember;
 import io.tidemark.server.http.gateway.GatewayHandler;
 import io.tidemark.server.request.Authorizer;
@@ -88,7 +89,7 @@ final class PriorityByProtocolTest {
     authentication =
         new AuthenticationManager(
             "test",
-            new AuthenticationManager.Config(jwt, Duration.ofMinutes(5), 4, true),
+            new AuthenticationManager.Config(jwt, Duration.ofMinutes(5), 1 << 20, 4, true),
             raft.store(),
             raft.statusReporter());
     // The common name of the client certificate.
@@ -195,7 +196,8 @@ final class PriorityByProtocolTest {
     TransportServer transport =
         TransportServer.listen(
             MemberConfigMapper.transportConfig(
-                SingleMemberCluster.config(data.resolve("unused"), List.of(), flags)));
+                SingleMemberCluster.config(data.resolve("unused"), List.of(), flags),
+                MemoryBudget.DEFAULT));
     transport.serve(methods, new GatewayHandler(methods));
     return transport;
   }

@@ -19,9 +19,12 @@ import org.slf4j.LoggerFactory;
  * @param protocols enabled TLS versions by their JDK names, newest first
  * @param cipherSuites enabled TLS 1.2 cipher suites by their IANA or Go names; empty for Go's
  *     defaults. As in Go, TLS 1.3 suites are not configurable
+ * @param maxHandshakeBytes the limit on the bytes that unfinished handshakes have sent to the port
  */
-public record TlsConfig(TlsInfo files, List<String> protocols, List<String> cipherSuites) {
+public record TlsConfig(
+    TlsInfo files, List<String> protocols, List<String> cipherSuites, long maxHandshakeBytes) {
   private static final Logger LOG = LoggerFactory.getLogger(TlsConfig.class);
+  private static final long DEFAULT_HANDSHAKE_BYTES = 48 << 20;
   private static final List<String> VERSIONS = List.of("TLSv1.3", "TLSv1.2");
   private static final List<String> TLS_1_3_CIPHER_SUITES =
       List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
@@ -63,14 +66,14 @@ public record TlsConfig(TlsInfo files, List<String> protocols, List<String> ciph
 
   /** Creates a configuration with TLS 1.2 and 1.3 and Go's default cipher suites. */
   public TlsConfig(TlsInfo files) {
-    this(files, VERSIONS, List.of());
+    this(files, VERSIONS, List.of(), DEFAULT_HANDSHAKE_BYTES);
   }
 
   /**
    * Combines the client or peer files with the TLS versions and cipher suites that both ports
    * share. The version range must already be validated.
    */
-  public static TlsConfig of(TlsInfo files, SecurityConfig security) {
+  public static TlsConfig of(TlsInfo files, SecurityConfig security, long maxHandshakeBytes) {
     List<String> protocols = new ArrayList<>();
     for (String version : VERSIONS) {
       String name = version.replace("TLSv", "TLS");
@@ -81,7 +84,7 @@ public record TlsConfig(TlsInfo files, List<String> protocols, List<String> ciph
         protocols.add(version);
       }
     }
-    return new TlsConfig(files, protocols, security.cipherSuites());
+    return new TlsConfig(files, protocols, security.cipherSuites(), maxHandshakeBytes);
   }
 
   /**

@@ -29,6 +29,10 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
   /** Ratis's direct buffers for writing the log: one entry of the largest size, and padding. */
   private static final long LOG_BUFFER_BYTES = 18 * MIB;
 
+  /** The budget of a member with 2 GiB, for tests and benchmarks. */
+  public static final MemoryBudget DEFAULT =
+      divide(2048 * MIB, new Heap(768 * MIB, ThreadCounts.current()), Long.MAX_VALUE, 0);
+
   /**
    * Divides {@code totalBytes}. The store gets what the other parts leave, up to an eighth of the
    * total plus 64 MiB. The rest remains for the page cache, which holds the store's files in

@@ -18,7 +18,6 @@ import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.ReferenceCountUtil;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.concurrent.ThreadCounts;
-import io.tidemark.common.memory.MemoryBudget;
 import java.security.GeneralSecurityException;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
@@ -84,12 +83,14 @@ public final class TlsAcceptor {
    * @param name the name of its threads
    * @param keyManager provides the port's certificate
    * @param clientVerifier verifies the certificates of clients, or null if they need none
+   * @param maxHandshakeBytes the limit on the bytes that unfinished handshakes have sent
    */
   public static TlsAcceptor create(
       String name,
       KeyManager keyManager,
       @Nullable X509TrustManager clientVerifier,
-      Parameters parameters)
+      Parameters parameters,
+      long maxHandshakeBytes)
       throws GeneralSecurityException {
     // Netty's SslContextBuilder would first parse a test key with Bouncy Castle's provider. That
     // loads hundreds of classes from a signed jar, which the AOT cache cannot hold.
@@ -116,8 +117,7 @@ public final class TlsAcceptor {
             clientVerifier == null ? ClientAuth.NONE : ClientAuth.REQUIRE,
             parameters.protocols().toArray(String[]::new),
             /* startTls= */ false);
-    return new TlsAcceptor(
-        name, context, clientVerifier, MemoryBudget.Heap.current().handshakeBytes());
+    return new TlsAcceptor(name, context, clientVerifier, maxHandshakeBytes);
   }
 
   TlsAcceptor(

@@ -49,7 +49,8 @@ public final class RaftConfigMapper {
    * @param peerTls the TLS configuration of peer connections; null for plaintext, and for offline
    *     work on a data directory
    */
-  public static RaftMemberConfig map(MemberConfig config, @Nullable TlsConfig peerTls) {
+  public static RaftMemberConfig map(
+      MemberConfig config, MemoryBudget memory, @Nullable TlsConfig peerTls) {
     Map<String, List<URI>> cluster = new LinkedHashMap<>(config.bootstrap().initialCluster());
     List<URI> advertised = config.urls().advertisePeer();
     // On the first start the --initial-cluster entry is authoritative, because all initial members
@@ -72,7 +73,6 @@ public final class RaftConfigMapper {
             .filter(member -> member.name().equals(config.name()))
             .findFirst()
             .orElseThrow();
-    MemoryBudget memory = memoryBudget(config.limits());
     return new RaftMemberConfig(
         MemberIds.clusterId(initialMembers.stream().map(PeerInfo::id).toList()),
         self.id(),
@@ -87,10 +87,11 @@ public final class RaftConfigMapper {
         Duration.ofMillis(config.raft().heartbeatIntervalMillis()),
         Duration.ofMillis(config.raft().electionTimeoutMillis()),
         config.limits().warningApplyDuration(),
-        RaftLimits.defaults(config.limits().maxRequestBytes())
+        memory,
+        RaftLimits.defaults(config.limits().maxRequestBytes(), memory.heap())
             .withSnapshotEntries(
                 config.raft().snapshotCount(), config.raft().snapshotCatchupEntries()),
-        MvccLimits.defaults()
+        MvccLimits.defaults(memory.heap())
             .withMemoryBytes(memory.blockCacheBytes(), memory.memtableBytes())
             .withCompactionBatches(
                 config.limits().compactionBatchLimit(), config.limits().compactionSleepInterval())

@@ -2,6 +2,7 @@ package io.tidemark.member.config;
 
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.clusterconfig.tls.TlsConfig;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftLimits;
@@ -34,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param heartbeatInterval how often the leader sends heartbeats and checks its quorum
  * @param electionTimeout the minimum time that a follower waits for the leader before it campaigns
  * @param slowApplyThreshold entries that take longer than this to apply are logged
+ * @param memory the memory budget, from which the limits below were derived
  * @param limits the limits of the Raft log and the write path
  * @param mvccLimits the limits of the MVCC store
  * @param watchLimits the limits of the watchable store
@@ -53,6 +55,7 @@ public record RaftMemberConfig(
     Duration heartbeatInterval,
     Duration electionTimeout,
     Duration slowApplyThreshold,
+    MemoryBudget memory,
     RaftLimits limits,
     MvccLimits mvccLimits,
     WatchLimits watchLimits,
@@ -95,7 +98,8 @@ public record RaftMemberConfig(
         listenPeerUrls,
         heartbeatInterval,
         electionTimeout,
-        limits);
+        limits,
+        memory.heap());
   }
 
   /** Returns a copy with another cluster ID, member ID and initial cluster. */
@@ -128,6 +132,7 @@ public record RaftMemberConfig(
         heartbeatInterval,
         electionTimeout,
         slowApplyThreshold,
+        memory,
         limits,
         mvccLimits,
         watchLimits,

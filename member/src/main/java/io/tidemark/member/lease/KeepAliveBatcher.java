@@ -22,15 +22,6 @@ import java.util.function.Function;
  */
 public final class KeepAliveBatcher
     extends LeaderRequestBatcher<KeepAliveResult, KeepAliveBatcher.KeepAlive> {
-  /** A slow request is not resent; the transport fails it after its own timeout. */
-  private static final Limits LIMITS =
-      new Limits(
-          /* maxWaiters= */ 2 * MemoryBudget.Heap.current().leaderRequests(),
-          /* maxBatch= */ 2048,
-          /* minPipelinedBatch= */ 64,
-          /* maxInFlight= */ 32,
-          /* resendNanos= */ Long.MAX_VALUE);
-
   private final Function<long[], CompletableFuture<long[]>> renew;
   private final BooleanSupplier hasLeader;
 
@@ -44,11 +35,22 @@ public final class KeepAliveBatcher
       Function<long[], CompletableFuture<long[]>> renew,
       BooleanSupplier hasLeader,
       Duration timeout,
+      MemoryBudget.Heap heap,
       Runnable requestTick,
       Executor completionExecutor) {
-    super(LIMITS, timeout, requestTick, completionExecutor, System::nanoTime);
+    super(limits(heap), timeout, requestTick, completionExecutor, System::nanoTime);
     this.renew = renew;
     this.hasLeader = hasLeader;
+  }
+
+  /** A slow request is not resent; the transport fails it after its own timeout. */
+  private static Limits limits(MemoryBudget.Heap heap) {
+    return new Limits(
+        /* maxWaiters= */ 2 * heap.leaderRequests(),
+        /* maxBatch= */ 2048,
+        /* minPipelinedBatch= */ 64,
+        /* maxInFlight= */ 32,
+        /* resendNanos= */ Long.MAX_VALUE);
   }
 
   /** Renews a lease. The future never completes exceptionally. */

@@ -73,6 +73,7 @@ public final class LeaseManager implements AutoCloseable {
             this::renewOnLeader,
             () -> node.leader() != null,
             config.requestTimeout(),
+            config.memory().heap(),
             requestTick,
             executors.completion);
   }

@@ -50,7 +50,7 @@ public final class PeerProber {
   private final Executor executor;
   private final Map<Long, Probe> probes = new ConcurrentHashMap<>();
   private final long startNanos = System.nanoTime();
-  private volatile ClusterMemory memory = ClusterMemory.LOCAL;
+  private volatile ClusterMemory memory;
   private boolean awaitsSilentPeers = true;
   private @Nullable Runnable onNotFenced;
 
@@ -63,6 +63,7 @@ public final class PeerProber {
       PeerMetrics peerMetrics,
       Executor executor) {
     this.config = config;
+    this.memory = ClusterMemory.local(config.memory().heap());
     this.membership = membership;
     this.node = node;
     this.timelineMonitor = timelineMonitor;
@@ -112,7 +113,7 @@ public final class PeerProber {
   }
 
   private void updateMemory() {
-    ClusterMemory all = ClusterMemory.LOCAL;
+    ClusterMemory all = ClusterMemory.local(config.memory().heap());
     for (Probe probe : probes.values()) {
       all = all.withPeer(probe.heapBytes, probe.longKeyBytes);
     }

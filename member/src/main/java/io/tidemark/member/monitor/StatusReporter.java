@@ -12,7 +12,6 @@ import io.tidemark.api.tidemarkpb.WatcherList;
 import io.tidemark.api.tidemarkpb.WatcherQuery;
 import io.tidemark.api.tidemarkpb.WatcherStats;
 import io.tidemark.clusterconfig.TidemarkVersion;
-import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.membership.MembershipManager;
 import io.tidemark.member.peer.MemberRpc;
@@ -87,7 +86,7 @@ public final class StatusReporter {
     return isReadReplica()
         ? DescribeClusterResponse.getDefaultInstance()
         : DescribeClusterResponse.newBuilder()
-            .setHeapBytes(MemoryBudget.Heap.current().bytes())
+            .setHeapBytes(config.memory().heap().bytes())
             .setLongKeyBytes(replica.longKeyBytes())
             .build();
   }

@@ -31,15 +31,6 @@ public final class ReadIndexBatcher
    */
   private static final long RETRY_TIMEOUT_NANOS = 500_000_000;
 
-  /** Batches are unbounded, because one ReadIndex request serves any number of reads. */
-  private static final Limits LIMITS =
-      new Limits(
-          /* maxWaiters= */ MemoryBudget.Heap.current().leaderRequests(),
-          /* maxBatch= */ Integer.MAX_VALUE,
-          /* minPipelinedBatch= */ 1,
-          /* maxInFlight= */ 1,
-          RETRY_TIMEOUT_NANOS);
-
   private final Supplier<CompletableFuture<Long>> source;
   private final AppliedIndexTracker appliedIndex;
   private final LongAdder slow = new LongAdder();
@@ -54,21 +45,33 @@ public final class ReadIndexBatcher
       Supplier<CompletableFuture<Long>> source,
       AppliedIndexTracker appliedIndex,
       Duration timeout,
+      MemoryBudget.Heap heap,
       Runnable requestTick,
       Executor completionExecutor) {
-    this(source, appliedIndex, timeout, requestTick, completionExecutor, System::nanoTime);
+    this(source, appliedIndex, timeout, heap, requestTick, completionExecutor, System::nanoTime);
   }
 
   ReadIndexBatcher(
       Supplier<CompletableFuture<Long>> source,
       AppliedIndexTracker appliedIndex,
       Duration timeout,
+      MemoryBudget.Heap heap,
       Runnable requestTick,
       Executor completionExecutor,
       LongSupplier nanoClock) {
-    super(LIMITS, timeout, requestTick, completionExecutor, nanoClock);
+    super(limits(heap), timeout, requestTick, completionExecutor, nanoClock);
     this.source = source;
     this.appliedIndex = appliedIndex;
+  }
+
+  /** Batches are unbounded, because one ReadIndex request serves any number of reads. */
+  private static Limits limits(MemoryBudget.Heap heap) {
+    return new Limits(
+        /* maxWaiters= */ heap.leaderRequests(),
+        /* maxBatch= */ Integer.MAX_VALUE,
+        /* minPipelinedBatch= */ 1,
+        /* maxInFlight= */ 1,
+        RETRY_TIMEOUT_NANOS);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.tidemark.member.bootstrap;
 
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.config.AutopilotConfig;
 import io.tidemark.member.config.BackgroundTasksConfig;
 import io.tidemark.member.config.RaftMemberConfig;
@@ -89,6 +90,7 @@ final class SimulatedProcess {
         Duration.ofMillis(100),
         Duration.ofSeconds(1),
         Duration.ZERO,
+        MemoryBudget.DEFAULT,
         RAFT_LIMITS,
         MVCC_LIMITS,
         WATCH_LIMITS,

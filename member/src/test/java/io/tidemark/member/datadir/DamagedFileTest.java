@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.bootstrap.ClusterBootstrap;
 import io.tidemark.member.bootstrap.OfflineBackup;
@@ -270,6 +271,7 @@ final class DamagedFileTest {
         Duration.ofMillis(50),
         Duration.ofMillis(500),
         Duration.ofMillis(100),
+        MemoryBudget.DEFAULT,
         new RaftLimits(
             segmentBytes,
             segmentBytes,

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.codahale.metrics.MetricRegistry;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.config.BackgroundTasksConfig;
 import io.tidemark.member.config.DirectoryIdentity;
@@ -56,6 +57,7 @@ class MemberStorageTest {
         Duration.ofMillis(100),
         Duration.ofMillis(1500),
         Duration.ofMillis(100),
+        MemoryBudget.DEFAULT,
         RaftLimits.defaults(1 << 20),
         MvccLimits.defaults(),
         WatchLimits.defaults(),

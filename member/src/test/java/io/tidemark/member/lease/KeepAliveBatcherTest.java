@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.common.memory.MemoryBudget;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -27,7 +28,8 @@ class KeepAliveBatcherTest {
           responses.add(response);
           return response;
         };
-    return new KeepAliveBatcher(leader, () -> true, timeout, () -> {}, Runnable::run);
+    return new KeepAliveBatcher(
+        leader, () -> true, timeout, MemoryBudget.DEFAULT.heap(), () -> {}, Runnable::run);
   }
 
   private List<CompletableFuture<KeepAliveResult>> request(int from, int to) {

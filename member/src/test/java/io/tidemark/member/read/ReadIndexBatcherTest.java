@@ -25,6 +25,7 @@ class ReadIndexBatcherTest {
           this::readIndex,
           applied,
           Duration.ofMinutes(1),
+          MemoryBudget.DEFAULT.heap(),
           () -> tickRequested = true,
           Runnable::run,
           () -> nanos);
@@ -50,7 +51,13 @@ class ReadIndexBatcherTest {
   void onlyASingleReadCompletesOnTheThreadOfTheResponse() {
     List<Runnable> tasks = new ArrayList<>();
     ReadIndexBatcher queueing =
-        new ReadIndexBatcher(this::readIndex, applied, Duration.ofMinutes(1), () -> {}, tasks::add);
+        new ReadIndexBatcher(
+            this::readIndex,
+            applied,
+            Duration.ofMinutes(1),
+            MemoryBudget.DEFAULT.heap(),
+            () -> {},
+            tasks::add);
     CompletableFuture<ReadBarrierResult> one = queueing.readBarrier();
     CompletableFuture<ReadBarrierResult> two = queueing.readBarrier(2);
     requests.get(0).complete(4L);
@@ -63,7 +70,7 @@ class ReadIndexBatcherTest {
   @Test
   void waitingReadsAreLimitedUntilTheyComplete() {
     CompletableFuture<ReadBarrierResult> many =
-        batcher.readBarrier(MemoryBudget.Heap.current().leaderRequests());
+        batcher.readBarrier(MemoryBudget.DEFAULT.heap().leaderRequests());
     assertEquals(
         new ReadBarrierResult.Failed(EtcdError.TOO_MANY_REQUESTS), batcher.readBarrier().join());
     requests.get(0).complete(3L);

@@ -8,6 +8,7 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.PutResponse;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.FatalErrorHandler;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.bootstrap.ClusterBootstrap;
@@ -197,6 +198,7 @@ public final class TestCluster extends LocalCluster {
         electionTimeout.dividedBy(10),
         electionTimeout,
         SLOW_APPLY_THRESHOLD,
+        MemoryBudget.DEFAULT,
         limits,
         MvccLimits.defaults(),
         WatchLimits.defaults(),

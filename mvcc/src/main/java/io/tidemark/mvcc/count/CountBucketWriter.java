@@ -28,11 +28,12 @@ public final class CountBucketWriter {
   private final CountSpanCache buckets;
   private final CountSpanCache groups;
 
-  public CountBucketWriter(RocksDbBackend backend) {
+  /** Creates a writer whose caches of buckets and of groups each hold {@code cacheBytes}. */
+  public CountBucketWriter(RocksDbBackend backend, long cacheBytes) {
     this.backend = backend;
     this.indexConfig = backend.countIndexConfig();
-    this.buckets = new CountSpanCache(backend, CountKeyCodec.BUCKET);
-    this.groups = new CountSpanCache(backend, CountKeyCodec.GROUP);
+    this.buckets = new CountSpanCache(backend, CountKeyCodec.BUCKET, cacheBytes);
+    this.groups = new CountSpanCache(backend, CountKeyCodec.GROUP, cacheBytes);
   }
 
   /**

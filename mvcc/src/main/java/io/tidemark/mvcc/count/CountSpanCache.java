@@ -2,7 +2,6 @@ package io.tidemark.mvcc.count;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
@@ -21,17 +20,18 @@ import org.jspecify.annotations.Nullable;
  * before the next entry. Confined to the apply thread.
  */
 final class CountSpanCache {
-  private static final long MAX_BYTES = MemoryBudget.Heap.current().applyBufferBytes();
   private static final int SPAN_OVERHEAD_BYTES = 200;
 
   private final RocksDbBackend backend;
   private final byte code;
+  private final long maxBytes;
   private final NavigableMap<ByteString, CountSpan> cache = new TreeMap<>(KeyComparator::compare);
 
   /** The size of the spans that were added since the cache was cleared. */
   private long bytes;
 
-  CountSpanCache(RocksDbBackend backend, byte code) {
+  CountSpanCache(RocksDbBackend backend, byte code, long maxBytes) {
+    this.maxBytes = maxBytes;
     this.backend = backend;
     this.code = code;
   }
@@ -41,7 +41,7 @@ final class CountSpanCache {
    * the store.
    */
   void clearIfFull() {
-    if (bytes > MAX_BYTES) {
+    if (bytes > maxBytes) {
       bytes = 0;
       cache.clear();
     }

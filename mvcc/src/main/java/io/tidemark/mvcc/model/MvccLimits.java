@@ -21,6 +21,7 @@ import java.time.Duration;
  *     the rate limit is kept as low as possible, down to 1/20 of this, to leave disk bandwidth for
  *     the Raft log
  * @param openFiles SST files that RocksDB keeps open ({@code max_open_files})
+ * @param heap sizes the caches of the apply thread
  */
 public record MvccLimits(
     long blockCacheBytes,
@@ -32,7 +33,8 @@ public record MvccLimits(
     Duration compactionSleepInterval,
     long reclaimThresholdBytes,
     long backgroundBytesPerSecond,
-    int openFiles) {
+    int openFiles,
+    MemoryBudget.Heap heap) {
   /** The memory that RocksDB needs for keys up to this length is negligible. */
   public static final int MAX_SHORT_KEY_BYTES = 1024;
 
@@ -56,8 +58,13 @@ public record MvccLimits(
     }
   }
 
-  /** Returns the default limits, which keep the memory of an idle member low. */
+  /** Returns the default limits for the heap of {@link MemoryBudget#DEFAULT}. */
   public static MvccLimits defaults() {
+    return defaults(MemoryBudget.DEFAULT.heap());
+  }
+
+  /** Returns the default limits, which keep the memory of an idle member low. */
+  public static MvccLimits defaults(MemoryBudget.Heap heap) {
     return new MvccLimits(
         64 * MIB,
         16 * MIB,
@@ -68,13 +75,14 @@ public record MvccLimits(
         Duration.ZERO,
         128 * MIB,
         256 * MIB,
-        MAX_OPEN_FILES);
+        MAX_OPEN_FILES,
+        heap);
   }
 
   /** Returns the limits for a tool that opens a store, within the memory of its process. */
   public static MvccLimits offline() {
     long share = Math.min(MemoryBudget.availableBytes() / 32, 64 * MIB);
-    return defaults().withMemoryBytes(share, share);
+    return defaults(MemoryBudget.Heap.current()).withMemoryBytes(share, share);
   }
 
   /**
@@ -92,7 +100,8 @@ public record MvccLimits(
         compactionSleepInterval,
         reclaimThresholdBytes,
         backgroundBytesPerSecond,
-        openFiles);
+        openFiles,
+        heap);
   }
 
   /** Returns a copy that keeps at most {@code files} SST files open. */
@@ -107,7 +116,8 @@ public record MvccLimits(
         compactionSleepInterval,
         reclaimThresholdBytes,
         backgroundBytesPerSecond,
-        Math.min(files, MAX_OPEN_FILES));
+        Math.min(files, MAX_OPEN_FILES),
+        heap);
   }
 
   /** Returns a copy with the given batch size and pause for physical compaction. */
@@ -122,6 +132,7 @@ public record MvccLimits(
         pause,
         reclaimThresholdBytes,
         backgroundBytesPerSecond,
-        openFiles);
+        openFiles,
+        heap);
   }
 }

@@ -40,13 +40,13 @@ public final class KeyOverlay implements RevisionReader {
   public static final long LATEST = Long.MAX_VALUE;
 
   /** The keys per MultiGet, whose values are in memory together. */
-  private static final int PREFETCH_BATCH_SIZE = MemoryBudget.Heap.current().multiGetKeys();
+  private final int prefetchBatchSize;
 
   /**
    * Bounds the committed values that a transaction caches; further values are read again when
    * needed.
    */
-  private static final long MAX_CACHED_VALUE_BYTES = MemoryBudget.Heap.current().applyBufferBytes();
+  private final long maxCachedValueBytes;
 
   private final StoreReader base;
   private final RecentWriteCache recentWrites;
@@ -71,7 +71,9 @@ public final class KeyOverlay implements RevisionReader {
   private long revision;
   private long compactRevision;
 
-  public KeyOverlay(StoreReader base, RecentWriteCache recentWrites) {
+  public KeyOverlay(StoreReader base, RecentWriteCache recentWrites, MemoryBudget.Heap heap) {
+    this.prefetchBatchSize = heap.multiGetKeys();
+    this.maxCachedValueBytes = heap.applyBufferBytes();
     this.base = base;
     this.recentWrites = recentWrites;
     this.revision = base.state().revision();
@@ -94,9 +96,9 @@ public final class KeyOverlay implements RevisionReader {
       }
     }
     for (int from = 0;
-        from < stored.size() && cachedValueBytes <= MAX_CACHED_VALUE_BYTES;
-        from += PREFETCH_BATCH_SIZE) {
-      int end = Math.min(from + PREFETCH_BATCH_SIZE, stored.size());
+        from < stored.size() && cachedValueBytes <= maxCachedValueBytes;
+        from += prefetchBatchSize) {
+      int end = Math.min(from + prefetchBatchSize, stored.size());
       List<byte @Nullable []> rows =
           base.backend().multiGet(ColumnFamily.LATEST, stored.subList(from, end), base.options());
       for (int i = from; i < end; i++) {
@@ -150,7 +152,7 @@ public final class KeyOverlay implements RevisionReader {
 
   private boolean tryReserve(VersionedValue stored) {
     cachedValueBytes += stored.valueBytes();
-    return cachedValueBytes <= MAX_CACHED_VALUE_BYTES;
+    return cachedValueBytes <= maxCachedValueBytes;
   }
 
   /**

@@ -51,8 +51,8 @@ public final class RecentWriteCache {
   private long oldestPosition;
   private long writePosition;
 
-  public RecentWriteCache() {
-    this((int) (MemoryBudget.Heap.current().recentWriteBytes() / CHUNKS));
+  public RecentWriteCache(MemoryBudget.Heap heap) {
+    this((int) (heap.recentWriteBytes() / CHUNKS));
   }
 
   /**

@@ -46,11 +46,15 @@ public record RaftLimits(
    */
   public static final int MAX_RECORD_BYTES = MAX_ENTRY_BYTES + 1024;
 
+  /** Returns the default limits for the heap of {@link MemoryBudget#DEFAULT}. */
+  public static RaftLimits defaults(int maxRequestBytes) {
+    return defaults(maxRequestBytes, MemoryBudget.DEFAULT.heap());
+  }
+
   /**
    * Returns the default limits for a member that accepts requests of up to {@code maxRequestBytes}.
    */
-  public static RaftLimits defaults(int maxRequestBytes) {
-    MemoryBudget.Heap heap = MemoryBudget.Heap.current();
+  public static RaftLimits defaults(int maxRequestBytes, MemoryBudget.Heap heap) {
     return new RaftLimits(
         heap.logSegmentBytes(),
         MIB / 4,

@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.config;
 
+import io.tidemark.common.memory.MemoryBudget;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,6 +12,7 @@ import java.util.List;
  * @param directory the parent of the log, the snapshots and the leader history
  * @param fsync whether an entry is acknowledged only once it is durable
  * @param listenPeerUrls at least one; either all TCP or all Unix sockets
+ * @param heap bounds the entries that are in flight, and those that wait to be applied
  */
 public record RaftNodeConfig(
     long clusterId,
@@ -20,7 +22,8 @@ public record RaftNodeConfig(
     List<URI> listenPeerUrls,
     Duration heartbeatInterval,
     Duration electionTimeout,
-    RaftLimits limits) {
+    RaftLimits limits,
+    MemoryBudget.Heap heap) {
 
   /** Returns the interval at which timeouts are checked. */
   public static Duration tickInterval(Duration electionTimeout) {

@@ -7,7 +7,6 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.io.DurableFiles;
-import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.raftcore.CheckpointSource;
 import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.RaftEventListener;
@@ -190,7 +189,8 @@ public final class RatisNode {
             store, snapshots, stagingDir, snapshotter, config.limits().retainedLogBytesAtStart());
     this.leaderHistory = new LeaderHistory(config.directory());
     this.appliedPositionFile = new AppliedPositionFile(config.directory());
-    this.appenders = new LogAppenderRegistry(peerMetrics, leaderHistory);
+    this.appenders =
+        new LogAppenderRegistry(peerMetrics, leaderHistory, config.heap().replicationBytes());
     this.peerServer = new PeerServer(id, config, transport, peerMetrics.connectionQuota());
     this.threads = new RatisThreadGroup(id);
     this.server = threads.call(this::buildServer);
@@ -273,7 +273,7 @@ public final class RatisNode {
                 error -> events.onFatalError("replicating", new WrongClusterException(error))),
             division,
             leadership,
-            new ApplyBacklog(appliedIndex, MemoryBudget.Heap.current().applyBacklogBytes()),
+            new ApplyBacklog(appliedIndex, config.heap().applyBacklogBytes()),
             electionTimer);
     ElectionManager electionManager =
         new ElectionManager(

@@ -5,6 +5,7 @@ import static com.google.common.util.concurrent.Uninterruptibles.sleepUninterrup
 import com.google.protobuf.ByteString;
 import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.common.failpoint.Failpoint;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftLimits;
@@ -116,7 +117,8 @@ public final class ToyCluster extends LocalCluster {
         peers.get(i).peerUrls(),
         electionTimeout.dividedBy(10),
         electionTimeout,
-        limitsByNode.getOrDefault(i, limits));
+        limitsByNode.getOrDefault(i, limits),
+        MemoryBudget.DEFAULT.heap());
   }
 
   private ToyStateMachine newStateMachine(int i) throws IOException {

@@ -178,11 +178,12 @@ public final class BackendQuota implements Proposals {
 
   /** This member's own heap has already limited its {@code --max-request-bytes}. */
   private boolean isTooLargeForAPeer(Command request) {
-    long heap = memory.get().heap().bytes();
-    return heap < ClusterMemory.LOCAL.heap().bytes()
+    ClusterMemory cluster = memory.get();
+    return cluster.heapOfPeer()
         && size(request)
             > Math.max(
-                MemberLimits.DEFAULT_MAX_REQUEST_BYTES, heap / MemberLimits.REQUESTS_IN_HEAP);
+                MemberLimits.DEFAULT_MAX_REQUEST_BYTES,
+                cluster.heap().bytes() / MemberLimits.REQUESTS_IN_HEAP);
   }
 
   private static int size(Command request) {

@@ -23,8 +23,8 @@ public final class ReadExecutors implements AutoCloseable {
   private final FairExecutor leaseRenewals;
   private final FairExecutor healthProbes;
 
-  public ReadExecutors(String member) {
-    int threads = MemoryBudget.Heap.current().readThreads();
+  public ReadExecutors(String member, MemoryBudget.Heap heap) {
+    int threads = heap.readThreads();
     shortReads = new FairExecutor("tidemark-" + member + "-read-", threads);
     scans = new FairExecutor("tidemark-" + member + "-scan-", threads);
     oversizeReads = new FairExecutor("tidemark-" + member + "-oversize-", 1);

@@ -161,7 +161,8 @@ public final class TransportServer implements AutoCloseable {
               new TlsAcceptor.Parameters(
                   tlsConfig.protocols(),
                   tlsConfig.enabledCipherSuites(),
-                  List.of(ApplicationProtocolNames.HTTP_2, ApplicationProtocolNames.HTTP_1_1)));
+                  List.of(ApplicationProtocolNames.HTTP_2, ApplicationProtocolNames.HTTP_1_1)),
+              tlsConfig.maxHandshakeBytes());
     } catch (IOException | GeneralSecurityException e) {
       throw new IOException("TLS files of the client port: " + e.getMessage(), e);
     }

@@ -64,7 +64,7 @@ final class MemoryQuotaTest {
             store,
             server.member.raft().proposals(),
             -1,
-            () -> new ClusterMemory(heap, 0),
+            () -> new ClusterMemory(heap, true, 0),
             () -> false,
             () -> false,
             1);

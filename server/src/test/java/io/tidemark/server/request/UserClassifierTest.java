@@ -112,7 +112,8 @@ final class UserClassifierTest {
     try (AuthenticationManager manager =
         new AuthenticationManager(
             "test",
-            new AuthenticationManager.Config(tokenOptions, Duration.ofMinutes(5), 4, false),
+            new AuthenticationManager.Config(
+                tokenOptions, Duration.ofMinutes(5), 1 << 20, 4, false),
             raft.store(),
             raft.statusReporter())) {
       CallClassifier classifier =

@@ -4,6 +4,7 @@ import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.MessageLite;
 import io.grpc.MethodDescriptor;
 import io.tidemark.common.flow.ClientRegistry;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.propose.Proposals;
 import io.tidemark.member.store.LocalStore;
@@ -48,7 +49,8 @@ import org.jspecify.annotations.Nullable;
 public final class ServiceFixture implements AutoCloseable {
   static final int MAX_MESSAGE_BYTES = 1 << 21;
 
-  public final ReadExecutors readExecutors = new ReadExecutors("direct");
+  public final ReadExecutors readExecutors =
+      new ReadExecutors("direct", MemoryBudget.DEFAULT.heap());
   public volatile CallClassifier classifier = CallClassifier.BY_CONNECTION;
   public final MethodRegistry methodRegistry =
       new MethodRegistry(

@@ -116,7 +116,8 @@ final class TlsTransportTest {
   private static TestTransportServer serverWith(List<String> protocols, List<String> ciphers)
       throws Exception {
     return TestTransportServer.tls(
-        new TlsConfig(TestTlsFiles.files("rsa.crt", "rsa-pkcs8.key", null), protocols, ciphers));
+        new TlsConfig(
+            TestTlsFiles.files("rsa.crt", "rsa-pkcs8.key", null), protocols, ciphers, 1 << 20));
   }
 
   @Test

@@ -1,7 +1,6 @@
 package io.tidemark.statemachine.lease;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.SystemTable;
@@ -27,7 +26,7 @@ public final class LeaseTable {
   private final MvccStore store;
   private final long maxCached;
   private final Map<Long, Lease> leases = new ConcurrentHashMap<>();
-  private final SingleKeyLeaseCache singleKeyCache = new SingleKeyLeaseCache();
+  private final SingleKeyLeaseCache singleKeyCache;
   private volatile long clock;
   private boolean restored;
 
@@ -39,6 +38,7 @@ public final class LeaseTable {
   private LeaseTable(MvccStore store, long maxCached) {
     this.store = store;
     this.maxCached = maxCached;
+    this.singleKeyCache = new SingleKeyLeaseCache(store.heap().leaseCacheBytes());
   }
 
   /**
@@ -46,7 +46,7 @@ public final class LeaseTable {
    * attached keys.
    */
   public static LeaseTable load(MvccStore store) {
-    return load(store, MemoryBudget.Heap.current().leaseCacheBytes() / CACHED_LEASE_BYTES);
+    return load(store, store.heap().leaseCacheBytes() / CACHED_LEASE_BYTES);
   }
 
   static LeaseTable load(MvccStore store, long maxCached) {

@@ -1,7 +1,6 @@
 package io.tidemark.statemachine.lease;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.common.memory.MemoryBudget;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,18 +12,21 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A lease is cached from its grant, if that happened after the store was opened, until it gets a
  * second key. On a miss the caller reads the store, with the same result. Holds at most {@link
- * #MAX_BYTES}; when full, new entries are not cached. The cache includes the uncommitted changes of
+ * #maxBytes}; when full, new entries are not cached. The cache includes the uncommitted changes of
  * the log entry being applied, and must be discarded if that entry fails. Confined to the apply
  * thread.
  */
 final class SingleKeyLeaseCache {
-  static final long MAX_BYTES = MemoryBudget.Heap.current().leaseCacheBytes();
-
   /** The estimated size of a cache entry, excluding the key bytes. */
   static final int ENTRY_OVERHEAD_BYTES = 128;
 
   private final Map<Long, ByteString> keys = new HashMap<>();
+  private final long maxBytes;
   private long bytes;
+
+  SingleKeyLeaseCache(long maxBytes) {
+    this.maxBytes = maxBytes;
+  }
 
   /** Caches a new lease with no keys. */
   void onGrant(long id) {
@@ -61,7 +63,7 @@ final class SingleKeyLeaseCache {
 
   private void putIfFits(long id, ByteString key) {
     long needed = ENTRY_OVERHEAD_BYTES + key.size();
-    if (bytes + needed <= MAX_BYTES) {
+    if (bytes + needed <= maxBytes) {
       bytes += needed;
       // Copy the key: it may be a slice that would retain the whole log entry.
       keys.put(id, ByteString.copyFrom(key.toByteArray()));

@@ -8,10 +8,11 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class SingleKeyLeaseCacheTest {
+  private static final long MAX_BYTES = 8 << 20;
   private static final ByteString A = ByteString.copyFromUtf8("a");
   private static final ByteString B = ByteString.copyFromUtf8("b");
 
-  private final SingleKeyLeaseCache cache = new SingleKeyLeaseCache();
+  private final SingleKeyLeaseCache cache = new SingleKeyLeaseCache(MAX_BYTES);
 
   @Test
   void missesForPreexistingLease() {
@@ -50,10 +51,7 @@ final class SingleKeyLeaseCacheTest {
   @Test
   void respectsByteLimit() {
     ByteString large = ByteString.copyFrom(new byte[1 << 20]);
-    int fitting =
-        (int)
-            (SingleKeyLeaseCache.MAX_BYTES
-                / (large.size() + SingleKeyLeaseCache.ENTRY_OVERHEAD_BYTES));
+    int fitting = (int) (MAX_BYTES / (large.size() + SingleKeyLeaseCache.ENTRY_OVERHEAD_BYTES));
     for (int id = 1; id <= fitting + 1; id++) {
       cache.onGrant(id);
       cache.onAttach(id, large);

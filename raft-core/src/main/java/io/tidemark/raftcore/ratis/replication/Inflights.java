@@ -1,6 +1,5 @@
 package io.tidemark.raftcore.ratis.replication;
 
-import io.tidemark.common.memory.MemoryBudget;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.apache.ratis.metrics.Timekeeper;
@@ -29,12 +28,6 @@ final class Inflights {
   /** Allows 400 requests a second to a read replica with a round-trip time of 80 ms. */
   static final int MAX_READ_REPLICA_REQUESTS = 32;
 
-  /**
-   * No further request is sent while this many bytes are in flight. The request that crosses the
-   * limit is still sent.
-   */
-  static final long MAX_BYTES = MemoryBudget.Heap.current().replicationBytes();
-
   /** An unacknowledged request; {@code timer} measures the time since it was sent. */
   record Request(long callId, long firstIndex, long bytes, Timekeeper.Context timer) {}
 
@@ -43,7 +36,14 @@ final class Inflights {
   private boolean pipelining;
   private final int maxRequests;
 
-  Inflights(int maxRequests) {
+  /**
+   * No further request is sent while this many bytes are in flight. The request that crosses the
+   * limit is still sent.
+   */
+  private final long maxBytes;
+
+  Inflights(int maxRequests, long maxBytes) {
+    this.maxBytes = maxBytes;
     this.maxRequests = maxRequests;
   }
 
@@ -53,7 +53,7 @@ final class Inflights {
 
   /** Returns whether another request may be sent. */
   boolean hasCapacity() {
-    return requests.size() < (pipelining ? maxRequests : 1) && bytes < MAX_BYTES;
+    return requests.size() < (pipelining ? maxRequests : 1) && bytes < maxBytes;
   }
 
   void add(Request request) {

@@ -112,7 +112,8 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
         new AppendEntriesRequestFactory(this, appenders.leaderHistory());
     AppendEntriesMetrics metrics =
         AppendEntriesMetrics.of(id, grpcMetrics.getRegistry(), appenders.peerMetrics());
-    ReplicationStream current = new ReplicationStream(this, requests, metrics);
+    ReplicationStream current =
+        new ReplicationStream(this, requests, metrics, appenders.maxInflightBytes());
     try {
       while (isRunning()) {
         if (current.isToReadReplica() != isReadReplica()) {
@@ -120,7 +121,7 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
         }
         try {
           if (!current.isOpen() && replicationBackoff.remainingNanos() == 0) {
-            current = new ReplicationStream(this, requests, metrics);
+            current = new ReplicationStream(this, requests, metrics, appenders.maxInflightBytes());
             connect(current);
           }
           wakeUps.poll(

@@ -26,12 +26,20 @@ public final class LogAppenderRegistry {
   private final Map<String, InlineLogAppender> byFollower = new ConcurrentHashMap<>();
   private final PeerMetrics peerMetrics;
   private final LeaderHistory leaderHistory;
+  private final long maxInflightBytes;
   private volatile @Nullable ReadIndexCoordinator readIndexCoordinator;
   private volatile Set<String> readReplicas = Set.of();
 
-  public LogAppenderRegistry(PeerMetrics peerMetrics, LeaderHistory leaderHistory) {
+  public LogAppenderRegistry(
+      PeerMetrics peerMetrics, LeaderHistory leaderHistory, long maxInflightBytes) {
+    this.maxInflightBytes = maxInflightBytes;
     this.peerMetrics = peerMetrics;
     this.leaderHistory = leaderHistory;
+  }
+
+  /** Returns the bytes that an appender may send without an acknowledgement. */
+  long maxInflightBytes() {
+    return maxInflightBytes;
   }
 
   LeaderHistory leaderHistory() {

@@ -87,14 +87,17 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
   ReplicationStream(
       InlineLogAppender appender,
       AppendEntriesRequestFactory requests,
-      AppendEntriesMetrics metrics) {
+      AppendEntriesMetrics metrics,
+      long maxInflightBytes) {
     this.appender = appender;
     this.follower = appender.getFollower();
     this.requests = requests;
     this.metrics = metrics;
     this.toReadReplica = appender.isReadReplica();
     this.inflights =
-        new Inflights(toReadReplica ? Inflights.MAX_READ_REPLICA_REQUESTS : Inflights.MAX_REQUESTS);
+        new Inflights(
+            toReadReplica ? Inflights.MAX_READ_REPLICA_REQUESTS : Inflights.MAX_REQUESTS,
+            maxInflightBytes);
   }
 
   boolean isToReadReplica() {

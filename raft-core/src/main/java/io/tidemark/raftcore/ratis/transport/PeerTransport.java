@@ -94,7 +94,8 @@ public final class PeerTransport implements AutoCloseable {
                   new TlsAcceptor.Parameters(
                       tls.protocols(),
                       tls.enabledCipherSuites(),
-                      List.of(ApplicationProtocolNames.HTTP_2)));
+                      List.of(ApplicationProtocolNames.HTTP_2)),
+                  tls.maxHandshakeBytes());
     } catch (GeneralSecurityException | IOException | RuntimeException e) {
       if (certificates != null) {
         certificates.close();

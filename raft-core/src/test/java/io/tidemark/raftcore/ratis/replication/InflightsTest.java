@@ -5,9 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import org.junit.jupiter.api.Test;
 
 class InflightsTest {
+  private static final long MAX_BYTES = 8 << 20;
   private static final long ONE_SECOND_OF_BYTES = Inflights.MIN_FOLLOWER_BYTES_PER_SECOND;
 
-  private final Inflights inflights = new Inflights(Inflights.MAX_REQUESTS);
+  private final Inflights inflights = new Inflights(Inflights.MAX_REQUESTS, MAX_BYTES);
 
   private void send(long callId, long bytes) {
     inflights.add(new Inflights.Request(callId, 100 + callId, bytes, () -> 0));
@@ -55,6 +56,6 @@ class InflightsTest {
   void byteLimitAllowsFewerLargeRequests() {
     send(0, 1);
     inflights.onAck(0);
-    assertEquals(2, fill(1, Inflights.MAX_BYTES - 1));
+    assertEquals(2, fill(1, MAX_BYTES - 1));
   }
 }

@@ -36,10 +36,12 @@ public final class AuthenticationManager implements AutoCloseable {
    *
    * @param token {@code simple}, or {@code jwt} followed by its options
    * @param tokenTtl the TTL of a simple token
+   * @param tokenBytes the heap for all simple tokens
    * @param bcryptCost the bcrypt cost of new password hashes
    * @param clientCertAuth whether a client certificate's common name is used as the user name
    */
-  public record Config(String token, Duration tokenTtl, int bcryptCost, boolean clientCertAuth) {}
+  public record Config(
+      String token, Duration tokenTtl, long tokenBytes, int bcryptCost, boolean clientCertAuth) {}
 
   /**
    * Validates the configuration before the store is open. Throws the same exceptions as the
@@ -67,7 +69,10 @@ public final class AuthenticationManager implements AutoCloseable {
     if (jwt == null) {
       SimpleTokenProvider simple =
           new SimpleTokenProvider(
-              config.tokenTtl(), System::nanoTime, () -> statusReporter.status().appliedIndex());
+              config.tokenTtl(),
+              config.tokenBytes(),
+              System::nanoTime,
+              () -> statusReporter.status().appliedIndex());
       store.authStore().setTokenListener(simple);
       tokenProvider = simple;
     } else {

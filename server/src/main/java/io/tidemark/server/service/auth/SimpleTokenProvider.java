@@ -4,7 +4,6 @@ import com.google.common.collect.Interner;
 import com.google.common.collect.Interners;
 import com.google.common.hash.Hashing;
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.server.request.AuthenticationResult;
 import io.tidemark.server.request.TokenProvider;
 import io.tidemark.statemachine.auth.AuthInfo;
@@ -33,11 +32,11 @@ import java.util.function.LongSupplier;
  * have the most. Thread-safe.
  */
 final class SimpleTokenProvider implements TokenProvider, TokenListener {
-  private static final int TOKEN_BYTES = 192;
-  static final long MAX_TOKENS = MemoryBudget.Heap.current().tokenBytes() / TOKEN_BYTES;
+  static final int TOKEN_BYTES = 192;
   private static final int EVICTION_INTERVAL_TOKENS = 256;
 
   private final long ttlNanos;
+  private final long maxTokens;
   private final LongSupplier clockNanos;
   private final LongSupplier appliedIndex;
   private final ConcurrentHashMap<String, Session> sessions = new ConcurrentHashMap<>();
@@ -68,7 +67,9 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
    * @param clockNanos a monotonic clock such as {@link System#nanoTime}
    * @param appliedIndex supplies this member's applied index
    */
-  SimpleTokenProvider(Duration ttl, LongSupplier clockNanos, LongSupplier appliedIndex) {
+  SimpleTokenProvider(
+      Duration ttl, long maxBytes, LongSupplier clockNanos, LongSupplier appliedIndex) {
+    this.maxTokens = maxBytes / TOKEN_BYTES;
     this.ttlNanos = ttl.toNanos();
     this.clockNanos = clockNanos;
     this.appliedIndex = appliedIndex;
@@ -107,7 +108,7 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
   public void onTokenIssued(String token, String user) {
     issuedSinceEviction++;
     if (issuedSinceEviction >= Math.max(EVICTION_INTERVAL_TOKENS, sessions.size() / 16)
-        || sessions.size() >= MAX_TOKENS) {
+        || sessions.size() >= maxTokens) {
       evict();
     }
     sessions.put(token, new Session(userNames.intern(user), clockNanos.getAsLong()));
@@ -132,7 +133,7 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
     issuedSinceEviction = 0;
     long now = clockNanos.getAsLong();
     sessions.values().removeIf(session -> now - session.lastUsedNanos >= ttlNanos);
-    if (sessions.size() < MAX_TOKENS) {
+    if (sessions.size() < maxTokens) {
       return;
     }
     Map<String, Queue<Candidate>> byUser = new HashMap<>();
@@ -149,7 +150,7 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
         new PriorityQueue<>(Comparator.comparingInt(tokens -> -tokens.size()));
     largestFirst.addAll(byUser.values());
     // Evicting many at once spreads the cost of this scan.
-    while (sessions.size() > MAX_TOKENS - MAX_TOKENS / 16) {
+    while (sessions.size() > maxTokens - maxTokens / 16) {
       Queue<Candidate> tokens = largestFirst.remove();
       sessions.remove(tokens.remove().token());
       largestFirst.add(tokens);

@@ -13,6 +13,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 final class SimpleTokenProviderTest {
+  private static final long MAX_TOKENS = 100_000;
+
   private static final AuthenticationResult INVALID =
       AuthenticationResult.rejected(EtcdError.INVALID_AUTH_TOKEN);
   private static final AuthenticationResult ANN = AuthenticationResult.of(new AuthInfo("ann", 1));
@@ -20,7 +22,11 @@ final class SimpleTokenProviderTest {
   private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 5_000_000_000L);
   private final AtomicLong applied = new AtomicLong(7);
   private final SimpleTokenProvider tokens =
-      new SimpleTokenProvider(Duration.ofSeconds(300), nanos::get, applied::get);
+      new SimpleTokenProvider(
+          Duration.ofSeconds(300),
+          MAX_TOKENS * SimpleTokenProvider.TOKEN_BYTES,
+          nanos::get,
+          applied::get);
 
   private void issue(String token, String user) {
     tokens.onTokenIssued(SimpleTokenProvider.hash(token), user);
@@ -92,12 +98,12 @@ final class SimpleTokenProviderTest {
   @Test
   void floodOfLoginsEvictsOnlyTheOldestTokensOfItsUser() {
     issue("a.1", "ann");
-    for (int i = 0; i < SimpleTokenProvider.MAX_TOKENS; i++) {
+    for (int i = 0; i < MAX_TOKENS; i++) {
       nanos.incrementAndGet();
       issue("b." + i, "bob");
     }
-    long evicted = SimpleTokenProvider.MAX_TOKENS / 16;
-    assertEquals(SimpleTokenProvider.MAX_TOKENS + 1 - evicted, tokens.size());
+    long evicted = MAX_TOKENS / 16;
+    assertEquals(MAX_TOKENS + 1 - evicted, tokens.size());
     assertEquals(ANN, authenticate("a.1"));
     assertEquals(INVALID, authenticate("b." + (evicted - 1)));
     assertEquals(AuthenticationResult.of(new AuthInfo("bob", 1)), authenticate("b." + evicted));
