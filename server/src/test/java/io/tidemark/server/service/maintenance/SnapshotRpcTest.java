@@ -8,8 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
+import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
@@ -17,6 +16,7 @@ import io.tidemark.api.etcdserverpb.SnapshotRequest;
 import io.tidemark.api.etcdserverpb.SnapshotResponse;
 import io.tidemark.backup.SnapshotFileReader.FileStatus;
 import io.tidemark.backup.SnapshotRestore;
+import io.tidemark.member.store.LocalStore;
 import io.tidemark.server.testing.SingleMemberCluster;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -25,7 +25,6 @@ import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -98,27 +97,33 @@ final class SnapshotRpcTest {
   }
 
   @Test
-  void thirdCallWaitsUntilAnotherIsCanceled() throws Exception {
-    try (Context.CancellableContext first = Context.current().withCancellation();
-        Context.CancellableContext second = Context.current().withCancellation();
-        Context.CancellableContext third = Context.current().withCancellation()) {
-      Iterator<SnapshotResponse> one = first.call(SnapshotRpcTest::snapshot);
-      Iterator<SnapshotResponse> two = second.call(SnapshotRpcTest::snapshot);
-      assertTrue(one.hasNext());
-      assertTrue(two.hasNext());
-      // Neither snapshot can complete while its client is not reading, so both are still running.
-      Iterator<SnapshotResponse> three = third.call(SnapshotRpcTest::snapshot);
-      Iterator<SnapshotResponse> impatient =
-          MaintenanceGrpc.newBlockingStub(server.channel)
-              .withDeadlineAfter(300, TimeUnit.MILLISECONDS)
-              .snapshot(SnapshotRequest.getDefaultInstance());
-      assertEquals(
-          Status.Code.DEADLINE_EXCEEDED,
-          assertThrows(StatusRuntimeException.class, impatient::hasNext).getStatus().getCode());
-      first.cancel(null);
-      assertTrue(three.hasNext());
+  void frozenClientsNeitherHoldUpABackupNorLoseTheirOwn() throws Exception {
+    LocalStore store = server.member.raft().store();
+    ByteString expected = content(snapshot());
+    List<Iterator<SnapshotResponse>> frozen = new ArrayList<>();
+    try (Context.CancellableContext cancelled = Context.current().withCancellation()) {
+      for (int i = 0; i < 6; i++) {
+        frozen.add(i < 3 ? cancelled.call(SnapshotRpcTest::snapshot) : snapshot());
+        assertTrue(frozen.get(i).hasNext());
+      }
+      assertEquals(6, store.pinnedViews());
+      assertEquals(expected, content(snapshot()));
     }
-    assertTrue(snapshot().hasNext());
+    KVGrpc.newBlockingStub(server.channel)
+        .compact(CompactionRequest.newBuilder().setRevision(13).setPhysical(true).build());
+    for (Iterator<SnapshotResponse> call : frozen.subList(3, 6)) {
+      assertEquals(expected, content(call));
+    }
+    while (store.pinnedViews() > 0) {
+      assertFalse(Thread.interrupted());
+      Thread.yield();
+    }
+  }
+
+  private static ByteString content(Iterator<SnapshotResponse> call) {
+    List<ByteString> blobs = new ArrayList<>();
+    call.forEachRemaining(response -> blobs.add(response.getBlob()));
+    return ByteString.copyFrom(blobs);
   }
 
   private static Iterator<SnapshotResponse> snapshot() {
