@@ -8,11 +8,11 @@ import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.config.RaftConfigMapper;
 import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.server.flow.TransportLimits;
 import io.tidemark.server.service.auth.AuthenticationManager;
 import io.tidemark.server.transport.HttpAccessPolicy;
 import io.tidemark.server.transport.SelfSignedCertificates;
 import io.tidemark.server.transport.TransportConfig;
-import io.tidemark.server.transport.limits.TransportLimits;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -48,7 +48,7 @@ final class MemberConfigMapper {
             config.keepalive().interval(),
             config.keepalive().timeout()),
         TransportConfig.Timeouts.defaults(),
-        TransportLimits.forProcess(memory, config.limits().maxMessageBytes()),
+        TransportLimits.forProcess(memory),
         new HttpAccessPolicy(
             Set.copyOf(config.http().cors()), Set.copyOf(config.http().hostWhitelist())));
   }

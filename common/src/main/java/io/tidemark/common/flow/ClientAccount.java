@@ -25,16 +25,8 @@ public final class ClientAccount {
     SYNCED_WATCHERS,
     UNSYNCED_WATCHERS,
     VICTIM_WATCHERS,
-    /** The estimated heap of connections, long-lived calls and watchers. */
-    LONG_LIVED_BYTES,
     /** The estimated heap of the events in the send queues of watch streams. */
     WATCH_QUEUE_BYTES,
-    /** The estimated heap of short calls and their requests. */
-    CALL_BYTES,
-    /** The bytes that the HTTP and WebSocket decoders hold. */
-    INBOUND_BYTES,
-    /** The declared size of large requests that are being received or processed. */
-    ADMITTED_BYTES,
     CONNECTIONS,
     /** The estimated heap of connections, calls, watchers and requests. */
     HEAP_BYTES,

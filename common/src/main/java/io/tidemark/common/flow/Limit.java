@@ -4,8 +4,9 @@ import java.util.Locale;
 
 /** A resource limit at which a member {@linkplain ClientAccount#recordRejection rejects} work. */
 public enum Limit {
-  /** The pool for connections, streams, watchers and requests. */
-  CLIENT_MEMORY("give the member more memory, or close unused connections, streams and watchers"),
+  /** The pool for connections, streams, watchers, requests and unsent responses. */
+  CLIENT_MEMORY(
+      "the client that holds the most loses a connection: check that client, give the member more memory, or close unused connections, streams and watchers"),
   /** The size of one response that is built on the heap. */
   RESPONSE_SIZE("read in pages, set fragment on the watch, or give the member more memory"),
   /** What one write may contain, read, overwrite or return. */

@@ -11,7 +11,8 @@ import java.lang.management.ManagementFactory;
  * in {@code docs/operations/sizing.md} lists them for users.
  *
  * @param totalBytes the memory that the process may use
- * @param heap the JVM's heap limit, which the launcher sets to 3/8 of the total
+ * @param heap the JVM's heap limit, which the launcher sets to half of the total, or 3/8 of a small
+ *     one
  * @param networkBytes direct memory for network buffers
  * @param storeBytes native memory for RocksDB's block cache and memtables
  */
@@ -103,20 +104,11 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
   }
 
   /**
-   * Returns the network buffers for partially received HTTP requests, without their reserve of 25%.
+   * Returns the network buffers of the clients' pool. The rest is for peers, for reading sockets,
+   * and for what the allocator cannot reuse.
    */
-  public long inboundBytes() {
-    return networkBytes / 4;
-  }
-
-  /** Returns the network buffers for responses, without their reserve of 25%. */
-  public long responseBytes() {
-    return networkBytes / 4;
-  }
-
-  /** Returns the network buffers for watch responses, without their reserve of 25%. */
-  public long watchResponseBytes() {
-    return networkBytes / 8;
+  public long clientBufferBytes() {
+    return networkBytes * 5 / 8;
   }
 
   /**
@@ -133,17 +125,12 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
     }
 
     /**
-     * Returns the pool for connections, streams, watchers, and calls with their requests, without
-     * its reserve of a sixteenth. The largest reads and requests also draw on it. It gets what the
-     * other shares leave, and less of a small heap, much of which the member's own objects take.
+     * Returns the pool for connections, streams, watchers, and calls with their requests. The
+     * largest reads and requests also draw on it. It gets what the other shares leave, and less of
+     * a small heap, much of which the member's own objects take.
      */
     public long clientBytes() {
-      return Math.max(bytes / 4, Math.min((bytes - 64 * MIB) * 2 / 3, bytes * 13 / 24));
-    }
-
-    /** Returns the limit on what requests grow by when they are decompressed and parsed. */
-    public long parsedRequestBytes() {
-      return bytes / 64;
+      return Math.max(bytes / 4, Math.min((bytes - 64 * MIB) * 2 / 3, bytes * 5 / 8));
     }
 
     /** Returns the most that one request may grow by. Such a request is processed alone. */

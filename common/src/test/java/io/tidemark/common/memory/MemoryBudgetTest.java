@@ -23,15 +23,14 @@ class MemoryBudgetTest {
         assertTrue(budget.unassignedBytes() >= 0, budget::toString);
         assertTrue(budget.blockCacheBytes() >= budget.memtableBytes(), budget::toString);
 
-        // The metrics listeners get another sixteenth of the calls, and an eighth of the buffers.
-        long clients = budget.inboundBytes() * 5 / 4 + budget.responseBytes() * 5 / 4;
-        long network = clients * 9 / 8 + budget.watchResponseBytes() * 5 / 4;
+        // The metrics listeners get another eighth of the buffers.
+        long network = budget.clientBufferBytes() * 9 / 8;
         assertTrue(network <= budget.networkBytes() * 9 / 10, budget::toString);
 
         Heap heap = budget.heap();
         assertTrue(heap.readBytes() >= MAX_REQUEST_BYTES, budget::toString);
         long shares =
-            heap.clientBytes() * 17 / 16
+            heap.clientBytes()
                 + heap.logSegmentBytes() * 5 / 2
                 + heap.recentWriteBytes() * 9 / 8
                 + heap.leaseCacheBytes()
@@ -51,8 +50,8 @@ class MemoryBudgetTest {
   @CsvSource({
     "256,   96 24 11 7 114 12",
     "512,   192 56 64 42 122 24",
-    "2048,  768 248 224 64 170 96",
-    "16384, 6144 2040 2016 64 618 768"
+    "2048,  1024 248 224 64 170 128",
+    "16384, 8192 2040 2016 64 618 1024"
   })
   void dividesAsDocumented(long totalMib, String expected) {
     MemoryBudget budget = ofLauncher(totalMib * MIB, 2);
@@ -83,7 +82,10 @@ class MemoryBudgetTest {
   }
 
   private static MemoryBudget ofLauncher(long totalBytes, int processors) {
-    Heap heap = new Heap(totalBytes * 3 / 8, new ThreadCounts(processors));
+    Heap heap =
+        new Heap(
+            totalBytes < 768 * MIB ? totalBytes * 3 / 8 : totalBytes / 2,
+            new ThreadCounts(processors));
     return MemoryBudget.divide(totalBytes, heap, heap.bytes(), 0);
   }
 }

@@ -190,7 +190,7 @@ final class CodingRulesTest {
   static final ArchRule NETTYS_TRANSPORT_INTERFACE_HAS_FEW_USERS =
       noClasses()
           .that()
-          .haveNameNotMatching(".*[.]limits[.](ClientConnection|ConnectionLimiter)")
+          .haveNameNotMatching(".*[.]flow[.](ClientConnection|ConnectionLimiter)")
           .should()
           .callMethodWhere(
               target(name("unsafe")).and(target(owner(resideInAPackage("io.netty..")))))

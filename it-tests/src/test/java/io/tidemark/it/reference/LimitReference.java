@@ -42,7 +42,7 @@ final class LimitReference {
   }
 
   static String memoryLimits() throws ReflectiveOperationException {
-    long perConnection = constant("server.transport.limits.ClientConnection#HEAP_BYTES");
+    long perConnection = constant("server.flow.TransportLimits#BYTES_PER_CONNECTION");
     String budgets = BUDGETS.stream().map(LimitReference::bytes).collect(Collectors.joining(" | "));
     return Markdown.row("Memory budget", budgets)
         + "|---".repeat(BUDGETS.size() + 1)
@@ -56,17 +56,20 @@ final class LimitReference {
         + row(
             "Connections, streams, watchers and requests together",
             heap -> bytes(heap.clientBytes()))
-        + row(
-            "Client connections without TLS and streams",
-            heap -> count(heap.clientBytes() * 15 / 16 / perConnection));
+        + row("Client connections", heap -> count(heap.clientBytes() / perConnection));
   }
 
-  /** The launcher gives the heap 3/8 of the budget. */
+  /** The launcher gives the heap half of the budget, or 3/8 of a small one. */
   private static String row(String name, Function<Heap, String> limit) {
     return Markdown.row(
         name,
         BUDGETS.stream()
-            .map(budget -> limit.apply(new Heap(budget * 3 / 8, ThreadCounts.current())))
+            .map(
+                budget ->
+                    limit.apply(
+                        new Heap(
+                            budget < 768 << 20 ? budget * 3 / 8 : budget / 2,
+                            ThreadCounts.current())))
             .collect(Collectors.joining(" | ")));
   }
 }

@@ -46,6 +46,10 @@ public final class AdmissionQueue {
     return new Lane(connection);
   }
 
+  synchronized int size() {
+    return waiting.size();
+  }
+
   /** Admits a ticket and returns true, or else queues it. */
   private synchronized boolean offer(Ticket ticket) {
     if (waiting.isEmpty() && fits(ticket)) {

@@ -87,6 +87,11 @@ public final class MemoryPool {
     return Math.max(0, heap.free());
   }
 
+  /** Returns the large requests that wait for a turn, at most two for each connection. */
+  public int waitingRequests() {
+    return uploads.size() + expansions.size();
+  }
+
   /** Returns whether the heap is filling up, so that bursts should wait in their clients. */
   public boolean isUnderPressure() {
     return heap.free() < heap.capacity / 2;
@@ -95,6 +100,11 @@ public final class MemoryPool {
   /** Returns whether so much is yet to be freed by evictions that no socket should be read. */
   public boolean isOverdrawn() {
     return closingBytes.get() > heap.capacity / 32;
+  }
+
+  /** Returns what each connection could add at once without endangering the pool. */
+  public long spareBytesPerConnection() {
+    return freeBytes() / 8 / Math.max(1, connections.size());
   }
 
   /** Parts shrink so that all connections can leave one unread in half of the buffers. */

@@ -7,6 +7,7 @@ import io.tidemark.clusterconfig.tls.SubjectNames;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
+import io.tidemark.server.flow.ClientConnection;
 import io.tidemark.server.flow.ConnectionMemory;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
@@ -42,6 +43,19 @@ public final class CallAttributes {
       Attributes.Key.create("tidemark-account");
 
   private CallAttributes() {}
+
+  /**
+   * Returns the attributes common to gRPC and gateway calls. They exclude the TLS session: as in
+   * etcd, a client certificate does not authenticate gateway calls.
+   */
+  public static Attributes.Builder of(ClientConnection connection) {
+    return Attributes.newBuilder()
+        .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, connection.channel().localAddress())
+        .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, connection.channel().remoteAddress())
+        .set(EVENT_LOOP, connection.channel().eventLoop())
+        .set(ACCOUNT, connection.account())
+        .set(MEMORY, connection.memory());
+  }
 
   /** Returns the account of a call's connection. Calls without a connection share one account. */
   public static ClientAccount connectionAccount(Attributes attributes) {

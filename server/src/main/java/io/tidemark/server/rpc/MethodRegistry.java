@@ -11,6 +11,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.ClientOptions;
 import io.tidemark.common.flow.ClientRegistry;
@@ -192,6 +193,16 @@ public final class MethodRegistry {
       throw new InvalidMessageException(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
     }
     return interceptors.classifier().classify(headers, attributes, requested);
+  }
+
+  ClientAccount client(Metadata credentials, Attributes attributes) {
+    return interceptors.classifier().classify(credentials, attributes, ClientOptions.NONE).client();
+  }
+
+  /** Returns whether the gRPC method at a path takes a stream of requests. */
+  public boolean isClientStreaming(CharSequence path) {
+    var method = find(path.toString().substring(Math.min(1, path.length())));
+    return method != null && !method.getMethodDescriptor().getType().clientSendsOneMessage();
   }
 
   public ClientRegistry clients() {

@@ -1,6 +1,6 @@
 /**
  * Provides the gRPC layer for serialized messages: the method registry, marshallers, responders,
- * status codes, call metrics and tracing, and the budgets for the requests and responses of a call.
+ * status codes, call metrics and tracing.
  *
  * <p>The service packages build on it; it contains no service logic. Callbacks run on event loops
  * unless documented otherwise.

@@ -26,21 +26,18 @@ import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.ssl.SslHandler;
 import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.concurrent.Futures;
-import io.tidemark.common.flow.Flow;
+import io.tidemark.server.flow.CallKind;
 import io.tidemark.server.flow.Charge;
+import io.tidemark.server.flow.ClientConnection;
+import io.tidemark.server.flow.ConnectionLimiter;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.http.HttpRequestContext;
 import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.http.StreamingBody;
 import io.tidemark.server.http.WebSocket;
-import io.tidemark.server.rpc.Budget;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.Responder;
-import io.tidemark.server.transport.limits.CallKind;
-import io.tidemark.server.transport.limits.ClientConnection;
-import io.tidemark.server.transport.limits.ConnectionLimiter;
-import io.tidemark.server.transport.limits.TransportLimits;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -59,8 +56,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Serves the HTTP requests of one HTTP/1.1 connection or one HTTP/2 stream, one at a time and in
  * order. Reading is paused while a request is being handled, so the queue holds only pipelined
- * requests that arrived in the same read. Requests count against {@link
- * TransportLimits#maxPoolBytes} until their response is written.
+ * requests that arrived in the same read. Requests are charged to the pool until their response is
+ * written.
  *
  * <p>Confined to the connection's event loop.
  */
@@ -85,7 +82,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
   private boolean upgraded;
 
   /** The memory of the request currently being handled. */
-  private Budget.@Nullable Permit currentPermit;
+  private @Nullable Charge currentCharge;
 
   /** The context of the request currently being handled. */
   private HttpRequestContext currentContext = HttpRequestContext.detached();
@@ -100,7 +97,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
    * A queued request.
    *
    * @param response runs the handler; called once
-   * @param permit the memory of the request; null if it was rejected
+   * @param charge the memory of the request; null if it was rejected
    * @param keepAlive whether the connection stays open after the response
    * @param chunked whether the client supports chunked transfer encoding
    * @param rejected whether the request was rejected without reaching a handler
@@ -109,7 +106,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
   private record PendingRequest(
       Supplier<CompletionStage<ServerHttpResponse>> response,
       HttpRequestContext context,
-      Budget.@Nullable Permit permit,
+      @Nullable Charge charge,
       boolean keepAlive,
       boolean chunked,
       boolean rejected,
@@ -148,22 +145,17 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     }
     ClientConnection client = ClientConnection.of(ctx.channel());
     Channel connection = client.channel();
-    Flow flow = requestLimiter.flow();
-    CallKind kind = CallKind.of(request.uri());
     // An HTTP/2 stream has been charged for everything but its body.
     long bytes = request.content().readableBytes() + (http1 ? headBytes(request) : 0);
     // Netty decodes at most 1024 query parameters, and distinct ones take a few characters each.
-    bytes += ClientConnection.fieldOverheadBytes(Math.min(request.uri().length() / 4, 1024));
-    Budget.Permit permit =
-        ConnectionLimiter.tryAdmitRequest(connection, request.method().equals(HttpMethod.GET))
-            ? client.tryOpenCall(flow, kind.longLived(), kind.essential(), bytes)
-            : null;
-    if (permit == null) {
+    bytes += CallKind.fieldOverheadBytes(Math.min(request.uri().length() / 4, 1024));
+    if (!ConnectionLimiter.tryAdmitRequest(connection, request.method().equals(HttpMethod.GET))) {
       return rejected(HttpErrorResponses.tooManyRequests());
     }
+    Charge charge = client.memory().newCharge();
+    charge.set(bytes);
     try {
-      HttpRequestContext context =
-          new HttpRequestContext(client.callAttributes(ctx.channel()).build());
+      HttpRequestContext context = new HttpRequestContext(CallAttributes.of(client).build());
       ServerHttpRequest serverRequest = toServerRequest(request, context);
       boolean keepAlive =
           HttpUtil.isKeepAlive(request)
@@ -174,10 +166,10 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
       if (!accessPolicy.isHostAllowed(host)) {
         var response =
             CompletableFuture.completedFuture(HttpErrorResponses.misdirectedRequest(host));
-        return new PendingRequest(() -> response, context, permit, keepAlive, chunked, false, null);
+        return new PendingRequest(() -> response, context, charge, keepAlive, chunked, false, null);
       }
       if (!accessPolicy.isUpgradeAllowed(serverRequest.headers())) {
-        permit.release();
+        charge.release();
         return rejected(ServerHttpResponse.text(403, "origin is not allowed: add it to --cors\n"));
       }
       String origin = accessPolicy.allowedOrigin(serverRequest.headers().get("origin"));
@@ -186,13 +178,13 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
       return new PendingRequest(
           () -> dispatch(Objects.requireNonNull(once.get())),
           context,
-          permit,
+          charge,
           keepAlive,
           chunked,
           false,
           origin);
     } catch (IllegalArgumentException malformedUri) {
-      permit.release();
+      charge.release();
       return rejected(HttpErrorResponses.badRequest());
     }
   }
@@ -211,21 +203,21 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
   /** Estimates the memory that a request retains while its call is open, without its body. */
   private static long headBytes(FullHttpRequest request) {
     long bytes = CallKind.HTTP_HEAP_BYTES + request.uri().length();
-    bytes += ClientConnection.fieldOverheadBytes(request.headers().size());
+    bytes += CallKind.fieldOverheadBytes(request.headers().size());
     for (Map.Entry<String, String> header : request.headers()) {
       bytes += header.getKey().length() + header.getValue().length();
     }
     return bytes;
   }
 
-  private static void release(Budget.@Nullable Permit permit) {
-    if (permit != null) {
-      permit.release();
+  private static void release(@Nullable Charge charge) {
+    if (charge != null) {
+      charge.release();
     }
   }
 
   private void discardPending() {
-    pending.forEach(request -> release(request.permit()));
+    pending.forEach(request -> release(request.charge()));
     pending.clear();
   }
 
@@ -258,7 +250,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     outputShutdown = true;
     scope.close();
     discardPending();
-    release(currentPermit);
+    release(currentCharge);
     currentContext.markDisconnected();
     currentContext.markDone();
     ctx.fireChannelInactive();
@@ -283,7 +275,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     busy = true;
     requestLimiter.onResponseStarted();
     currentContext = first.context();
-    currentPermit = first.permit();
+    currentCharge = first.charge();
     if (inputShutdown) {
       currentContext.markDisconnected();
     }
@@ -308,6 +300,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
       currentContext.markDone();
       return;
     }
+    requestLimiter.onResponseReady();
     StreamingBody streamingBody = response.streamingBody();
     boolean keepAlive = request.keepAlive() && (streamingBody == null || request.chunked());
     if (streamingBody == null) {
@@ -356,7 +349,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
   private void completeRequest(
       ChannelHandlerContext ctx, PendingRequest request, boolean keepAlive) {
     busy = false;
-    release(request.permit());
+    release(request.charge());
     request.context().markDone();
     if (!ctx.channel().isActive()) {
       return;

@@ -24,37 +24,36 @@ import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
-import io.tidemark.common.flow.Flow;
-import io.tidemark.common.flow.Priority;
+import io.tidemark.server.flow.CallKind;
+import io.tidemark.server.flow.Charge;
+import io.tidemark.server.flow.ClientConnection;
+import io.tidemark.server.flow.Upload;
 import io.tidemark.server.http.WebSocket;
-import io.tidemark.server.rpc.Budget;
-import io.tidemark.server.transport.limits.ClientConnection;
-import io.tidemark.server.transport.limits.RequestAdmission;
+import io.tidemark.server.rpc.ConnectionOwners;
+import io.tidemark.server.rpc.MethodRegistry;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces size, memory and time limits on the request that an HTTP/1.1 connection or HTTP/2 stream
- * is currently receiving. Sits before the {@link HttpObjectAggregator}, which buffers the body, and
- * charges the body to the pool, and what the codec holds to the network buffers. A rejected request
- * is replaced by one with a decoder failure, so that its error response is sent in order, and all
- * later input is discarded.
+ * Enforces size and time limits on the request that an HTTP/1.1 connection or HTTP/2 stream is
+ * currently receiving. Sits before the {@link HttpObjectAggregator}, which buffers the body, and
+ * charges the body, and what the codec holds, to the pool. A rejected request is replaced by one
+ * with a decoder failure, so that its error response is sent in order, and all later input is
+ * discarded.
  *
- * <p>A large body is read only as far as {@link RequestAdmission} allows; time spent waiting for
- * admission does not count toward the read timeout.
+ * <p>A large body is read only as far as {@link Upload} allows; time spent waiting for admission
+ * does not count toward the read timeout.
  *
  * <p>No timeout applies while a request is being handled, and the idle timeout applies between
  * requests. Confined to the connection's event loop.
  */
-final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAdmission.Reader {
+final class HttpRequestLimiter extends ChannelDuplexHandler {
   /**
    * The slowest average upload rate that never times out: every this many bytes received extend the
    * read timeout by one second.
    */
   private static final int MIN_BYTES_PER_SECOND = 16 * 1024;
-
-  private static final int MAX_PROBE_HEADER_BYTES = 4096;
 
   /** The codec keeps a buffer for its longest line. A connection may stay open with this much. */
   private static final int MAX_RETAINED_LINE_BYTES = 8 * 1024;
@@ -64,8 +63,9 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
 
   private final int maxBodyBytes;
   private final ClientConnection connection;
-  private final RequestAdmission admission;
-  private final Budget.Permit codecBytes;
+  private final MethodRegistry methods;
+  private final Upload upload;
+  private final Charge codecBytes;
   private final TransportConfig.Timeouts timeouts;
   private @Nullable ChannelHandlerContext handlerContext;
   private @Nullable Future<?> timer;
@@ -75,13 +75,11 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
 
   private long receivedBytes;
 
-  /** The bytes of the current read, which are charged once the request's client is known. */
-  private int unchargedBytes;
-
   /** The bytes of lines that the codec has got since it last decoded something. */
   private int undecodedBytes;
 
   private boolean longLine;
+  private boolean longLived;
   private boolean discarding;
   private int headerFields;
   private long bodyBytes;
@@ -111,12 +109,15 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   }
 
   HttpRequestLimiter(
-      ClientConnection connection, int maxBodyBytes, TransportConfig.Timeouts timeouts) {
+      ClientConnection connection,
+      MethodRegistry methods,
+      int maxBodyBytes,
+      TransportConfig.Timeouts timeouts) {
     this.maxBodyBytes = maxBodyBytes;
     this.connection = connection;
-    this.admission =
-        new RequestAdmission(connection, connection.classifyHttp(name -> null), false, this);
-    this.codecBytes = connection.newInboundPermit(flow());
+    this.methods = methods;
+    this.upload = new Upload(connection.memory(), this::resume);
+    this.codecBytes = connection.memory().newBufferCharge();
     this.timeouts = timeouts;
   }
 
@@ -134,10 +135,9 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
     return factory.withNameValidator(
         name -> {
           factory.getNameValidator().validateName(name);
-          int before = ClientConnection.fieldOverheadBytes(headerFields++);
-          int bytes = ClientConnection.fieldOverheadBytes(headerFields) - before;
-          if (bytes > 0 && !rejected && !codecBytes.tryAdd(bytes, Priority.LOW)) {
-            admission.countRejection();
+          int before = CallKind.fieldOverheadBytes(headerFields++);
+          codecBytes.add(rejected ? 0 : CallKind.fieldOverheadBytes(headerFields) - before);
+          if (connection.memory().isClosed()) {
             throw new TooLongHttpHeaderException();
           }
         });
@@ -157,20 +157,11 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
     }
   }
 
-  /** Returns the flow of the latest request. */
-  Flow flow() {
-    return admission.flow();
-  }
-
   /** Switches an upgraded connection to the WebSocket codec, with the same limits. */
   WebSocket upgrade(ChannelPipeline pipeline, Consumer<ChannelFuture> onClose) {
     pipeline.remove(RawBytesCounter.class);
     return new WebSocketConnection(
-        pipeline,
-        maxBodyBytes,
-        timeouts.request(),
-        () -> connection.newInboundPermit(new Flow(flow().client(), Priority.LOW)),
-        onClose);
+        pipeline, maxBodyBytes, timeouts.request(), connection.memory(), onClose);
   }
 
   /** Suspends the timeouts while a request is being handled. */
@@ -179,15 +170,19 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
     cancelTimer();
   }
 
+  /** Called when the handler has a response, which the client may take any time to read. */
+  void onResponseReady() {
+    // While a request is arriving, the turn belongs to that next, pipelined request.
+    if (!upload.isArriving()) {
+      upload.endTurn();
+    }
+  }
+
   /**
    * Called when the last part of a response has been queued for writing. The client must read it
    * within the idle timeout.
    */
   void onResponseSent() {
-    // While a request is arriving, the memory belongs to that next, pipelined request.
-    if (!admission.isReceiving()) {
-      admission.endAdmission();
-    }
     scheduleTimer(timeouts.idle().toNanos(), this::closeIdle);
   }
 
@@ -205,14 +200,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
     }
   }
 
-  @Override
-  public void pause() {
-    paused = true;
-    setAutoRead(false);
-  }
-
-  @Override
-  public void resume() {
+  private void resume() {
     paused = false;
     if (!responding) {
       setAutoRead(true);
@@ -228,7 +216,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   }
 
   /**
-   * Drops read requests while the body waits for memory. Turning auto-read off is not enough,
+   * Drops read requests while the body waits for its turn. Turning auto-read off is not enough,
    * because {@code HttpObjectAggregator} requests a read whenever a body is incomplete.
    */
   @Override
@@ -260,7 +248,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     undecodedBytes = 0;
-    if (rejected || discarding) {
+    if (rejected || discarding || connection.memory().isClosed()) {
       ReferenceCountUtil.release(message);
       return;
     }
@@ -272,7 +260,11 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
     }
     boolean last = message instanceof LastHttpContent;
     if (last) {
-      admission.retainAtMost(0); // the next handler charges the whole request
+      upload.retainAtMost(0); // the next handler charges the whole request
+      upload.onComplete(() -> true);
+      if (longLived || responding) {
+        upload.endTurn(); // its response may depend on a client
+      }
     }
     ctx.fireChannelRead(
         message instanceof HttpContent chunk && !last ? retainable(chunk) : message);
@@ -282,10 +274,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
   }
 
   private HttpContent retainable(HttpContent chunk) {
-    if (admission.mayRetain(chunk.content())) {
-      return chunk;
-    }
-    HttpContent copy = chunk.replace(RequestAdmission.copyToHeap(chunk.content()));
+    HttpContent copy = chunk.replace(Upload.copyToHeap(chunk.content()));
     chunk.release();
     return copy;
   }
@@ -298,14 +287,11 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
     if (message instanceof HttpRequest request) {
       declaredBytes = declaredLength(request);
       bodyBytes = 0;
-      admission.setFlow(connection.classifyHttp(request.headers()::get));
-      codecBytes.setFlow(flow());
+      longLived = CallKind.of(request.uri()).longLived();
+      ConnectionOwners.onHttpRequest(methods, connection, request.headers()::get);
       if (declaredBytes > maxBodyBytes) {
         return 413;
       }
-    }
-    if (!chargeReceivedBytes()) {
-      return 429;
     }
     if (!(message instanceof HttpContent content)) {
       return 0;
@@ -316,18 +302,24 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
       return 413;
     }
     if (countsRawBytes) {
-      codecBytes.hold(Math.max(0, codecBytes.bytes() - addedBytes));
+      codecBytes.set(Math.max(0, codecBytes.bytes() - addedBytes));
     } else {
       receivedBytes += addedBytes;
     }
-    if (addedBytes > 0 && !admission.tryCharge(addedBytes, declaredBytes)) {
-      return 429;
+    if (addedBytes > 0) {
+      upload.onChunk(addedBytes);
     }
-    // A chunked body declares no length, so once it exceeds 64 KiB, reserve memory for the maximum
-    // body size.
-    boolean unbounded = declaredBytes == 0 && bodyBytes > RequestAdmission.WINDOW_BYTES;
-    admission.onBytesReceived(
-        bodyBytes, unbounded ? maxBodyBytes : declaredBytes, connection.httpWindow());
+    // A chunked body declares no length, so once it exceeds 64 KiB, it counts as the largest.
+    boolean unbounded = declaredBytes == 0 && bodyBytes > Upload.WINDOW_BYTES;
+    boolean pressure = connection.memory().pool().isUnderPressure();
+    upload.onProgress(
+        bodyBytes,
+        unbounded ? maxBodyBytes : declaredBytes,
+        pressure ? Upload.SMALL_WINDOW_BYTES : Upload.WINDOW_BYTES);
+    if (upload.isWaiting() && !(content instanceof LastHttpContent)) {
+      paused = true;
+      setAutoRead(false);
+    }
     return 0;
   }
 
@@ -344,16 +336,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
       beginRequest();
     }
     receivedBytes += addedBytes;
-    unchargedBytes += addedBytes;
-  }
-
-  /** Charges the bytes that have been recorded, and returns whether this request may continue. */
-  private boolean chargeReceivedBytes() {
-    int bytes = unchargedBytes;
-    unchargedBytes = 0;
-    // Accept small headers even over the limit, because a health probe must get through and cannot
-    // be recognized until its headers are complete.
-    return bytes == 0 || codecBytes.tryAdd(bytes) || receivedBytes <= MAX_PROBE_HEADER_BYTES;
+    codecBytes.add(addedBytes);
   }
 
   private void beginRequest() {
@@ -370,7 +353,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
     declaredBytes = 0;
     headerFields = 0;
     codecBytes.release();
-    admission.onRequestComplete();
+    paused = false;
     if (!responding) {
       onIdle();
     }
@@ -394,9 +377,6 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
 
   private void rejectWith(ChannelHandlerContext ctx, int status) {
     rejected = true;
-    if (status == 429) {
-      admission.countRejection();
-    }
     cleanUp();
     // Removing the aggregator releases the partial body.
     ctx.pipeline().remove(HttpObjectAggregator.class);
@@ -416,7 +396,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
 
   private void cleanUp() {
     cancelTimer();
-    admission.release();
+    upload.release();
     codecBytes.release();
     paused = false;
   }
@@ -455,10 +435,6 @@ final class HttpRequestLimiter extends ChannelDuplexHandler implements RequestAd
         connection.onDecoderBytes(2L * Math.min(undecodedBytes, MAX_RETAINED_LINE_BYTES));
       }
       buffer.release();
-      ChannelHandlerContext limiterContext = handlerContext;
-      if (!rejected && limiterContext != null && !chargeReceivedBytes()) {
-        rejectWith(limiterContext, 429);
-      }
     }
   }
 }

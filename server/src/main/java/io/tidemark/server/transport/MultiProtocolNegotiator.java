@@ -15,12 +15,13 @@ import io.netty.handler.ssl.OptionalSslHandler;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.tidemark.common.net.TlsAcceptor;
+import io.tidemark.server.flow.ClientConnection;
+import io.tidemark.server.flow.IncompleteFrameBuffer;
+import io.tidemark.server.flow.MemoryPool;
+import io.tidemark.server.rpc.ConnectionOwners;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.transport.http2.GrpcConnection;
 import io.tidemark.server.transport.http2.ListenerMode;
-import io.tidemark.server.transport.limits.ClientConnection;
-import io.tidemark.server.transport.limits.IncompleteFrameBuffer;
-import io.tidemark.server.transport.limits.TransportLimiters;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +43,7 @@ final class MultiProtocolNegotiator {
   private final TransportConfig config;
   private final ListenerMode mode;
   private final ChannelGroup connections;
-  private final TransportLimiters limiters;
+  private final MemoryPool pool;
   private final Supplier<TransportServer.Handlers> handlers;
 
   MultiProtocolNegotiator(
@@ -51,14 +52,14 @@ final class MultiProtocolNegotiator {
       TransportConfig config,
       ListenerMode mode,
       ChannelGroup connections,
-      TransportLimiters limiters,
+      MemoryPool pool,
       Supplier<TransportServer.Handlers> handlers) {
     this.tls = tls;
     this.tlsOptional = tlsOptional;
     this.config = config;
     this.mode = mode;
     this.connections = connections;
-    this.limiters = limiters;
+    this.pool = pool;
     this.handlers = handlers;
   }
 
@@ -87,8 +88,7 @@ final class MultiProtocolNegotiator {
     // frame.
     if (http2 || mode == ListenerMode.GRPC) {
       int maxMessageBytes = TransportServer.maxInboundMessageSize(config.maxMessageBytes());
-      grpc.startHttp2(
-          ctx, mode, config.maxConcurrentStreams(), maxMessageBytes, this::configureHttpStream);
+      grpc.startHttp2(ctx, mode, handlers.get().grpc(), maxMessageBytes, this::configureHttpStream);
     } else {
       configureHttp1(ctx);
     }
@@ -142,7 +142,8 @@ final class MultiProtocolNegotiator {
   }
 
   private HttpRequestLimiter newRequestLimiter(Channel channel) {
-    return new HttpRequestLimiter(ClientConnection.of(channel), maxBodyBytes(), config.timeouts());
+    return new HttpRequestLimiter(
+        ClientConnection.of(channel), handlers.get().grpc(), maxBodyBytes(), config.timeouts());
   }
 
   /**
@@ -161,7 +162,10 @@ final class MultiProtocolNegotiator {
       ChannelPipeline pipeline = ctx.pipeline();
       MethodRegistry methodRegistry = handlers.get().grpc();
       connections.add(ctx.channel());
-      ClientConnection.install(ctx.channel(), limiters, methodRegistry);
+      ClientConnection connection =
+          ClientConnection.install(ctx.channel(), pool, methodRegistry.clients());
+      ConnectionOwners.onHttpRequest(methodRegistry, connection, name -> null);
+      connection.replaceOldestIfAnonymous(config.limits().maxConnections() - connections.size());
       pipeline.addAfter(
           ctx.name(),
           null,
@@ -171,9 +175,7 @@ final class MultiProtocolNegotiator {
         pipeline.addAfter(
             ctx.name(), null, tlsOptional ? new OptionalTlsHandler(tls) : sslHandler(ctx, tls));
         pipeline.addAfter(
-            ctx.name(),
-            null,
-            IncompleteFrameBuffer.forTls(ClientConnection.of(ctx.channel())::charge));
+            ctx.name(), null, IncompleteFrameBuffer.forTls(connection.memory()::charge));
       }
       pipeline.remove(this);
     }

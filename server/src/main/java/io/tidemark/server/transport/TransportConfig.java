@@ -1,7 +1,7 @@
 package io.tidemark.server.transport;
 
 import io.tidemark.clusterconfig.tls.TlsConfig;
-import io.tidemark.server.transport.limits.TransportLimits;
+import io.tidemark.server.flow.TransportLimits;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;

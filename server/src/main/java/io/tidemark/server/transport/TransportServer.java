@@ -24,16 +24,14 @@ import io.tidemark.common.concurrent.ThreadCounts;
 import io.tidemark.common.net.ConnectionQuota;
 import io.tidemark.common.net.EventLoops;
 import io.tidemark.common.net.TlsAcceptor;
+import io.tidemark.server.flow.ConnectionLimiter;
+import io.tidemark.server.flow.MemoryPool;
+import io.tidemark.server.flow.Upload;
 import io.tidemark.server.http.HttpHandler;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RequestParser;
 import io.tidemark.server.transport.http2.GrpcConnection;
-import io.tidemark.server.transport.http2.Http2Backpressure;
 import io.tidemark.server.transport.http2.ListenerMode;
-import io.tidemark.server.transport.limits.ClientConnection;
-import io.tidemark.server.transport.limits.ConnectionLimiter;
-import io.tidemark.server.transport.limits.RequestAdmission;
-import io.tidemark.server.transport.limits.TransportLimiters;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -88,7 +86,7 @@ public final class TransportServer implements AutoCloseable {
   private final ChannelGroup connections =
       new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
 
-  private final TransportLimiters limiters;
+  private final MemoryPool pool;
   private final ConnectionQuota quota;
   private final ConnectionLimiter limiter;
 
@@ -107,14 +105,10 @@ public final class TransportServer implements AutoCloseable {
     this.bossGroup = EventLoops.create(threadPrefix + "-accept", 1);
     this.workerGroup =
         EventLoops.create(threadPrefix + "-transport", ThreadCounts.current().clientEventLoops());
-    this.limiters = TransportLimiters.of(config.limits(), connections::size);
+    this.pool = new MemoryPool(config.limits().heapBytes(), config.limits().bufferBytes());
     String listener = config.listenUrls().isEmpty() ? "metrics" : "client";
     this.quota = new ConnectionQuota(listener, config.limits().maxConnections());
-    this.limiter =
-        new ConnectionLimiter(
-            quota,
-            () ->
-                Math.floorDiv(limiters.pool().bytesForConnections(), ClientConnection.HEAP_BYTES));
+    this.limiter = new ConnectionLimiter(quota);
   }
 
   /**
@@ -189,8 +183,8 @@ public final class TransportServer implements AutoCloseable {
     return quota.rejections();
   }
 
-  TransportLimiters limiters() {
-    return limiters;
+  public MemoryPool pool() {
+    return pool;
   }
 
   /**
@@ -255,7 +249,7 @@ public final class TransportServer implements AutoCloseable {
             config,
             mode,
             connections,
-            limiters,
+            pool,
             handlers::join);
     boolean unix = Urls.isUnix(url);
     TransportConfig.Keepalive keepalive = config.keepalive();
@@ -270,10 +264,9 @@ public final class TransportServer implements AutoCloseable {
             .permitKeepAliveTime(permittedPingInterval(keepalive).toMillis(), TimeUnit.MILLISECONDS)
             .permitKeepAliveWithoutCalls(true)
             .maxInboundMessageSize(maxInboundMessageSize(config.maxMessageBytes()))
-            .flowControlWindow(RequestAdmission.WINDOW_BYTES)
+            .flowControlWindow(Upload.WINDOW_BYTES)
             .maxInboundMetadataSize(MAX_METADATA_BYTES)
-            .maxConcurrentCallsPerConnection(
-                Math.min(config.maxConcurrentStreams(), Http2Backpressure.INITIAL_CALLS))
+            .maxConcurrentCallsPerConnection(config.maxConcurrentStreams())
             .handshakeTimeout(HANDSHAKE_TIMEOUT_DAYS, TimeUnit.DAYS)
             .addStreamTracerFactory(
                 new ServerStreamTracer.Factory() {

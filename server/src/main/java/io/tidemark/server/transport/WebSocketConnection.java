@@ -22,26 +22,24 @@ import io.netty.handler.codec.http.websocketx.WebSocketFrame;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
-import io.tidemark.common.flow.Limit;
 import io.tidemark.common.net.EventLoops;
+import io.tidemark.server.flow.Charge;
+import io.tidemark.server.flow.ConnectionMemory;
 import io.tidemark.server.http.WebSocket;
-import io.tidemark.server.rpc.Budget;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Handles the WebSocket frames of an upgraded HTTP/1.1 connection.
  *
  * <p>A message has the same limits as an HTTP request. Exceeding one closes the connection: with
- * code 1009 for the message size, 1008 for the time from first to last byte, and 1013 for the
- * server-wide limit on buffered request bytes. Reading is paused while messages wait for {@link
- * #poll}, so the queue holds at most the messages of one read. The time limit starts again when
- * reading resumes.
+ * code 1009 for the message size, and 1008 for the time from first to last byte. Reading is paused
+ * while messages wait for {@link #poll}, so the queue holds at most the messages of one read. The
+ * time limit starts again when reading resumes.
  *
  * <p>Confined to the connection's event loop.
  */
@@ -55,8 +53,8 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
   private final int maxMessageBytes;
   private final Duration messageTimeout;
   private final Consumer<ChannelFuture> onClose;
-  private final Budget.Permit incompleteBytes;
-  private final Budget.Permit completeBytes;
+  private final Charge incompleteBytes;
+  private final Charge completeBytes;
   private final Queue<ByteString> messages = new ArrayDeque<>();
   private final FrameDecoder decoder;
   private long queuedBytes;
@@ -77,7 +75,6 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
   /**
    * Replaces the HTTP codec of a connection whose 101 response has been written.
    *
-   * @param permits creates the permits for received bytes
    * @param onClose receives the write future of the Close frame, and must close the connection when
    *     it completes
    */
@@ -85,13 +82,13 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
       ChannelPipeline pipeline,
       int maxMessageBytes,
       Duration messageTimeout,
-      Supplier<Budget.Permit> permits,
+      ConnectionMemory memory,
       Consumer<ChannelFuture> onClose) {
     this.maxMessageBytes = maxMessageBytes;
     this.messageTimeout = messageTimeout;
     this.onClose = onClose;
-    this.incompleteBytes = permits.get();
-    this.completeBytes = permits.get();
+    this.incompleteBytes = memory.newBufferCharge();
+    this.completeBytes = memory.newCharge();
     WebSocketDecoderConfig config =
         WebSocketDecoderConfig.newBuilder()
             .maxFramePayloadLength(maxMessageBytes)
@@ -135,8 +132,8 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
       } else if (frame.isFinalFragment()) {
         boolean single = fragments.size() == payload.size();
         enqueue(single ? payload : UnsafeByteOperations.unsafeWrap(fragments.toByteArray()));
-      } else if (!incompleteBytes.tryAdd(FRAGMENT_OVERHEAD_BYTES)) {
-        close(WebSocketCloseStatus.TRY_AGAIN_LATER);
+      } else {
+        incompleteBytes.add(FRAGMENT_OVERHEAD_BYTES);
       }
     }
     if (fragments == null) {
@@ -146,10 +143,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
 
   private void enqueue(ByteString message) {
     endMessage();
-    if (!completeBytes.tryAdd(message.size() + CHUNK_OVERHEAD_BYTES)) {
-      close(WebSocketCloseStatus.TRY_AGAIN_LATER);
-      return;
-    }
+    completeBytes.add(message.size() + CHUNK_OVERHEAD_BYTES);
     messages.add(message);
     queuedBytes += message.size();
     messageListener.run();
@@ -191,7 +185,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     completeBytes.release(); // the previous message has been processed
     ByteString message = messages.poll();
     if (message != null) {
-      completeBytes.hold(
+      completeBytes.set(
           queuedBytes + CHUNK_OVERHEAD_BYTES + messages.size() * FRAGMENT_OVERHEAD_BYTES);
       queuedBytes -= message.size();
       if (messages.isEmpty() && timer != null) { // reading resumes in the middle of a message
@@ -241,9 +235,6 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
 
   private void close(WebSocketCloseStatus status) {
     if (!closed) {
-      if (status.equals(WebSocketCloseStatus.TRY_AGAIN_LATER)) {
-        completeBytes.client().recordRejection(Limit.CLIENT_MEMORY);
-      }
       close(new CloseWebSocketFrame(status));
     }
   }
@@ -324,8 +315,8 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     }
 
     private void count(int bytes) {
-      if (!closed && !incompleteBytes.tryAdd(bytes + CHUNK_OVERHEAD_BYTES)) {
-        close(WebSocketCloseStatus.TRY_AGAIN_LATER);
+      if (!closed) {
+        incompleteBytes.add(bytes + CHUNK_OVERHEAD_BYTES);
       }
       if (!closed && timer == null) {
         startTimer();

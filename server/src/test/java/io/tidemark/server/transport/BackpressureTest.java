@@ -12,18 +12,19 @@ import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.tidemark.server.flow.MemoryPool;
+import io.tidemark.server.flow.TransportLimits;
+import io.tidemark.server.flow.Upload;
 import io.tidemark.server.http.ServerHttpResponse;
-import io.tidemark.server.rpc.Budget;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
-import io.tidemark.server.transport.limits.RequestAdmission;
-import io.tidemark.server.transport.limits.TransportLimits;
 import java.io.ByteArrayInputStream;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Future;
@@ -34,25 +35,20 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Tests that large requests wait before any is rejected. The server has capacity for one large
- * request and a few waiting ones.
- */
+/** Tests that large requests take turns. The server admits one at a time. */
 @Timeout(60)
 @Tag("slow")
 final class BackpressureTest {
   private static final int LARGE_BYTES = 1_000_000;
   private static final BytesValue LARGE = BytesValue.of(ByteString.copyFrom(new byte[LARGE_BYTES]));
-  private static final BytesValue SMALL = BytesValue.of(ByteString.copyFrom(new byte[60_000]));
-  private static final int WINDOW_BYTES = RequestAdmission.WINDOW_BYTES;
+  private static final int WINDOW_BYTES = Upload.WINDOW_BYTES;
   private static final byte[] PREFIX =
       ByteBuffer.allocate(5).put((byte) 0).putInt(LARGE_BYTES).array();
 
   private final TestTransportServer server =
       TestTransportServer.open(
-          new TransportLimits(64 << 20, 2 * LARGE_BYTES, LARGE_BYTES, 1 << 30, 0, 100),
-          TransportConfig.Timeouts.defaults());
-  private final Budget requests = server.transport.limiters().requestBytes();
+          new TransportLimits(12 << 20, 1 << 30, 100), TransportConfig.Timeouts.defaults());
+  private final MemoryPool pool = server.transport.pool();
   private final ManagedChannel channel = server.client().build();
 
   BackpressureTest() throws Exception {}
@@ -61,8 +57,8 @@ final class BackpressureTest {
   void close() {
     TestTransportServer.stop(channel);
     server.close();
-    assertEquals(0, requests.usedBytes());
-    assertEquals(0, requests.waiters());
+    assertEquals(0, pool.usedBytes());
+    assertEquals(0, pool.waitingRequests());
   }
 
   @Test
@@ -71,7 +67,7 @@ final class BackpressureTest {
     Responder pendingReply = server.pendingReplies.take();
     List<Future<BytesValue>> waiting =
         List.of(call(TestTransportServer.ECHO, LARGE), call(TestTransportServer.ECHO, LARGE));
-    await(() -> requests.waiters() == 2);
+    await(() -> pool.waitingRequests() == 1); // the other waits in its connection's lane
 
     BytesValue small = BytesValue.of(ByteString.copyFrom(new byte[60_000]));
     assertEquals(small, call(TestTransportServer.ECHO, small).get());
@@ -102,54 +98,56 @@ final class BackpressureTest {
     for (BytesValue message : messages) {
       assertEquals(message, echoes.take());
     }
-    // The stream stays open, but holds nothing for which another client's request would wait.
-    assertEquals(0, requests.usedBytes());
+    // The stream stays open, but holds nothing for which another request would wait.
+    assertEquals(LARGE, call(TestTransportServer.ECHO, LARGE).get());
   }
 
   @Test
-  void aDeclaredLengthReservesNothing() throws Exception {
-    try (Http2FrameClient grpc = Http2FrameClient.connect(server);
-        Http2FrameClient http = Http2FrameClient.connect(server)) {
-      for (int stream = 1; stream < 10; stream += 2) {
-        grpc.openStream(
-            stream, post("/" + TestTransportServer.ECHO.getFullMethodName(), "application/grpc"));
-        grpc.write(Http2FrameClient.DATA, 0, stream, PREFIX);
-        http.openStream(stream, post("/hello", "text/plain").addInt("content-length", LARGE_BYTES));
+  void clientsThatStopSendingBlockNoOtherAndKeepTheirConnections() throws Exception {
+    List<Http2FrameClient> frozen = new ArrayList<>();
+    try {
+      for (int i = 0; i < 20; i++) {
+        Http2FrameClient client = Http2FrameClient.connect(server);
+        frozen.add(client);
+        client.openStream(
+            1, post("/" + TestTransportServer.ECHO.getFullMethodName(), "application/grpc"));
+        client.write(Http2FrameClient.DATA, 0, 1, PREFIX);
+        send(client, 1, WINDOW_BYTES - PREFIX.length);
       }
-      for (Http2FrameClient client : List.of(grpc, http)) {
-        client.ping(1);
-        client.read(Http2FrameClient.PING);
-      }
-      assertEquals(0, requests.usedBytes());
       assertEquals(LARGE, call(TestTransportServer.ECHO, LARGE).get());
+      assertEquals(21, server.transport.connectionCount());
+    } finally {
+      for (Http2FrameClient client : frozen) {
+        client.close();
+      }
     }
   }
 
-  /** This client never acknowledges the lower settings, so each paused request holds 64 KiB. */
+  /** Those that wait have sent more than the connection's window together. */
   @Test
-  void tooManyWaitersAreRejectedWithoutDisplacingOtherRequests() throws Exception {
-    var unused = call(TestTransportServer.NEVER, LARGE);
-    Responder pendingReply = server.pendingReplies.take();
-    Future<BytesValue> waiting;
-    try (Http2FrameClient hostile = Http2FrameClient.connect(server)) {
-      for (int stream = 1; stream < 1500; stream += 2) {
-        hostile.openStream(
-            stream, post("/" + TestTransportServer.ECHO.getFullMethodName(), "application/grpc"));
-        hostile.write(Http2FrameClient.DATA, 0, stream, PREFIX);
-        send(hostile, stream, WINDOW_BYTES - PREFIX.length);
+  void waitingHttp2BodiesDoNotBlockTheAdmittedOne() throws Exception {
+    try (Http2FrameClient client = Http2FrameClient.connect(server)) {
+      for (int stream = 1; stream < 20; stream += 2) {
+        client.openStream(
+            stream, post("/hello", "text/plain").addInt("content-length", 3 * LARGE_BYTES));
+        send(client, stream, WINDOW_BYTES);
       }
-      assertEquals(
-          "14",
-          hostile
-              .decodeHeaders(hostile.read(Http2FrameClient.HEADERS))
-              .get("grpc-status")
-              .toString());
-      assertEquals(SMALL, call(TestTransportServer.ECHO, SMALL).get());
-      waiting = call(TestTransportServer.ECHO, LARGE);
-      assertEquals(SMALL, call(TestTransportServer.ECHO, SMALL).get());
+      int credit = 0;
+      for (int left = 3 * LARGE_BYTES - WINDOW_BYTES; left > 0; ) {
+        Http2FrameClient.Frame update = client.read(Http2FrameClient.WINDOW_UPDATE);
+        if (update.stream() != 0) {
+          assertEquals(1, update.stream());
+          credit += update.payload().asReadOnlyByteBuffer().getInt();
+        }
+        int part = Math.min(left, credit);
+        send(client, 1, part);
+        credit -= part;
+        left -= part;
+      }
+      client.write(Http2FrameClient.DATA, Http2FrameClient.END_STREAM, 1, new byte[0]);
+      Http2FrameClient.Frame response = client.read(Http2FrameClient.HEADERS);
+      assertEquals("200", client.decodeHeaders(response).status().toString());
     }
-    pendingReply.sendAndClose(CompositeMessage.of(ByteString.EMPTY));
-    assertEquals(LARGE, waiting.get());
   }
 
   @Test
@@ -166,7 +164,7 @@ final class BackpressureTest {
     var pendingReply = server.pendingHttpResponses.take();
     var second = http.sendAsync(sized, BodyHandlers.ofString());
     var third = http.sendAsync(chunked, BodyHandlers.ofString());
-    await(() -> requests.waiters() == 2);
+    await(() -> pool.waitingRequests() == 2);
     assertEquals(0, server.pendingHttpResponses.size());
 
     pendingReply.complete(ServerHttpResponse.text(200, "done"));
@@ -175,47 +173,6 @@ final class BackpressureTest {
     for (var response : List.of(first, second, third)) {
       assertEquals("done", response.get().body());
     }
-  }
-
-  /** The waiting stream alone fills HTTP/2's default connection window. */
-  @Test
-  void aWaitingHttp2BodyDoesNotBlockTheAdmittedOne() throws Exception {
-
-    TransportLimits limits = new TransportLimits(1 << 30, 1 << 30, WINDOW_BYTES, 1 << 30, 0, 100);
-    try (TestTransportServer tight =
-            TestTransportServer.open(limits, TransportConfig.Timeouts.defaults());
-        Http2FrameClient client = Http2FrameClient.connect(tight)) {
-      for (int stream : List.of(1, 3)) {
-        client.openStream(
-            stream, post("/hello", "text/plain").addInt("content-length", LARGE_BYTES));
-        send(client, stream, WINDOW_BYTES);
-      }
-      await(() -> tight.transport.limiters().requestBytes().waiters() == 1);
-      sendBody(client, 1, LARGE_BYTES - WINDOW_BYTES);
-      sendBody(client, 3, LARGE_BYTES - WINDOW_BYTES);
-    }
-  }
-
-  /** Sends the remainder of a body as the stream's window allows, and expects status 200. */
-  private static void sendBody(Http2FrameClient client, int stream, int bytes) throws Exception {
-    int credit = 0;
-    for (int left = bytes; left > 0; ) {
-      while (credit == 0) {
-        Http2FrameClient.Frame update = client.read(Http2FrameClient.WINDOW_UPDATE);
-        if (update.stream() != 0) {
-          assertEquals(stream, update.stream());
-          credit = update.payload().asReadOnlyByteBuffer().getInt();
-        }
-      }
-      int part = Math.min(left, credit);
-      send(client, stream, part);
-      credit -= part;
-      left -= part;
-    }
-    client.write(Http2FrameClient.DATA, Http2FrameClient.END_STREAM, stream, new byte[0]);
-    Http2FrameClient.Frame response = client.read(Http2FrameClient.HEADERS);
-    assertEquals(stream, response.stream());
-    assertEquals("200", client.decodeHeaders(response).status().toString());
   }
 
   private static void send(Http2FrameClient client, int stream, int bytes) throws Exception {

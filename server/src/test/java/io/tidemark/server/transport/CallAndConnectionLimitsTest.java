@@ -1,33 +1,31 @@
 package io.tidemark.server.transport;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.BytesValue;
-import io.grpc.CallOptions;
-import io.grpc.ManagedChannel;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
-import io.grpc.stub.ClientCalls;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Headers;
-import io.tidemark.api.errors.EtcdError;
+import io.tidemark.server.flow.CallKind;
+import io.tidemark.server.flow.ClientConnection;
+import io.tidemark.server.flow.ConnectionMemory;
+import io.tidemark.server.flow.TransportLimits;
+import io.tidemark.server.flow.Upload;
 import io.tidemark.server.http.ServerHttpResponse;
-import io.tidemark.server.transport.limits.CallKind;
-import io.tidemark.server.transport.limits.ClientConnection;
-import io.tidemark.server.transport.limits.RequestAdmission;
-import io.tidemark.server.transport.limits.TransportLimits;
+import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -39,11 +37,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(30)
 final class CallAndConnectionLimitsTest {
   private static final int FIELD_BYTES = 6000;
-
-  /**
-   * The calls that one client may have open. The budget has room for one more, of another client.
-   */
-  private static final int MAX_CALLS = 9;
 
   private static final String STREAM = "/" + TestTransportServer.ECHO_STREAM.getFullMethodName();
 
@@ -58,7 +51,7 @@ final class CallAndConnectionLimitsTest {
           + bytes("te", "trailers")
           + bytes("junk", "x".repeat(FIELD_BYTES));
 
-  private static final long MAX_BYTES = (MAX_CALLS + 1) * CALL_BYTES + ClientConnection.HEAP_BYTES;
+  private static final long MAX_BYTES = 1 << 20;
 
   private TestTransportServer server;
 
@@ -66,7 +59,7 @@ final class CallAndConnectionLimitsTest {
   void open() throws Exception {
     server =
         TestTransportServer.open(
-            TestTransportServer.limits(MAX_BYTES, 1 << 20, 3), TransportConfig.Timeouts.defaults());
+            new TransportLimits(MAX_BYTES, 1 << 20, 3), TransportConfig.Timeouts.defaults());
   }
 
   @AfterEach
@@ -90,52 +83,125 @@ final class CallAndConnectionLimitsTest {
   }
 
   private long openCallBytes() {
-    return server.transport.limiters().pool().shortLivedBytes();
+    return server.transport.pool().usedBytes() - ClientConnection.HEAP_BYTES;
+  }
+
+  private static void awaitClose(Http2FrameClient client) {
+    IOException closed = assertThrows(IOException.class, () -> client.read(-1));
+    assertFalse(closed instanceof SocketTimeoutException);
+  }
+
+  /** If a client never half-closes its call, the server retains the request indefinitely. */
+  @Test
+  void completeRequestsCountUntilCallEnds() throws Exception {
+    byte[] message = ByteBuffer.allocate(10_005).put((byte) 0).putInt(10_000).array();
+    long retainedBytes =
+        CALL_BYTES
+            - "Stream".length()
+            + message.length
+            + Upload.CHUNK_OVERHEAD_BYTES
+            - Upload.INCLUDED_BYTES;
+    Http2Headers headers =
+        headers("/" + TestTransportServer.ECHO.getFullMethodName(), "application/grpc");
+    try (Http2FrameClient client = Http2FrameClient.connect(server)) {
+      for (int calls = 1; calls <= 3; calls++) {
+        client.openStream(2 * calls - 1, headers);
+        client.write(Http2FrameClient.DATA, 0, 2 * calls - 1, message);
+        awaitCallBytes(calls * retainedBytes);
+      }
+      client.write(Http2FrameClient.RST_STREAM, 0, 1, new byte[] {0, 0, 0, 8});
+      awaitCallBytes(2 * retainedBytes);
+      client.write(Http2FrameClient.DATA, Http2FrameClient.END_STREAM, 3, new byte[0]);
+      awaitCallBytes(retainedBytes);
+    }
+    awaitCallBytes(-ClientConnection.HEAP_BYTES);
   }
 
   @Test
-  void streamsBeyondBudgetAreRejectedAndReset() throws Exception {
+  void messageSentByteByByteIsNotTreatedAsSmall() throws Exception {
     try (Http2FrameClient client = Http2FrameClient.connect(server)) {
-      for (int i = 0; i < MAX_CALLS; i++) {
-        client.openStream(2 * i + 1, headers(STREAM, "application/grpc"));
-        assertEquals(
-            "200", client.decodeHeaders(client.read(Http2FrameClient.HEADERS)).status().toString());
+      client.openStream(1, headers(STREAM, "application/grpc"));
+      client.write(
+          Http2FrameClient.DATA, 0, 1, ByteBuffer.allocate(5).put((byte) 0).putInt(10_000).array());
+      for (int i = 0; i < 2048; i++) {
+        client.write(Http2FrameClient.DATA, 0, 1, new byte[1]);
       }
-      assertEquals(MAX_CALLS * CALL_BYTES, openCallBytes());
-      for (int i = MAX_CALLS; i < 3 * MAX_CALLS; i++) {
-        int id = 2 * i + 1;
-        client.openStream(id, headers(STREAM, "application/grpc"));
-        Http2FrameClient.Frame rejection = client.read(Http2FrameClient.HEADERS);
-        assertEquals(id, rejection.stream());
-        assertEquals(Http2FrameClient.END_STREAM | Http2FrameClient.END_HEADERS, rejection.flags());
-        assertEquals(
-            new DefaultHttp2Headers()
-                .status("200")
-                .add("content-type", "application/grpc")
-                .add("grpc-status", "14")
-                .add("grpc-message", EtcdError.TOO_MANY_REQUESTS.message()),
-            client.decodeHeaders(rejection));
-        // Without the reset, the connection would keep the stream while the client leaves its side
-        // open.
-        Http2FrameClient.Frame reset = client.read(Http2FrameClient.RST_STREAM);
-        assertEquals(id, reset.stream());
-        assertEquals(ByteString.copyFrom(new byte[4]), reset.payload());
-        // Simulates DATA that the client sent before it saw the reset.
-        client.write(Http2FrameClient.DATA, 0, id, new byte[100]);
-      }
-      assertEquals(MAX_CALLS * CALL_BYTES, openCallBytes());
-      assertEquals(MAX_CALLS, server.streams.size());
-      // Cancelling one stream frees capacity for another.
-      client.write(Http2FrameClient.RST_STREAM, 0, 1, new byte[] {0, 0, 0, 8});
-      server.streams.take().cancelled.get(10, TimeUnit.SECONDS);
-      int next = 6 * MAX_CALLS + 1;
-      client.openStream(next, headers(STREAM, "application/grpc"));
-      Http2FrameClient.Frame accepted = client.read(Http2FrameClient.HEADERS);
-      assertEquals(next, accepted.stream());
-      assertEquals(Http2FrameClient.END_HEADERS, accepted.flags());
+      awaitCallBytes(
+          CALL_BYTES + 2053 + 2049 * Upload.CHUNK_OVERHEAD_BYTES - Upload.INCLUDED_BYTES);
     }
-    server.close();
-    assertEquals(0, openCallBytes());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"application/grpc", "text/plain"})
+  void connectionWithEndlessStreamsIsTheOnlyOneToBeClosed(String contentType) throws Exception {
+    try (Http2FrameClient modest = Http2FrameClient.connect(server);
+        Http2FrameClient greedy = Http2FrameClient.connect(server)) {
+      modest.openStream(1, headers(STREAM, "application/grpc"));
+      server.streams.take();
+      assertThrows(
+          IOException.class,
+          () -> {
+            for (int stream = 1; true; stream += 2) {
+              greedy.openStream(stream, headers(STREAM, contentType));
+            }
+          });
+      awaitCallBytes(CALL_BYTES);
+      assertTrue(server.streams.size() < MAX_BYTES / CALL_BYTES);
+      modest.ping(1);
+      assertTrue(modest.read(Http2FrameClient.PING).isPingAck());
+    }
+  }
+
+  @Test
+  void http1RequestsCountUntilResponseIsSent() throws Exception {
+    try (Socket socket = connect()) {
+      send(socket, "GET /slow HTTP/1.1\r\nHost: a\r\nJunk: " + "x".repeat(4000) + "\r\n\r\n");
+      var response = server.pendingHttpResponses.take();
+      long requestBytes = CallKind.HTTP_HEAP_BYTES + "/slowHostaJunk".length() + 4000;
+      assertTrue(openCallBytes() >= requestBytes);
+      response.complete(ServerHttpResponse.text(200, "at last"));
+      readUntil(socket, "at last");
+      // The bytes are released after the response is written, so the client may see it first.
+      while (openCallBytes() >= CallKind.HTTP_HEAP_BYTES) {
+        Thread.onSpinWait();
+      }
+    }
+  }
+
+  @Test
+  void newConnectionIsServedWhenThePoolIsFull() throws Exception {
+    ConnectionMemory others = server.hold(MAX_BYTES);
+    try (Socket socket = connect()) {
+      get(socket, "");
+    }
+    assertTrue(others.isClosed());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void connectionsOfOneClientCountTogether(boolean loggedIn) throws Exception {
+    server.authEnabled = true;
+    try (Http2FrameClient root = Http2FrameClient.connect(server);
+        Http2FrameClient first = Http2FrameClient.connect(server);
+        Http2FrameClient second = Http2FrameClient.connect(server)) {
+      // The last call overfills the pool. The connection of root is the largest.
+      long calls = (MAX_BYTES - 3 * ClientConnection.HEAP_BYTES) / CALL_BYTES + 1;
+      openStreams(root, "root", 40);
+      openStreams(first, loggedIn ? "noisy" : null, 35);
+      openStreams(second, loggedIn ? "noisy" : null, calls - 75);
+      awaitClose(first);
+      root.ping(1);
+      assertTrue(root.read(Http2FrameClient.PING).isPingAck());
+    }
+  }
+
+  private void openStreams(Http2FrameClient client, @Nullable String user, long count)
+      throws Exception {
+    for (int i = 0; i < count; i++) {
+      Http2Headers headers = headers(STREAM, "application/grpc");
+      client.openStream(2 * i + 1, user == null ? headers : headers.add("authorization", user));
+      server.streams.take();
+    }
   }
 
   private void awaitCallBytes(long bytes) throws InterruptedException {
@@ -144,71 +210,6 @@ final class CallAndConnectionLimitsTest {
         throw new InterruptedException("" + openCallBytes());
       }
       Thread.onSpinWait();
-    }
-  }
-
-  /** If a client never half-closes its call, the server retains the request indefinitely. */
-  @Test
-  void completeRequestsCountUntilCallEnds() throws Exception {
-    int messageBytes = 10_000;
-    long retainedBytes =
-        CALL_BYTES
-            - "Stream".length()
-            + RequestAdmission.PREFIX_BYTES
-            + messageBytes
-            + RequestAdmission.CHUNK_OVERHEAD_BYTES
-            - RequestAdmission.INCLUDED_BYTES;
-    // The client's share holds three of these, and the headers of a fourth.
-    TransportLimits limits =
-        TestTransportServer.limits(ClientConnection.HEAP_BYTES + retainedBytes * 4, 0, 3);
-    byte[] message =
-        ByteBuffer.allocate(5 + messageBytes).put((byte) 0).putInt(messageBytes).array();
-    Http2Headers headers =
-        headers("/" + TestTransportServer.ECHO.getFullMethodName(), "application/grpc");
-    server.close();
-    server = TestTransportServer.open(limits, TransportConfig.Timeouts.defaults());
-    try (Http2FrameClient client = Http2FrameClient.connect(server)) {
-      for (int calls = 1; calls <= 3; calls++) {
-        client.openStream(2 * calls - 1, headers);
-        client.write(Http2FrameClient.DATA, 0, 2 * calls - 1, message);
-        awaitCallBytes(calls * retainedBytes);
-      }
-      client.openStream(7, headers);
-      client.write(Http2FrameClient.DATA, 0, 7, message);
-      Http2FrameClient.Frame rejection = client.read(Http2FrameClient.HEADERS);
-      assertEquals(7, rejection.stream());
-      assertEquals(
-          EtcdError.TOO_MANY_REQUESTS.message(),
-          client.decodeHeaders(rejection).get("grpc-message").toString());
-      awaitCallBytes(3 * retainedBytes);
-      client.write(Http2FrameClient.RST_STREAM, 0, 1, new byte[] {0, 0, 0, 8});
-      awaitCallBytes(2 * retainedBytes);
-      client.write(Http2FrameClient.DATA, Http2FrameClient.END_STREAM, 3, new byte[0]);
-      awaitCallBytes(retainedBytes);
-    }
-    awaitCallBytes(0);
-  }
-
-  @Test
-  void messageSentByteByByteIsNotTreatedAsSmall() throws Exception {
-    try (Http2FrameClient client = Http2FrameClient.connect(server)) {
-      client.openStream(1, headers(STREAM, "application/grpc"));
-      client.decodeHeaders(client.read(Http2FrameClient.HEADERS));
-      client.write(
-          Http2FrameClient.DATA, 0, 1, ByteBuffer.allocate(5).put((byte) 0).putInt(10_000).array());
-      for (int i = 0; i < 2048; i++) {
-        client.write(Http2FrameClient.DATA, 0, 1, new byte[1]);
-      }
-      assertEquals(
-          EtcdError.TOO_MANY_REQUESTS.message(),
-          client
-              .decodeHeaders(client.read(Http2FrameClient.HEADERS))
-              .get("grpc-message")
-              .toString());
-      awaitCallBytes(0);
-      server.streams.take().cancelled.get(10, TimeUnit.SECONDS);
-      client.ping(1);
-      assertTrue(client.read(Http2FrameClient.PING).isPingAck());
     }
   }
 
@@ -223,110 +224,9 @@ final class CallAndConnectionLimitsTest {
           1,
           ByteBuffer.allocate(5).put((byte) 0).putInt(message.length).array());
       client.write(Http2FrameClient.DATA, 0, 1, Arrays.copyOf(message, 1000));
-      awaitCallBytes(
-          CALL_BYTES
-              + 1005
-              + 2 * RequestAdmission.CHUNK_OVERHEAD_BYTES
-              - RequestAdmission.INCLUDED_BYTES);
+      awaitCallBytes(CALL_BYTES + 1005 + 2 * Upload.CHUNK_OVERHEAD_BYTES - Upload.INCLUDED_BYTES);
       client.write(Http2FrameClient.DATA, 0, 1, Arrays.copyOfRange(message, 1000, message.length));
       awaitCallBytes(CALL_BYTES);
-    }
-  }
-
-  @Test
-  void otherClientsAreRejectedOnlyWhenTheWholeBudgetIsInUse() throws Exception {
-    server.close();
-    server =
-        TestTransportServer.open(
-            TestTransportServer.limits(MAX_BYTES + ClientConnection.HEAP_BYTES, 0, 3),
-            TransportConfig.Timeouts.defaults());
-    ManagedChannel channel = server.client().build();
-    try (Http2FrameClient client = Http2FrameClient.connect(server);
-        Http2FrameClient other = Http2FrameClient.connect(server)) {
-      for (int i = 0; i < MAX_CALLS; i++) {
-        client.openStream(2 * i + 1, headers(STREAM, "application/grpc"));
-        server.streams.take();
-      }
-      other.openStream(1, headers(STREAM, "application/grpc"));
-      server.streams.take();
-      assertEquals((MAX_CALLS + 1) * CALL_BYTES, openCallBytes());
-      StatusRuntimeException rejection =
-          assertThrows(
-              StatusRuntimeException.class,
-              () ->
-                  ClientCalls.blockingUnaryCall(
-                      channel,
-                      TestTransportServer.ECHO,
-                      CallOptions.DEFAULT,
-                      BytesValue.getDefaultInstance()));
-      assertEquals(Status.Code.UNAVAILABLE, rejection.getStatus().getCode());
-      assertEquals(EtcdError.TOO_MANY_REQUESTS.message(), rejection.getStatus().getDescription());
-    } finally {
-      TestTransportServer.stop(channel);
-    }
-  }
-
-  @Test
-  void http2RequestsCountAgainstBudget() throws Exception {
-    try (Http2FrameClient client = Http2FrameClient.connect(server)) {
-      for (int i = 0; i < MAX_CALLS; i++) {
-        client.openStream(2 * i + 1, headers("/hello", "text/plain"));
-      }
-      client.openStream(2 * MAX_CALLS + 1, headers("/hello", "text/plain").add("more", "x"));
-      Http2FrameClient.Frame rejection = client.read(Http2FrameClient.HEADERS);
-      while (rejection.stream() != 2 * MAX_CALLS + 1) {
-        client.decodeHeaders(rejection);
-        rejection = client.read(Http2FrameClient.HEADERS);
-      }
-      assertEquals("429", client.decodeHeaders(rejection).status().toString());
-    }
-    server.close();
-    assertEquals(0, openCallBytes());
-  }
-
-  @Test
-  void http1RequestsCountUntilResponseIsSent() throws Exception {
-    try (Socket first = connect();
-        Socket second = connect()) {
-      String head = "GET /slow HTTP/1.1\r\nHost: a\r\nJunk: " + "x".repeat(60_000) + "\r\n\r\n";
-      send(first, head);
-      var response = server.pendingHttpResponses.take();
-      send(second, head);
-      assertEquals(
-          List.of("HTTP/1.1 429 Too Many Requests", EtcdError.TOO_MANY_REQUESTS.message()),
-          firstAndLast(second));
-      response.complete(ServerHttpResponse.text(200, "at last"));
-      readUntil(first, "at last");
-      // The bytes are released after the response is written, so the client may see the response
-      // first.
-      while (openCallBytes() > 0) {
-        Thread.onSpinWait();
-      }
-    }
-  }
-
-  @Test
-  void healthProbesBypassExhaustedBudgets() throws Exception {
-    server.close();
-    server =
-        TestTransportServer.open(
-            TestTransportServer.limits(4 << 20, 0, 10), TransportConfig.Timeouts.defaults());
-    server.exhaustPool();
-    try (Http2FrameClient http2 = Http2FrameClient.connect(server)) {
-      int stream = 1;
-      for (String path : List.of("/livez", "/readyz?verbose", "/health", "/hello")) {
-        // This server has no probe handlers: 404 means that the request reached the router.
-        String status = path.equals("/hello") ? "429" : "404";
-        try (Socket http1 = connect()) {
-          send(http1, "GET " + path + " HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
-          assertEquals("HTTP/1.1 " + status, firstAndLast(http1).get(0).substring(0, 12));
-        }
-        http2.openStream(stream, headers(path, "text/plain").method("GET"));
-        http2.write(Http2FrameClient.DATA, Http2FrameClient.END_STREAM, stream, new byte[0]);
-        assertEquals(
-            status, http2.decodeHeaders(http2.read(Http2FrameClient.HEADERS)).status().toString());
-        stream += 2;
-      }
     }
   }
 
@@ -369,7 +269,7 @@ final class CallAndConnectionLimitsTest {
     server.close();
     server =
         TestTransportServer.open(
-            TestTransportServer.limits(1 << 20, 1 << 20, 19), TransportConfig.Timeouts.defaults());
+            new TransportLimits(1 << 20, 1 << 20, 19), TransportConfig.Timeouts.defaults());
     server.authEnabled = true;
     List<Socket> sockets = new ArrayList<>();
     try (Socket early = connect()) {
@@ -392,62 +292,6 @@ final class CallAndConnectionLimitsTest {
       for (Socket socket : sockets) {
         socket.close();
       }
-    }
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void streamsOfOneClientOverManyConnectionsLeaveRoomForAnother(boolean loggedIn) throws Exception {
-    server.close();
-    server =
-        TestTransportServer.open(
-            TestTransportServer.limits(
-                MAX_BYTES + 2L * MAX_CALLS * ClientConnection.HEAP_BYTES + 1000, 1 << 20, 100),
-            TransportConfig.Timeouts.defaults());
-    List<Http2FrameClient> clients = new ArrayList<>();
-    try {
-      for (int i = 0; i <= 2 * MAX_CALLS; i++) {
-        clients.add(Http2FrameClient.connect(server));
-        clients.get(i).read(Http2FrameClient.SETTINGS);
-      }
-      server.authEnabled = true;
-      for (int i = 0; i <= 2 * MAX_CALLS; i++) {
-        Http2Headers headers = headers(STREAM, "application/grpc");
-        if (i == 2 * MAX_CALLS) {
-          assertEquals(MAX_CALLS, server.streams.size());
-          headers.add("authorization", "root");
-        } else if (loggedIn) {
-          headers.add("authorization", "noisy");
-        }
-        clients.get(i).openStream(1, headers);
-        clients.get(i).read(Http2FrameClient.HEADERS);
-      }
-      assertEquals(MAX_CALLS + 1, server.streams.size());
-    } finally {
-      for (Http2FrameClient client : clients) {
-        client.close();
-      }
-    }
-  }
-
-  @Test
-  void callWithAnExpiredTokenReachesItsHandlerWhenTheBudgetIsExhausted() throws Exception {
-    server.close();
-    server =
-        TestTransportServer.open(
-            TestTransportServer.limits(4 << 20, 0, 10), TransportConfig.Timeouts.defaults());
-    server.exhaustPool();
-    server.authEnabled = true;
-    try (Http2FrameClient client = Http2FrameClient.connect(server)) {
-      client.openStream(1, headers(STREAM, "application/grpc"));
-      assertEquals(
-          "14",
-          client
-              .decodeHeaders(client.read(Http2FrameClient.HEADERS))
-              .get("grpc-status")
-              .toString());
-      client.openStream(3, headers(STREAM, "application/grpc").add("token", "expired"));
-      server.streams.take();
     }
   }
 

@@ -63,7 +63,7 @@ class CompressedRequestsTest {
 
   @Test
   void burstWaitsWhileSmallRequestsPass() throws Exception {
-    MemoryPool pool = server.transport.limiters().memory();
+    MemoryPool pool = server.transport.pool();
     int size = 2_000_000;
     List<Future<BytesValue>> burst = new ArrayList<>();
     while (burst.size() < 20) {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.tidemark.server.flow.TransportLimits;
 import io.tidemark.server.http.ServerHttpResponse;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -22,9 +23,7 @@ final class HttpRequestLimiterTest {
   private static final Duration NEVER = Duration.ofHours(1);
   private static final Duration SOON = Duration.ofMillis(200);
   private static final int MAX_INBOUND_BYTES = 400_000;
-  private static final int POOL_BYTES = 500_000;
-  private static final String TOO_MANY =
-      "HTTP/1.1 429 Too Many Requests\r\netcdserver: too many requests; retry later";
+  private static final int POOL_BYTES = 2_000_000;
 
   // Each test opens the server with its own limits.
   @SuppressWarnings("NullAway.Init")
@@ -33,7 +32,7 @@ final class HttpRequestLimiterTest {
   private void open(Duration request, Duration idle) throws Exception {
     server =
         TestTransportServer.open(
-            TestTransportServer.limits(POOL_BYTES, MAX_INBOUND_BYTES, 1000),
+            new TransportLimits(POOL_BYTES, MAX_INBOUND_BYTES, 1000),
             new TransportConfig.Timeouts(NEVER, request, idle));
   }
 
@@ -44,8 +43,7 @@ final class HttpRequestLimiterTest {
   }
 
   private long inboundBytes() {
-    return server.transport.limiters().inboundBytes().usedBytes()
-        + server.transport.limiters().pool().shortLivedBytes();
+    return server.transport.pool().usedBytes() + server.transport.pool().usedBufferBytes();
   }
 
   private Socket connect(String start) throws Exception {
@@ -96,56 +94,31 @@ final class HttpRequestLimiterTest {
   }
 
   @Test
-  void rejectsBodyBeyondRemainingBudget() throws Exception {
+  void largestIncompleteBodyLosesItsConnection() throws Exception {
     open(NEVER, NEVER);
-    String body = "x".repeat(120_000);
-    try (Socket first = connect(post("Content-Length: 120001") + body);
-        Socket second = connect(post("Content-Length: 120001") + body)) {
-      awaitInboundBytes(240_000);
-      try (Socket third = connect(post("Content-Length: 230000") + "x".repeat(230_000))) {
-        assertEquals(TOO_MANY, readResponse(third));
+    try (Socket large = connect(post("Content-Length: 1500001") + "x".repeat(1_500_000))) {
+      awaitInboundBytes(1_500_000);
+      String chunks = ("ea60\r\n" + "x".repeat(60_000) + "\r\n").repeat(10) + "0\r\n\r\n";
+      try (Socket smaller = connect(post("Transfer-Encoding: chunked") + chunks)) {
+        readUntil(smaller, "hello []");
       }
-      // Small requests still pass, and completing a request frees its capacity.
-      try (Socket small = connect(post("Connection: close\r\nContent-Length: 1") + "x")) {
-        assertEquals("HTTP/1.1 200 OK\r\nhello []", readResponse(small));
-      }
-      send(first, "x");
-      readUntil(first, "hello []");
-      String close = "Connection: close\r\nContent-Length: 200000";
-      try (Socket third = connect(post(close) + "x".repeat(200_000))) {
-        assertEquals("HTTP/1.1 200 OK\r\nhello []", readResponse(third));
-      }
-      send(second, "x");
-      readUntil(second, "hello []");
-      assertEquals(0, server.transport.limiters().inboundBytes().usedBytes());
+      assertEquals("", readResponse(large));
     }
   }
 
   @Test
-  void rejectsChunksBeyondBudget() throws Exception {
+  void largestIncompleteHeaderLosesItsConnection() throws Exception {
     open(NEVER, NEVER);
-    try (Socket first = connect(post("Content-Length: 300001") + "x".repeat(300_000))) {
-      awaitInboundBytes(300_000);
-      String chunk = "ea60\r\n" + "x".repeat(60_000) + "\r\n";
-      try (Socket second = connect(post("Transfer-Encoding: chunked") + chunk.repeat(3))) {
-        assertEquals(TOO_MANY, readResponse(second));
+    String start = "GET /hello HTTP/1.1\r\nHost: a\r\nX: ";
+    try (Socket large = connect(start + "x".repeat(300_000))) {
+      while (server.transport.pool().usedBufferBytes() < 300_000) {
+        Thread.onSpinWait();
       }
-      send(first, "x");
-      readUntil(first, "hello []");
-    }
-  }
-
-  @Test
-  void bufferedBytesNeverExceedBudget() throws Exception {
-    open(NEVER, NEVER);
-    try (Socket head = connect("GET /hello HTTP/1.1\r\nHost: a\r\nX: " + "x".repeat(300_000))) {
-      awaitInboundBytes(300_000);
-      for (int i = 0; i < 20; i++) {
-        try (Socket another = connect("GET /hello HTTP/1.1\r\nX: " + "x".repeat(120_000))) {
-          assertEquals(TOO_MANY, readResponse(another));
-        }
+      try (Socket smaller = connect(start + "x".repeat(120_000))) {
+        assertEquals("", readResponse(large));
+        send(smaller, "\r\n\r\n");
+        readUntil(smaller, "hello []");
       }
-      assertTrue(server.transport.limiters().inboundBytes().usedBytes() <= MAX_INBOUND_BYTES);
     }
   }
 

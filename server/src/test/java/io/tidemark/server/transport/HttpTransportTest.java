@@ -238,7 +238,7 @@ final class HttpTransportTest {
       assertEquals("hello []", client.read(Http2FrameClient.DATA).payload().toStringUtf8());
     }
     server.close();
-    assertEquals(0, server.transport.limiters().pool().shortLivedBytes());
+    assertEquals(0, server.transport.pool().usedBytes());
   }
 
   @Test

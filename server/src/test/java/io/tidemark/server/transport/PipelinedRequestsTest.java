@@ -14,10 +14,11 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.ReferenceCountUtil;
+import io.tidemark.server.flow.CallKind;
+import io.tidemark.server.flow.ClientConnection;
+import io.tidemark.server.flow.MemoryPool;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.rpc.MethodRegistry;
-import io.tidemark.server.transport.limits.ClientConnection;
-import io.tidemark.server.transport.limits.TransportLimiters;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -36,12 +37,12 @@ final class PipelinedRequestsTest {
   private final Deque<ChannelPromise> unread = new ArrayDeque<>();
 
   private final List<String> handledPaths = new ArrayList<>();
-  private final TransportLimiters limiters =
-      TransportLimiters.of(TestTransportServer.limits(1 << 20, 1 << 20, 1), () -> 1);
+  private final MemoryPool pool = new MemoryPool(1 << 20, 1 << 20);
   private final EmbeddedChannel channel = new EmbeddedChannel();
 
   PipelinedRequestsTest() {
-    ClientConnection.install(channel, limiters, new MethodRegistry(1 << 20));
+    MethodRegistry methods = new MethodRegistry(1 << 20);
+    ClientConnection connection = ClientConnection.install(channel, pool, methods.clients());
     channel
         .pipeline()
         .addLast(
@@ -60,7 +61,7 @@ final class PipelinedRequestsTest {
                 HttpAccessPolicy.allowAll(),
                 /* http1= */ true,
                 new HttpRequestLimiter(
-                    ClientConnection.of(channel), 1 << 20, TransportConfig.Timeouts.defaults())));
+                    connection, methods, 1 << 20, TransportConfig.Timeouts.defaults())));
   }
 
   private static FullHttpRequest get(String path) {
@@ -88,10 +89,11 @@ final class PipelinedRequestsTest {
     assertEquals(1, unread.size());
     read();
     assertEquals(List.of("/1", "/2", "/3"), handledPaths);
+    assertTrue(pool.usedBytes() < ClientConnection.HEAP_BYTES + 2 * CallKind.HTTP_HEAP_BYTES);
     assertTrue(channel.isOpen());
     read();
     assertFalse(channel.isOpen());
-    assertEquals(0, limiters.pool().shortLivedBytes());
+    assertEquals(0, pool.usedBytes());
   }
 
   /** The codec keeps a buffer for its longest line, which an idle connection is not charged for. */

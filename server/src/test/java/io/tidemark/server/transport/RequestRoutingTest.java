@@ -16,6 +16,7 @@ import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
 import io.tidemark.common.flow.ClientRegistry;
+import io.tidemark.server.flow.TransportLimits;
 import io.tidemark.server.http.HttpRouter;
 import io.tidemark.server.http.gateway.GatewayHandler;
 import io.tidemark.server.rpc.CallClassifier;
@@ -249,7 +250,7 @@ final class RequestRoutingTest {
                 Integer.MAX_VALUE,
                 TestTransportServer.DEFAULT_KEEPALIVE,
                 TransportConfig.Timeouts.defaults(),
-                TestTransportServer.limits(64 << 20, 64 << 20, 100),
+                new TransportLimits(64 << 20, 64 << 20, 100),
                 HttpAccessPolicy.allowAll()));
     server.serve(
         methods,

@@ -18,12 +18,11 @@ import io.netty.util.concurrent.GlobalEventExecutor;
 import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientRegistry;
-import io.tidemark.common.flow.Flow;
-import io.tidemark.common.flow.Priority;
 import io.tidemark.common.memory.MemoryBudget;
+import io.tidemark.server.flow.ConnectionMemory;
+import io.tidemark.server.flow.TransportLimits;
 import io.tidemark.server.http.ServerHttpRequest;
 import io.tidemark.server.http.ServerHttpResponse;
-import io.tidemark.server.rpc.Budget;
 import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.server.rpc.CallFilter;
 import io.tidemark.server.rpc.CallInterceptors;
@@ -33,7 +32,6 @@ import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.ReadinessGate;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.transport.TransportConfig.Keepalive;
-import io.tidemark.server.transport.limits.TransportLimits;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -192,11 +190,6 @@ final class TestTransportServer implements AutoCloseable {
         Wire.TLS, config("https://127.0.0.1:0", files, DEFAULT_KEEPALIVE));
   }
 
-  /** Returns limits under which no request or response waits for admission. */
-  static TransportLimits limits(long openBytes, long inboundBytes, int connections) {
-    return new TransportLimits(openBytes, inboundBytes, 1 << 30, 1 << 30, 1 << 30, connections);
-  }
-
   /** Opens a plaintext server with the given limits. */
   static TestTransportServer open(TransportLimits limits, TransportConfig.Timeouts timeouts)
       throws IOException {
@@ -211,8 +204,7 @@ final class TestTransportServer implements AutoCloseable {
         keepalive,
         TransportLimits.forProcess(
             MemoryBudget.divide(
-                Long.MAX_VALUE, MemoryBudget.Heap.current(), MemoryBudget.maxDirectBytes(), 0),
-            MAX_MESSAGE_BYTES),
+                Long.MAX_VALUE, MemoryBudget.Heap.current(), MemoryBudget.maxDirectBytes(), 0)),
         TransportConfig.Timeouts.defaults());
   }
 
@@ -235,14 +227,12 @@ final class TestTransportServer implements AutoCloseable {
         HttpAccessPolicy.allowAll());
   }
 
-  /** Takes the whole pool and its reserve, as the short calls of many connections could. */
-  void exhaustPool() {
-    Budget pool = transport.limiters().pool();
-    Flow flow = new Flow(new ClientAccount("others"), Priority.HIGH);
-    pool.newAccount(GlobalEventExecutor.INSTANCE).newPermit(flow).hold(pool.capacity());
-    for (boolean added = true; added; ) {
-      added = pool.newAccount(GlobalEventExecutor.INSTANCE).newPermit(flow).tryAdd(100);
-    }
+  /** Takes this much of the pool for a client without a network connection. */
+  ConnectionMemory hold(long bytes) {
+    ConnectionMemory others =
+        transport.pool().open(new ClientAccount("others"), GlobalEventExecutor.INSTANCE, () -> {});
+    others.charge(bytes);
+    return others;
   }
 
   int port() {

@@ -11,15 +11,15 @@ import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
-import io.tidemark.api.errors.EtcdError;
 import io.tidemark.common.io.FileDescriptorLimits;
 import io.tidemark.common.memory.MemoryBudget;
-import io.tidemark.server.transport.limits.ClientConnection;
-import io.tidemark.server.transport.limits.TransportLimits;
+import io.tidemark.server.flow.ClientConnection;
+import io.tidemark.server.flow.TransportLimits;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -41,13 +41,10 @@ final class TransportLimitsTest {
     MemoryBudget.Heap heap =
         new MemoryBudget.Heap(512 * MIB, MemoryBudget.Heap.current().threads());
     MemoryBudget memory = new MemoryBudget(2048 * MIB, heap, 256 * MIB, 0);
-    int connections = Math.min(24_694, FileDescriptorLimits.ofProcess().clientConnections());
+    int connections = Math.min(11_762, FileDescriptorLimits.ofProcess().clientConnections());
     assertEquals(
-        new TransportLimits(
-            512 * MIB * 13 / 24, 64 * MIB, 16 * MIB, 64 * MIB, 32 * MIB, connections),
-        TransportLimits.forProcess(memory, 2 << 20));
-    assertEquals(80 * MIB, TransportLimits.forProcess(memory, 40 << 20).maxInboundBytes());
-    assertEquals(128 * MIB, TransportLimits.forProcess(memory, 100 << 20).maxInboundBytes());
+        new TransportLimits(448 * MIB * 2 / 3, 160 * MIB, connections),
+        TransportLimits.forProcess(memory));
 
     assertEquals(32 * MIB, heap.handshakeBytes());
     assertEquals(
@@ -58,10 +55,10 @@ final class TransportLimitsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1000, 4900}) // no room for the call, or for its message
-  void rejectedRequestNeverReachesItsHandler(int freeBytes) throws Exception {
+  void requestOfAnEvictedConnectionNeverReachesItsHandler(int freeBytes) throws Exception {
     TestTransportServer server =
         TestTransportServer.open(
-            TestTransportServer.limits(ClientConnection.HEAP_BYTES + freeBytes, 0, 10),
+            new TransportLimits(ClientConnection.HEAP_BYTES + freeBytes, MIB, 10),
             TransportConfig.Timeouts.defaults());
     try (server) {
       ManagedChannel channel = server.client().build();
@@ -69,7 +66,7 @@ final class TransportLimitsTest {
           assertThrows(
               StatusRuntimeException.class, () -> call(channel, TestTransportServer.NEVER));
       TestTransportServer.stop(channel);
-      assertEquals(EtcdError.TOO_MANY_REQUESTS.message(), e.getStatus().getDescription());
+      assertEquals(Status.Code.UNAVAILABLE, e.getStatus().getCode());
     }
     assertEquals(List.of(), List.copyOf(server.pendingReplies));
   }
@@ -111,7 +108,7 @@ final class TransportLimitsTest {
     Duration never = Duration.ofHours(1);
     try (TestTransportServer server =
             TestTransportServer.open(
-                TestTransportServer.limits(MIB, MIB, 10),
+                new TransportLimits(MIB, MIB, 10),
                 new TransportConfig.Timeouts(Duration.ofMillis(200), never, never));
         Socket socket = server.connect("h2")) {
       socket.setSoTimeout(20_000);

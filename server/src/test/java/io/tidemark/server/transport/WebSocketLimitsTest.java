@@ -22,9 +22,8 @@ import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.websocketx.CloseWebSocketFrame;
 import io.netty.util.ReferenceCountUtil;
 import io.tidemark.common.flow.ClientAccount;
-import io.tidemark.common.flow.Flow;
-import io.tidemark.common.flow.Priority;
-import io.tidemark.server.rpc.Budget;
+import io.tidemark.server.flow.ConnectionMemory;
+import io.tidemark.server.flow.MemoryPool;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -42,17 +41,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class WebSocketLimitsTest {
   private static final int MAX_MESSAGE_BYTES = 1000;
 
-  private final Budget budget = new Budget(10_000, ClientAccount.Usage.INBOUND_BYTES);
-  private final Flow flow = new Flow(new ClientAccount("client"), Priority.LOW);
+  private final MemoryPool pool = new MemoryPool(10_000, 10_000);
   private final EmbeddedChannel channel = new EmbeddedChannel(new HttpServerCodec());
-  private final Budget.Account account = budget.newAccount(channel.eventLoop());
+  private final ConnectionMemory memory =
+      pool.open(new ClientAccount("client"), channel.eventLoop(), channel::close);
   private final WebSocketConnection socket =
       new WebSocketConnection(
-          channel.pipeline(),
-          MAX_MESSAGE_BYTES,
-          Duration.ofSeconds(30),
-          () -> account.newPermit(flow),
-          written -> {});
+          channel.pipeline(), MAX_MESSAGE_BYTES, Duration.ofSeconds(30), memory, written -> {});
   private final List<String> written = new ArrayList<>();
 
   WebSocketLimitsTest() {
@@ -77,7 +72,11 @@ final class WebSocketLimitsTest {
   @AfterEach
   void everythingIsReleased() {
     assertFalse(channel.finishAndReleaseAll());
-    assertEquals(0, budget.usedBytes());
+    assertEquals(0, usedBytes());
+  }
+
+  private long usedBytes() {
+    return memory.heapBytes() + memory.bufferBytes();
   }
 
   private void receive(byte[] bytes) {
@@ -91,7 +90,7 @@ final class WebSocketLimitsTest {
 
   private void assertClosed(int code) {
     assertEquals(List.of("close " + code), written);
-    assertEquals(0, budget.usedBytes());
+    assertEquals(0, usedBytes());
   }
 
   @Test
@@ -103,9 +102,9 @@ final class WebSocketLimitsTest {
     assertFalse(channel.config().isAutoRead());
     assertEquals(ByteString.copyFromUtf8("b"), socket.poll());
     assertTrue(channel.config().isAutoRead());
-    assertEquals(513, budget.usedBytes());
+    assertEquals(513, usedBytes());
     assertNull(socket.poll());
-    assertEquals(0, budget.usedBytes());
+    assertEquals(0, usedBytes());
     assertEquals(List.of(), written);
   }
 
@@ -116,7 +115,7 @@ final class WebSocketLimitsTest {
     }
     advance(3600);
     assertEquals(List.of("PongWebSocketFrame"), written);
-    assertEquals(0, budget.usedBytes());
+    assertEquals(0, usedBytes());
   }
 
   @Test
@@ -133,12 +132,12 @@ final class WebSocketLimitsTest {
   }
 
   @Test
-  void endlessFragmentsExhaustTheBudget() {
+  void endlessFragmentsCostTheConnection() {
     receive(frame(TEXT, ""));
-    for (int i = 0; i < 100; i++) {
+    for (int i = 0; i < 100 && channel.isOpen(); i++) {
       receive(frame(CONTINUATION, ""));
     }
-    assertClosed(1013);
+    assertFalse(channel.isOpen());
   }
 
   @Test
@@ -159,7 +158,7 @@ final class WebSocketLimitsTest {
     assertEquals(0, start.refCnt());
     assertEquals(ByteString.copyFromUtf8("x".repeat(MAX_MESSAGE_BYTES)), socket.poll());
     assertNull(socket.poll());
-    assertEquals(513, budget.usedBytes());
+    assertEquals(513, usedBytes());
     advance(30);
     assertClosed(1008);
   }
@@ -184,18 +183,9 @@ final class WebSocketLimitsTest {
     channel.writeInbound(Unpooled.copiedBuffer(frame(FINAL | TEXT, "a"), frame(TEXT, "abc")));
     assertEquals(ByteString.copyFromUtf8("a"), socket.poll());
     assertNull(socket.poll());
-    assertEquals(515 + WebSocketConnection.FRAGMENT_OVERHEAD_BYTES, budget.usedBytes());
+    assertEquals(515 + WebSocketConnection.FRAGMENT_OVERHEAD_BYTES, usedBytes());
     advance(30);
     assertClosed(1008);
-  }
-
-  @Test
-  void webSocketsOfAClientHaveOneShareOfTheBudget() {
-    Budget.Permit other = budget.newAccount(channel.eventLoop()).newPermit(flow);
-    assertTrue(other.tryAdd(6_500));
-    receive(frame(FINAL | TEXT, "a"));
-    other.release();
-    assertClosed(1013);
   }
 
   @Test

@@ -15,9 +15,10 @@ import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionDecoder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AsciiString;
+import io.tidemark.server.flow.ClientConnection;
+import io.tidemark.server.flow.IncompleteFrameBuffer;
 import io.tidemark.server.rpc.CallAttributes;
-import io.tidemark.server.transport.limits.ClientConnection;
-import io.tidemark.server.transport.limits.IncompleteFrameBuffer;
+import io.tidemark.server.rpc.MethodRegistry;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -62,39 +63,40 @@ public final class GrpcConnection {
   /**
    * Adds gRPC's HTTP/2 handler, and those that support it, after the handler of {@code ctx}.
    *
-   * @param maxStreams the value of {@code --max-concurrent-streams}
    * @param maxMessageBytes the size above which gRPC rejects a message without reading it
    * @param httpInitializer adds the handlers to the channel of a stream that is not gRPC
    */
   public void startHttp2(
       ChannelHandlerContext ctx,
       ListenerMode mode,
-      int maxStreams,
+      MethodRegistry methods,
       int maxMessageBytes,
       Consumer<Channel> httpInitializer) {
     ChannelPipeline pipeline = ctx.pipeline();
     ClientConnection connection = ClientConnection.of(ctx.channel());
-    Attributes.Builder attributes = connection.callAttributes(ctx.channel());
+    Attributes.Builder attributes = CallAttributes.of(connection);
     SslHandler ssl = pipeline.get(SslHandler.class);
     if (ssl != null) {
       attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, ssl.engine().getSession());
     }
-    Http2Backpressure backpressure = new Http2Backpressure(grpc, connection, maxStreams);
+    Http2Backpressure backpressure = new Http2Backpressure(grpc, connection);
     Http2Connection.PropertyKey callKey = grpc.connection().newKey();
 
     // Each listener wraps the one before it, so a frame passes them from the last to the first.
     Http2ConnectionDecoder decoder = grpc.decoder();
     decoder.frameListener(
-        new GrpcFlowControl(grpc, backpressure, connection, callKey, maxMessageBytes));
+        new GrpcFlowControl(
+            grpc, backpressure, connection.memory(), methods, callKey, maxMessageBytes));
     decoder.frameListener(new Http2StreamRouter(grpc, mode, httpInitializer));
     decoder.frameListener(
-        new Http2StreamLimiter(grpc, backpressure, connection, attributes.build(), callKey, mode));
-    connection.useHttp2(grpc.connection(), () -> HeaderTable.heapBytes(grpc));
+        new Http2StreamLimiter(
+            grpc, backpressure, connection, methods, attributes.build(), callKey, mode));
 
     // The handler must be in the pipeline before handleProtocolNegotiationCompleted is called.
     pipeline.addAfter(ctx.name(), null, grpc);
     pipeline.addAfter(ctx.name(), null, new OutOfMemoryHandler());
-    pipeline.addAfter(ctx.name(), null, IncompleteFrameBuffer.forHttp2(connection::charge));
+    pipeline.addAfter(
+        ctx.name(), null, IncompleteFrameBuffer.forHttp2(connection.memory()::charge));
     if (ssl == null) { // SslHandler already coalesces writes
       pipeline.addAfter(ctx.name(), null, new WriteCoalescingHandler());
     }

@@ -1,19 +1,17 @@
 package io.tidemark.server.transport.http2;
 
-import static io.tidemark.server.transport.limits.RequestAdmission.PREFIX_BYTES;
-
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
-import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
-import io.tidemark.server.transport.limits.ClientConnection;
-import io.tidemark.server.transport.limits.RequestAdmission;
+import io.tidemark.server.flow.ConnectionMemory;
+import io.tidemark.server.flow.Upload;
+import io.tidemark.server.rpc.MethodRegistry;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Future;
@@ -21,27 +19,30 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Charges gRPC requests to a {@link RequestAdmission}, and pauses large ones through HTTP/2 flow
- * control while it has no memory for them. A unary call retains its request, so its bytes stay
- * charged until the call ends. grpc-java keeps replenishing a stream's window while a message is
- * incomplete, so by itself it applies no backpressure to unary calls. This listener reads the
- * length prefix of each message (gRPC over HTTP/2, "Length-Prefixed-Message") and withholds
- * WINDOW_UPDATE frames while the message waits for memory. The connection window is always
- * replenished, so a waiting stream does not block other streams.
+ * Charges gRPC requests to an {@link Upload}, and pauses large ones through HTTP/2 flow control
+ * until it is their turn. A unary call retains its request, so its bytes stay charged until the
+ * call ends. grpc-java keeps replenishing a stream's window while a message is incomplete, so by
+ * itself it applies no backpressure to unary calls. This listener reads the length prefix of each
+ * message (gRPC over HTTP/2, "Length-Prefixed-Message") and withholds WINDOW_UPDATE frames while
+ * the message waits. The connection window is always replenished, so a waiting stream does not
+ * block other streams.
  *
  * <p>Confined to the connection's event loop.
  */
 final class GrpcFlowControl extends Http2FrameListenerDecorator {
+  /** The compression flag and the length that precede a gRPC message. */
+  private static final int PREFIX_BYTES = 5;
 
   private final Http2ConnectionHandler http2;
   private final Http2Backpressure backpressure;
-  private final ClientConnection connection;
+  private final ConnectionMemory memory;
+  private final MethodRegistry methods;
   private final int maxMessageBytes;
   private final Http2Connection.PropertyKey callKey;
   private final Http2Connection.PropertyKey key;
 
   /** The initial window of streams that the client has acknowledged. */
-  private int window = RequestAdmission.WINDOW_BYTES;
+  private int window = Upload.WINDOW_BYTES;
 
   /**
    * Creates the listener of a connection that has no streams yet.
@@ -52,13 +53,15 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
   GrpcFlowControl(
       Http2ConnectionHandler http2,
       Http2Backpressure backpressure,
-      ClientConnection connection,
+      ConnectionMemory memory,
+      MethodRegistry methods,
       Http2Connection.PropertyKey callKey,
       int maxMessageBytes) {
     super(http2.decoder().frameListener());
     this.http2 = http2;
     this.backpressure = backpressure;
-    this.connection = connection;
+    this.memory = memory;
+    this.methods = methods;
     this.maxMessageBytes = maxMessageBytes;
     this.callKey = callKey;
     this.key = http2.connection().newKey();
@@ -92,11 +95,12 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
                 InboundStream inboundStream = stream.getProperty(key);
                 if (inboundStream != null) {
                   inboundStream.admit(0);
+                } else {
+                  windows().incrementWindowSize(stream, 0);
                 }
                 return true;
               });
     }
-    backpressure.onAcknowledged(ctx);
     super.onSettingsAckRead(ctx);
   }
 
@@ -110,27 +114,21 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
       inboundStream = new InboundStream(ctx, stream, stream.getProperty(callKey));
       stream.setProperty(key, inboundStream);
     }
-    RequestAdmission admission = inboundStream.admission;
     int bytes = data.readableBytes();
     boolean completed = inboundStream.scan(data);
-    if (bytes > 0 && !admission.tryCharge(bytes, inboundStream.length)) {
-      inboundStream.reject();
-      return bytes + padding;
+    if (bytes > 0) {
+      inboundStream.upload.onChunk(bytes);
     }
     if (completed) {
-      admission.onRequestComplete();
+      inboundStream.onMessageComplete();
     }
     if (!endOfStream) {
       // Before gRPC consumes the frame and sends a WINDOW_UPDATE.
       inboundStream.admit(bytes + padding);
     }
-    if (bytes > RequestAdmission.INCLUDED_BYTES) {
-      backpressure.update(ctx);
-    }
     boolean consumedAtOnce =
-        completed && endOfStream && !inboundStream.clientStreaming && connection.isReady();
-    ByteBuf chunk =
-        consumedAtOnce || admission.mayRetain(data) ? data : RequestAdmission.copyToHeap(data);
+        completed && endOfStream && !inboundStream.clientStreaming && methods.readiness().isOpen();
+    ByteBuf chunk = consumedAtOnce ? data : Upload.copyToHeap(data);
     int consumed = super.onDataRead(ctx, streamId, chunk, padding, endOfStream);
     if (inboundStream.clientStreaming && bytes > 0 && stream.getProperty(key) != null) {
       inboundStream.onChunk(bytes);
@@ -139,11 +137,12 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
   }
 
   /** Tracks the read position within the current message of one stream. */
-  private final class InboundStream implements RequestAdmission.Reader {
+  private final class InboundStream {
     private final ChannelHandlerContext ctx;
     private final Http2Stream stream;
     private final boolean clientStreaming;
-    private final RequestAdmission admission;
+    private final boolean longLived;
+    private final Upload upload;
     private int prefixBytes;
     private long length;
     private long remaining;
@@ -157,8 +156,9 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
     InboundStream(ChannelHandlerContext ctx, Http2Stream stream, Http2StreamLimiter.Call call) {
       this.ctx = ctx;
       this.stream = stream;
-      this.clientStreaming = connection.isClientStreaming(call.path());
-      this.admission = new RequestAdmission(connection, call.flow(), call.longLived(), this);
+      this.clientStreaming = methods.isClientStreaming(call.path());
+      this.longLived = call.longLived();
+      this.upload = new Upload(memory, this::onAdmitted);
     }
 
     /**
@@ -186,11 +186,8 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
         chunkBytes -= chunks.remove();
         chunks = chunks.isEmpty() ? null : chunks;
       }
-      if (chunks == null && !admission.isReceiving()) {
-        admission.endAdmission(); // no response ends the request of a stream
-      }
       long count = chunks == null ? 0 : chunks.size();
-      admission.retainAtMost(chunkBytes + count * RequestAdmission.CHUNK_OVERHEAD_BYTES);
+      upload.retainAtMost(chunkBytes + count * Upload.CHUNK_OVERHEAD_BYTES);
       if (recheck == null && windows().unconsumedBytes(stream) > 0) {
         Runnable again =
             () -> {
@@ -202,7 +199,7 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
     }
 
     void release() {
-      admission.release();
+      upload.release();
       if (recheck != null) {
         recheck.cancel(false);
       }
@@ -233,7 +230,7 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
     }
 
     /**
-     * Asks for the memory of the current message if it is large, and sets the stream's window.
+     * Queues the current message if it is large, and sets the stream's window.
      *
      * @param frameBytes the bytes that gRPC has not seen yet
      */
@@ -244,48 +241,34 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
           && length <= maxMessageBytes
           && stream.state() == Http2Stream.State.OPEN
           && windows().unconsumedBytes(stream) <= frameBytes) {
-        admission.onBytesReceived(length - remaining, length, window);
+        boolean queued = upload.isArriving();
+        upload.onProgress(length - remaining, length, window);
+        if (!queued && upload.isArriving() && !upload.isWaiting()) {
+          onAdmitted();
+        }
       }
       updateWindow();
+    }
+
+    void onMessageComplete() {
+      if (clientStreaming || longLived) {
+        upload.endTurn(); // no response need follow soon
+      } else {
+        upload.onComplete(() -> !stream.state().remoteSideOpen() && !stream.isHeadersSent());
+      }
     }
 
     /** Lets the client send nothing, the rest of an admitted message at once, or one window. */
     private void updateWindow() {
       if (stream.state().remoteSideOpen()) {
-        int admitted = admission.isAdmitted() ? (int) remaining : 0;
-        backpressure.setWindow(ctx, stream, admission.isPaused() ? 0 : window + admitted);
+        int size = upload.isWaiting() ? 0 : window + (upload.isArriving() ? (int) remaining : 0);
+        Http2Backpressure.setWindow(ctx, http2, stream, size);
       }
     }
 
-    @Override
-    public void pause() {
+    private void onAdmitted() {
       updateWindow();
-    }
-
-    /** The window opens when the request is admitted, or with the frame that completed it. */
-    @Override
-    public void resume() {}
-
-    @Override
-    public void onAdmitted() {
-      updateWindow();
-      backpressure.onRequestAdmitted(ctx, (int) remaining);
-      flushLater();
-    }
-
-    /** Fails the call with "too many requests". */
-    void reject() {
-      admission.countRejection();
-      try {
-        // Simulate an RST_STREAM so that gRPC cancels the call.
-        listener.onRstStreamRead(ctx, stream.id(), Http2Error.CANCEL.code());
-        Http2StreamLimiter.rejectCall(ctx, http2, stream);
-        // gRPC may have queued a status of its own. It drops that for a closed stream, but on a
-        // half-closed one the write would fail the whole connection.
-        stream.close();
-      } catch (Http2Exception e) {
-        http2.onError(ctx, false, e);
-      }
+      backpressure.setConnectionWindow(ctx, (int) remaining);
       flushLater();
     }
 

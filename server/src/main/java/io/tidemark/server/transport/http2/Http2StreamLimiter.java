@@ -1,38 +1,27 @@
 package io.tidemark.server.transport.http2;
 
 import io.grpc.Attributes;
-import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
-import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.AsciiString;
-import io.tidemark.api.errors.EtcdError;
-import io.tidemark.common.flow.Flow;
-import io.tidemark.common.flow.Limit;
-import io.tidemark.server.rpc.Budget;
-import io.tidemark.server.rpc.RpcStatus;
-import io.tidemark.server.transport.limits.CallKind;
-import io.tidemark.server.transport.limits.ClientConnection;
-import io.tidemark.server.transport.limits.TransportLimits;
+import io.tidemark.server.flow.CallKind;
+import io.tidemark.server.flow.Charge;
+import io.tidemark.server.flow.ClientConnection;
+import io.tidemark.server.rpc.ConnectionOwners;
+import io.tidemark.server.rpc.MethodRegistry;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Classifies each stream of one HTTP/2 connection, and charges its headers and a fixed overhead to
- * its client's share of {@link TransportLimits#maxPoolBytes}, from its HEADERS frame until the
- * stream is removed. A stream over the limit is rejected here, before any handler retains it. The
- * rejection is followed by RST_STREAM, because the connection would otherwise keep the stream for
- * as long as the client leaves its side open.
+ * Charges each stream of one HTTP/2 connection to the pool, with its headers, from its HEADERS
+ * frame until it is removed. Once the connection has been evicted, no frame reaches a handler.
  *
  * <p>Confined to the connection's event loop.
  */
@@ -40,18 +29,21 @@ final class Http2StreamLimiter extends Http2FrameListenerDecorator {
   /** The per-field overhead that HTTP/2 uses to compute header list sizes. */
   private static final int HEADER_FIELD_OVERHEAD_BYTES = 32;
 
+  /** What the connection's tables keep for the most streams that it has had, per stream. */
+  private static final int STREAM_SLOT_BYTES = 48;
+
   /** A longer path is not converted to a string, which its header would retain. */
   private static final int MAX_KNOWN_PATH = 256;
 
   private final Http2ConnectionHandler http2;
   private final Http2Backpressure backpressure;
   private final ClientConnection connection;
+  private final MethodRegistry methods;
   private final Attributes attributes;
   private final ListenerMode mode;
   private final Http2Connection.PropertyKey callKey;
 
-  /** An admitted stream. */
-  record Call(Flow flow, CharSequence path, boolean longLived, Budget.Permit permit) {}
+  record Call(CharSequence path, boolean longLived, Charge charge) {}
 
   /**
    * Creates the limiter of a connection that has no streams yet.
@@ -63,6 +55,7 @@ final class Http2StreamLimiter extends Http2FrameListenerDecorator {
       Http2ConnectionHandler http2,
       Http2Backpressure backpressure,
       ClientConnection connection,
+      MethodRegistry methods,
       Attributes attributes,
       Http2Connection.PropertyKey callKey,
       ListenerMode mode) {
@@ -70,6 +63,7 @@ final class Http2StreamLimiter extends Http2FrameListenerDecorator {
     this.http2 = http2;
     this.backpressure = backpressure;
     this.connection = connection;
+    this.methods = methods;
     this.attributes = attributes;
     this.callKey = callKey;
     this.mode = mode;
@@ -81,8 +75,18 @@ final class Http2StreamLimiter extends Http2FrameListenerDecorator {
               public void onStreamRemoved(Http2Stream stream) {
                 Call call = stream.removeProperty(callKey);
                 if (call != null) {
-                  call.permit.release();
-                  backpressure.onStreamClosed(call.longLived);
+                  call.charge.release();
+                  if (!call.longLived) {
+                    backpressure.onShortCallClosed(stream);
+                  }
+                }
+              }
+
+              @Override
+              public void onStreamHalfClosed(Http2Stream stream) {
+                Call call = stream.getProperty(callKey);
+                if (call != null && !call.longLived) {
+                  backpressure.onShortCallReceived(stream);
                 }
               }
             });
@@ -100,99 +104,55 @@ final class Http2StreamLimiter extends Http2FrameListenerDecorator {
       int padding,
       boolean endOfStream)
       throws Http2Exception {
-    if (tryAdmit(ctx, streamId, headers)) {
+    Http2Stream stream = http2.connection().stream(streamId);
+    if (stream != null) {
+      charge(ctx, stream, headers);
+    }
+    if (!connection.memory().isClosed()) {
       super.onHeadersRead(
           ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream);
     }
   }
 
-  /**
-   * Discards the DATA frames of a rejected stream, which may still arrive until the reset is
-   * written.
-   */
   @Override
   public int onDataRead(
       ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
       throws Http2Exception {
     Http2Stream stream = http2.connection().stream(streamId);
     backpressure.onData(ctx);
-    return stream == null || stream.getProperty(callKey) == null
+    return stream == null || stream.getProperty(callKey) == null || connection.memory().isClosed()
         ? data.readableBytes() + padding
         : super.onDataRead(ctx, streamId, data, padding, endOfStream);
   }
 
-  private boolean tryAdmit(ChannelHandlerContext ctx, int streamId, Http2Headers headers) {
-    Http2Stream stream = http2.connection().stream(streamId);
-    if (stream == null) {
-      return true;
-    }
+  private void charge(ChannelHandlerContext ctx, Http2Stream stream, Http2Headers headers) {
     Call call = stream.getProperty(callKey);
     if (call != null) { // trailers
-      boolean admitted = call.permit.tryAdd(headerBytes(headers));
-      if (!admitted) {
-        call.flow.client().recordRejection(Limit.CLIENT_MEMORY);
-        reset(ctx, streamId, Http2Error.ENHANCE_YOUR_CALM);
-      }
-      return admitted;
+      call.charge.add(headerBytes(headers));
+      return;
     }
     boolean grpc = mode.isGrpc(headers);
-    // Netty's headers for gRPC accept only AsciiString names.
-    Function<String, @Nullable CharSequence> header = name -> headers.get(AsciiString.of(name));
-    Flow flow = grpc ? connection.classify(header, attributes) : connection.classifyHttp(header);
+    if (grpc) {
+      // Netty's headers for gRPC accept only AsciiString names.
+      ConnectionOwners.onCall(
+          methods, connection, name -> headers.get(AsciiString.of(name)), attributes);
+    }
     CharSequence path = Objects.requireNonNullElse(headers.path(), "");
     CallKind kind = path.length() > MAX_KNOWN_PATH ? CallKind.SHORT : CallKind.of(path.toString());
-    boolean essential = kind.essential() || connection.hasInvalidToken(flow, header);
-    long bytes = (grpc ? kind.heapBytes() : CallKind.HTTP_HEAP_BYTES) + headerBytes(headers);
-    Budget.Permit permit = connection.tryOpenCall(flow, kind.longLived(), essential, bytes);
-    if (permit == null) {
-      rejectStream(ctx, streamId, grpc);
-      return false;
+    call = new Call(path, kind.longLived(), connection.memory().newCharge());
+    stream.setProperty(callKey, call);
+    call.charge.set((grpc ? kind.heapBytes() : CallKind.HTTP_HEAP_BYTES) + headerBytes(headers));
+    connection.onDecoderBytes((long) http2.connection().numActiveStreams() * STREAM_SLOT_BYTES);
+    if (!call.longLived) {
+      backpressure.onShortCallOpened(ctx);
+      if (!stream.state().remoteSideOpen()) {
+        backpressure.onShortCallReceived(stream);
+      }
     }
-    stream.setProperty(callKey, new Call(flow, path, kind.longLived(), permit));
-    backpressure.onStreamOpened(ctx, headers, grpc, kind.longLived());
-    return true;
-  }
-
-  private void rejectStream(ChannelHandlerContext ctx, int streamId, boolean grpc) {
-    Http2Headers status = grpc ? grpcRejectionHeaders() : new DefaultHttp2Headers().status("429");
-    var written = http2.encoder().writeHeaders(ctx, streamId, status, 0, true, ctx.newPromise());
-    reset(ctx, streamId, Http2Error.NO_ERROR);
-  }
-
-  /** Fails a started gRPC call with "too many requests". */
-  static void rejectCall(
-      ChannelHandlerContext ctx, Http2ConnectionHandler http2, Http2Stream stream) {
-    Http2Error errorCode = Http2Error.ENHANCE_YOUR_CALM;
-    if (!stream.isTrailersSent() && !http2.encoder().flowController().hasFlowControlled(stream)) {
-      Http2Headers status =
-          stream.isHeadersSent() ? grpcRejectionTrailers() : grpcRejectionHeaders();
-      var written =
-          http2.encoder().writeHeaders(ctx, stream.id(), status, 0, true, ctx.newPromise());
-      errorCode = Http2Error.NO_ERROR;
-    }
-    var reset = http2.resetStream(ctx, stream.id(), errorCode.code(), ctx.newPromise());
-  }
-
-  private void reset(ChannelHandlerContext ctx, int streamId, Http2Error errorCode) {
-    var written = http2.resetStream(ctx, streamId, errorCode.code(), ctx.newPromise());
-  }
-
-  private static Http2Headers grpcRejectionHeaders() {
-    return new DefaultHttp2Headers()
-        .status("200")
-        .add("content-type", "application/grpc")
-        .add(grpcRejectionTrailers());
-  }
-
-  private static Http2Headers grpcRejectionTrailers() {
-    Status status = RpcStatus.of(EtcdError.TOO_MANY_REQUESTS);
-    return new DefaultHttp2Headers()
-        .addInt("grpc-status", status.getCode().value())
-        .add("grpc-message", status.getDescription());
   }
 
   private static long headerBytes(Http2Headers headers) {
-    long bytes = ClientConnection.fieldOverheadBytes(headers.size());
+    long bytes = CallKind.fieldOverheadBytes(headers.size());
     for (Map.Entry<CharSequence, CharSequence> field : headers) {
       bytes += field.getKey().length() + field.getValue().length() + HEADER_FIELD_OVERHEAD_BYTES;
     }

@@ -16,7 +16,7 @@ import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.tidemark.common.net.EventLoops;
-import io.tidemark.server.transport.limits.ConnectionLimiter;
+import io.tidemark.server.flow.ConnectionLimiter;
 import java.util.function.Consumer;
 
 /**
@@ -115,7 +115,9 @@ final class Http2StreamRouter extends Http2FrameListenerDecorator {
     if (channel == null) {
       return super.onDataRead(ctx, streamId, data, padding, endOfStream);
     }
+    // All bytes count as consumed, so that a stream that waits leaves the connection's window open.
+    int consumed = data.readableBytes() + padding;
     channel.receive(new DefaultHttp2DataFrame(data.retain(), endOfStream));
-    return 0; // no bytes consumed yet; the channel replenishes the window when it reads
+    return consumed;
   }
 }

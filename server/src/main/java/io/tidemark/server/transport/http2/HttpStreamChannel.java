@@ -12,7 +12,6 @@ import io.netty.channel.EventLoop;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2DataFrame;
 import io.netty.handler.codec.http2.Http2Error;
-import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2HeadersFrame;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.handler.codec.http2.Http2StreamFrame;
@@ -65,15 +64,24 @@ final class HttpStreamChannel extends AbstractChannel {
   void receive(Http2StreamFrame frame) {
     if (open) {
       pipeline().fireChannelRead(frame).fireChannelReadComplete();
+      if (!config.isAutoRead()) {
+        setWindow(0);
+      }
     } else {
       ReferenceCountUtil.release(frame);
     }
   }
 
   @Override
-  protected void doBeginRead() throws Http2Exception {
-    var flowController = http2.decoder().flowController();
-    if (open && flowController.consumeBytes(stream, flowController.unconsumedBytes(stream))) {
+  protected void doBeginRead() {
+    setWindow(http2.decoder().flowController().initialWindowSize());
+  }
+
+  private void setWindow(int size) {
+    if (open
+        && stream.state().remoteSideOpen()
+        && http2.decoder().flowController().initialWindowSize(stream) != size) {
+      Http2Backpressure.setWindow(connection, http2, stream, size);
       flushLater();
     }
   }

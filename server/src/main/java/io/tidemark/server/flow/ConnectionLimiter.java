@@ -1,4 +1,4 @@
-package io.tidemark.server.transport.limits;
+package io.tidemark.server.flow;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
@@ -12,12 +12,9 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.LongSupplier;
 
 /**
- * Enforces the connection quota on the listeners of one transport server. A full pool counts as an
- * exhausted quota.
+ * Enforces the connection quota on the listeners of one transport server.
  *
  * <p>A few <i>overflow</i> connections are accepted beyond the quota, each for a single HTTP GET
  * that must arrive within two seconds. Health probes and metrics are thus served even while idle
@@ -49,10 +46,6 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
       AttributeKey.valueOf(ConnectionLimiter.class, "SERVED");
 
   private final ConnectionQuota quota;
-  private final LongSupplier freeConnections;
-
-  /** The accepted connections that their event loops have yet to charge to the pool. */
-  private final AtomicInteger uncharged = new AtomicInteger();
 
   private final Semaphore overflowPermits = new Semaphore(MAX_OVERFLOW_CONNECTIONS);
 
@@ -62,13 +55,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
    */
   private final Queue<Channel> unserved = new ConcurrentLinkedQueue<>();
 
-  /**
-   * Creates the limiter.
-   *
-   * @param freeConnections how many more connections fit into the pool; negative if it is full
-   */
-  public ConnectionLimiter(ConnectionQuota quota, LongSupplier freeConnections) {
-    this.freeConnections = freeConnections;
+  public ConnectionLimiter(ConnectionQuota quota) {
     this.quota = quota;
   }
 
@@ -88,11 +75,9 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object accepted) {
     Channel connection = (Channel) accepted;
-    if (freeConnections.getAsLong() >= uncharged.get() && quota.tryAcquire()) {
+    if (quota.tryAcquire()) {
       var unused = connection.closeFuture().addListener(closed -> quota.release());
       ctx.fireChannelRead(connection);
-      uncharged.incrementAndGet();
-      connection.eventLoop().execute(uncharged::decrementAndGet);
     } else if (overflowPermits.tryAcquire()) {
       acceptOverflow(ctx, connection);
     } else {

@@ -1,4 +1,4 @@
-package io.tidemark.server.transport.limits;
+package io.tidemark.server.flow;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;

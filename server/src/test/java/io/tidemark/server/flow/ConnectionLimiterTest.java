@@ -1,4 +1,4 @@
-package io.tidemark.server.transport.limits;
+package io.tidemark.server.flow;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 final class ConnectionLimiterTest {
   @Test
   void connectionBeyondTheOverflowIsClosedWithoutAnEventLoop() {
-    ConnectionQuota quota = new ConnectionQuota("client", 1);
-    EmbeddedChannel listener = new EmbeddedChannel(new ConnectionLimiter(quota, () -> -1));
+    ConnectionQuota quota = new ConnectionQuota("client", 0);
+    EmbeddedChannel listener = new EmbeddedChannel(new ConnectionLimiter(quota));
     for (int i = 0; i < 24; i++) {
       listener.writeInbound(new EmbeddedChannel());
     }

@@ -1,4 +1,4 @@
-package io.tidemark.server.transport.limits;
+package io.tidemark.server.flow;
 
 import java.util.regex.Pattern;
 
@@ -7,25 +7,31 @@ import java.util.regex.Pattern;
  *
  * @param heapBytes the measured heap of an open gRPC call, without its headers and requests
  * @param longLived whether a call lasts as long as its client wants, or waits for another client
- * @param essential whether it is a health probe, a login or a lease keep-alive. A member that fails
- *     these is restarted, locks its operators out, or lets the leases of live clients expire.
  */
-public record CallKind(int heapBytes, boolean longLived, boolean essential) {
+public record CallKind(int heapBytes, boolean longLived) {
   /** The heap of an HTTP request, with the gateway's call. */
   public static final int HTTP_HEAP_BYTES = 8 * 1024;
 
   /** Includes the work that the call queues, and a small request or response. */
-  public static final CallKind SHORT = new CallKind(4096, false, false);
+  public static final CallKind SHORT = new CallKind(4096, false);
 
-  static final CallKind ESSENTIAL = new CallKind(SHORT.heapBytes, false, true);
-  public static final CallKind WATCH = new CallKind(2560, true, false);
-  static final CallKind KEEP_ALIVE = new CallKind(2048, true, true);
+  public static final CallKind WATCH = new CallKind(2560, true);
+  static final CallKind KEEP_ALIVE = new CallKind(2048, true);
 
   /** Includes the watch stream on which a lock or an election waits. */
-  static final CallKind BLOCKING = new CallKind(6 * 1024, true, false);
+  static final CallKind BLOCKING = new CallKind(6 * 1024, true);
 
   private static final Pattern GATEWAY_VERSION = Pattern.compile("^/v3(alpha|beta)/");
-  private static final Pattern PROBE = Pattern.compile("/(livez|readyz|health)(/.*)?");
+
+  /** The header fields and query parameters whose objects the flat charges cover. */
+  private static final int USUAL_FIELDS = 16;
+
+  private static final int FIELD_OVERHEAD_BYTES = 256;
+
+  /** Returns the heap that a number of header fields take, besides their names and values. */
+  public static int fieldOverheadBytes(int fields) {
+    return Math.max(0, fields - USUAL_FIELDS) * FIELD_OVERHEAD_BYTES;
+  }
 
   /** Returns the kind for the target of a request, which may have a query. */
   public static CallKind of(String target) {
@@ -46,11 +52,7 @@ public record CallKind(int heapBytes, boolean longLived, boolean essential) {
           "/v3/maintenance/snapshot",
           "/grpc.health.v1.Health/Watch" ->
           BLOCKING;
-      case "/etcdserverpb.Auth/Authenticate",
-          "/v3/auth/authenticate",
-          "/grpc.health.v1.Health/Check" ->
-          ESSENTIAL;
-      default -> PROBE.matcher(path).matches() ? ESSENTIAL : SHORT;
+      default -> SHORT;
     };
   }
 }

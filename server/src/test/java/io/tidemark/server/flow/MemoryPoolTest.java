@@ -1,0 +1,146 @@
+package io.tidemark.server.flow;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.common.flow.ClientAccount.Usage;
+import io.tidemark.server.flow.AdmissionQueue.Ticket;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+/** Tests the rule of eviction and the order of admission, on a simulated clock. */
+final class MemoryPoolTest {
+  private static final int MIB = 1 << 20;
+
+  private final EmbeddedChannel loop = new EmbeddedChannel();
+  private final MemoryPool pool = new MemoryPool(80 * MIB, 32 * MIB);
+  private final List<String> closed = new ArrayList<>();
+  private final List<String> admitted = new ArrayList<>();
+
+  MemoryPoolTest() {
+    loop.freezeTime();
+  }
+
+  private ConnectionMemory open(String name, ClientAccount client, long bytes) {
+    ConnectionMemory connection = pool.open(client, loop.eventLoop(), () -> closed.add(name));
+    connection.charge(bytes);
+    loop.runPendingTasks();
+    return connection;
+  }
+
+  private ConnectionMemory open(String name, long bytes) {
+    return open(name, new ClientAccount(name), bytes);
+  }
+
+  private Ticket upload(ConnectionMemory connection, String name, int mebibytes, boolean active) {
+    return connection.uploads().enter(mebibytes * MIB, () -> active, () -> admitted.add(name));
+  }
+
+  private void advance() {
+    loop.advanceTimeBy(AdmissionQueue.CHECK_MILLIS, TimeUnit.MILLISECONDS);
+    loop.runPendingTasks();
+    loop.runPendingTasks();
+  }
+
+  @Test
+  void clientThatHoldsTheMostLosesItsLargestConnection() {
+    ClientAccount user = new ClientAccount("user");
+    open("largest of all", 35 * MIB);
+    open("smaller", user, 20 * MIB);
+    ConnectionMemory larger = open("larger", user, 25 * MIB);
+    assertEquals(List.of(), closed);
+
+    open("new", 1);
+    assertEquals(List.of("larger"), closed);
+    assertEquals(1, user.get(Usage.REJECTIONS));
+    assertEquals(20 * MIB, user.get(Usage.HEAP_BYTES));
+
+    // Until it has closed, its bytes count as free, and sockets are not read.
+    larger.charge(50 * MIB);
+    open("another", MIB);
+    assertEquals(List.of("larger"), closed);
+    assertTrue(pool.isOverdrawn());
+    larger.close();
+    larger.charge(-75 * MIB);
+    assertFalse(pool.isOverdrawn());
+    assertEquals(56 * MIB + 1, pool.usedBytes());
+  }
+
+  @Test
+  void oldestOfTheSmallConnectionsGoesFirst() {
+    for (int i = 0; i < 4096; i++) {
+      open("idle" + i, 20 * 1024);
+    }
+    open("login", 40 * 1024);
+    assertEquals(List.of("idle0", "idle1"), closed);
+  }
+
+  @Test
+  void fullBuffersCostTheConnectionThatHoldsTheMostOfThem() {
+    open("watchers", 70 * MIB).newBufferCharge().set(10 * MIB);
+    open("unread", 0).newBufferCharge().set(22 * MIB + 1);
+    loop.runPendingTasks();
+    assertEquals(List.of("unread"), closed);
+    assertEquals(10 * MIB, pool.usedBufferBytes());
+  }
+
+  @Test
+  void partsShrinkWithManyConnectionsOrManyUnsentBytes() {
+    ConnectionMemory first = open("first", 0);
+    assertEquals(128 * 1024, first.partBytes());
+    for (int i = 1; i < 1024; i++) {
+      open("other", 0);
+    }
+    assertEquals(16 * 1024, first.partBytes());
+    first.newBufferCharge().set(16 * MIB);
+    assertEquals(4 * 1024, first.partBytes());
+  }
+
+  @Test
+  void connectionAdmitsItsOldestFewRequestsAndAtLeastOne() {
+    ConnectionMemory connection = open("one", 0);
+    Ticket first = upload(connection, "first", 5, false);
+    assertTrue(first.isAdmitted());
+    upload(connection, "second", 2, false);
+    Ticket cancelled = upload(connection, "cancelled", 1, false);
+    upload(connection, "third", 2, false);
+    upload(connection, "fourth", 1, false);
+    cancelled.end();
+    advance();
+    assertEquals(List.of(), admitted);
+
+    first.end();
+    advance();
+    assertEquals(List.of("second", "third"), admitted);
+  }
+
+  @Test
+  void activeRequestsPassTheirTurnToTheClientThatHoldsTheLeast() {
+    Ticket active = upload(open("active", 0), "active", 9, true);
+    upload(open("rich", MIB), "rich", 6, true);
+    upload(open("older", 0), "older", 6, true);
+    upload(open("newer", 0), "newer", 6, true);
+    advance();
+    assertEquals(3, pool.waitingRequests());
+
+    active.end();
+    advance();
+    assertEquals(List.of("older"), admitted);
+  }
+
+  @Test
+  void fastClientWaitsForOneCheckBehindAnyNumberOfFrozenOnes() {
+    for (int i = 0; i < 1000; i++) {
+      upload(open("frozen", 0), "frozen", 6, false);
+    }
+    upload(open("fast", 0), "fast", 6, true);
+    advance();
+    assertEquals(List.of("fast"), admitted);
+    assertEquals(List.of(), closed);
+  }
+}
