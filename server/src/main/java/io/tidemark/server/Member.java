@@ -18,6 +18,7 @@ import io.tidemark.member.monitor.RaftStatus;
 import io.tidemark.mvcc.rocksdb.RocksDbLibrary;
 import io.tidemark.raftcore.ratis.workaround.RatisVersion;
 import io.tidemark.server.audit.AuditLog;
+import io.tidemark.server.flow.MemoryPool;
 import io.tidemark.server.logging.BoundedLogWriter;
 import io.tidemark.server.logging.JulBridge;
 import io.tidemark.server.metrics.Scrape;
@@ -152,7 +153,7 @@ public final class Member implements AutoCloseable {
             services,
             context,
             methods,
-            scrape -> addRejections(scrape, metricsTransport),
+            scrape -> addTransportMetrics(scrape, metricsTransport),
             resources);
 
     transport.serve(methods, http.clientRouter);
@@ -309,11 +310,17 @@ public final class Member implements AutoCloseable {
     raft.cancelBackgroundWork();
   }
 
-  private void addRejections(Scrape scrape, @Nullable TransportServer metricsTransport) {
+  private void addTransportMetrics(Scrape scrape, @Nullable TransportServer metricsTransport) {
     String metric = "tidemark_connections_rejected_total";
     long onMetricsPort = metricsTransport == null ? 0 : metricsTransport.rejectedConnections();
     scrape.add(metric, (double) transport.rejectedConnections(), "listener", "client");
     scrape.add(metric, (double) onMetricsPort, "listener", "metrics");
+    MemoryPool pool = transport.pool();
+    scrape.add("tidemark_pool_used_bytes", (double) pool.usedBytes(), "kind", "heap");
+    scrape.add("tidemark_pool_used_bytes", (double) pool.usedBufferBytes(), "kind", "buffers");
+    scrape.add("tidemark_pool_capacity_bytes", (double) pool.capacity(), "kind", "heap");
+    scrape.add("tidemark_pool_capacity_bytes", (double) pool.bufferCapacity(), "kind", "buffers");
+    scrape.add("tidemark_pool_waiting_requests", pool.waitingRequests());
   }
 
   private void startReadinessWaiter(boolean ownsJvm) {

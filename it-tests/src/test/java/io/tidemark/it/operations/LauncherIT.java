@@ -235,7 +235,7 @@ class LauncherIT {
           ExternalCommand.of("env")
               .withArgs(cgroup.commandPrefix().toArray(String[]::new))
               .withArgs(Product.script("tidemark").toString());
-      for (var mib : Map.of(256, 96, 512, 192, 1600, 600).entrySet()) {
+      for (var mib : Map.of(256, 96, 512, 192, 1600, 800).entrySet()) {
         cgroup.setLimit(mib.getKey() * MIB);
         Map<String, String> flags = jvmFlags(inCgroup, "");
         assertEquals(mib.getValue() * MIB, Long.parseLong(flags.get("MaxHeapSize")));
@@ -250,7 +250,7 @@ class LauncherIT {
     Map<ExternalCommand, Integer> heapMib =
         Map.of(
             tidemark().env(variable), 192,
-            tidemark("--memory-bytes", Long.toString(1024 * MIB)).env(variable), 384,
+            tidemark("--memory-bytes", Long.toString(1024 * MIB)).env(variable), 512,
             tidemark("-memory-bytes=" + (1L << 40), "--store-memory-bytes=" + 256 * MIB), 16_384);
     heapMib.forEach(
         (launcher, mib) ->

@@ -72,6 +72,14 @@ public final class MemoryPool {
     return connection;
   }
 
+  public long capacity() {
+    return heap.capacity;
+  }
+
+  public long bufferCapacity() {
+    return buffers.capacity;
+  }
+
   /** Returns the heap that is charged. */
   public long usedBytes() {
     return heap.used.get();

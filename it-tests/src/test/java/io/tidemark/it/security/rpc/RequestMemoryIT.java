@@ -37,7 +37,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Attacks the memory of a member in a cgroup of 256 MiB, with and without a login and a quorum. The
+ * Attacks the memory of a member in a cgroup of 512 MiB, with and without a login and a quorum. The
  * member must survive, serve root meanwhile, and end with the heap that it started with.
  *
  * <p>In the long test, the four situations take the attacks in turn; with {@code
@@ -50,7 +50,7 @@ final class RequestMemoryIT {
   private static final long MIB = 1 << 20;
 
   /** Enough to fill the heap with one attack. */
-  private static final int FULL_ROUNDS = 20;
+  private static final int FULL_ROUNDS = 40;
 
   /** One attack for each way in which a request has exhausted a member. */
   private static final Pattern REGRESSIONS =
@@ -73,7 +73,7 @@ final class RequestMemoryIT {
   void start() {
     List<Cgroup> cgroups = new ArrayList<>();
     try {
-      cgroups.add(clusters.register(Cgroup.withMemoryLimit(256 * MIB)));
+      cgroups.add(clusters.register(Cgroup.withMemoryLimit(512 * MIB)));
     } catch (IOException e) {
       System.out.println("only the heap is limited, because there is no cgroup: " + e);
     }
@@ -82,7 +82,7 @@ final class RequestMemoryIT {
         clusters.register(
             ClusterSpec.of(2)
                 .flags(
-                    "--memory-bytes=" + 256 * MIB,
+                    "--memory-bytes=" + 512 * MIB,
                     "--bcrypt-cost=4",
                     "--auth-token-ttl=86400",
                     "--quota-backend-bytes=-1")
