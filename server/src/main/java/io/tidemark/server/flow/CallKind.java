@@ -12,8 +12,16 @@ public record CallKind(int heapBytes, boolean longLived) {
   /** The heap of an HTTP request, with the gateway's call. */
   public static final int HTTP_HEAP_BYTES = 8 * 1024;
 
-  /** Includes the work that the call queues, and a small request or response. */
-  public static final CallKind SHORT = new CallKind(4096, false);
+  // A short call is charged in three steps, because jetcd sends the headers of a whole burst, then
+  // all its requests, and only then ends the streams.
+
+  /** What a short call adds when its request begins, which covers a small one. */
+  public static final int REQUEST_BYTES = 512;
+
+  /** What it adds when its stream ends: the work that it queues, and a small response. */
+  public static final int WORK_BYTES = 1536;
+
+  public static final CallKind SHORT = new CallKind(2048, false);
 
   public static final CallKind WATCH = new CallKind(2560, true);
   static final CallKind KEEP_ALIVE = new CallKind(2048, true);

@@ -98,6 +98,7 @@ final class CallAndConnectionLimitsTest {
     long retainedBytes =
         CALL_BYTES
             - "Stream".length()
+            + CallKind.REQUEST_BYTES
             + message.length
             + Upload.CHUNK_OVERHEAD_BYTES
             - Upload.INCLUDED_BYTES;
@@ -127,7 +128,11 @@ final class CallAndConnectionLimitsTest {
         client.write(Http2FrameClient.DATA, 0, 1, new byte[1]);
       }
       awaitCallBytes(
-          CALL_BYTES + 2053 + 2049 * Upload.CHUNK_OVERHEAD_BYTES - Upload.INCLUDED_BYTES);
+          CALL_BYTES
+              + CallKind.REQUEST_BYTES
+              + 2053
+              + 2049 * Upload.CHUNK_OVERHEAD_BYTES
+              - Upload.INCLUDED_BYTES);
     }
   }
 
@@ -186,9 +191,9 @@ final class CallAndConnectionLimitsTest {
         Http2FrameClient second = Http2FrameClient.connect(server)) {
       // The last call overfills the pool. The connection of root is the largest.
       long calls = (MAX_BYTES - 3 * ClientConnection.HEAP_BYTES) / CALL_BYTES + 1;
-      openStreams(root, "root", 40);
-      openStreams(first, loggedIn ? "noisy" : null, 35);
-      openStreams(second, loggedIn ? "noisy" : null, calls - 75);
+      openStreams(root, "root", 50);
+      openStreams(first, loggedIn ? "noisy" : null, 40);
+      openStreams(second, loggedIn ? "noisy" : null, calls - 90);
       awaitClose(first);
       root.ping(1);
       assertTrue(root.read(Http2FrameClient.PING).isPingAck());
@@ -224,9 +229,14 @@ final class CallAndConnectionLimitsTest {
           1,
           ByteBuffer.allocate(5).put((byte) 0).putInt(message.length).array());
       client.write(Http2FrameClient.DATA, 0, 1, Arrays.copyOf(message, 1000));
-      awaitCallBytes(CALL_BYTES + 1005 + 2 * Upload.CHUNK_OVERHEAD_BYTES - Upload.INCLUDED_BYTES);
+      awaitCallBytes(
+          CALL_BYTES
+              + CallKind.REQUEST_BYTES
+              + 1005
+              + 2 * Upload.CHUNK_OVERHEAD_BYTES
+              - Upload.INCLUDED_BYTES);
       client.write(Http2FrameClient.DATA, 0, 1, Arrays.copyOfRange(message, 1000, message.length));
-      awaitCallBytes(CALL_BYTES);
+      awaitCallBytes(CALL_BYTES + CallKind.REQUEST_BYTES);
     }
   }
 

@@ -96,11 +96,11 @@ final class Http2BackpressureTest {
   /** No call gets its response before all have been started and the member makes them wait. */
   @ParameterizedTest
   @CsvSource({
-    "1, 5000, 1",
+    "1, 10000, 1",
     "1, 2500, 4090",
     "1, 1000, 60000",
     "1, 400, 200000",
-    "20, 250, 1",
+    "20, 400, 1",
     "20, 50, 60000",
     "100, 1, 500000"
   })

@@ -54,7 +54,7 @@ final class TransportLimitsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1000, 4900}) // no room for the call, or for its message
+  @ValueSource(ints = {1000, 3200}) // no room for the call, or for its message
   void requestOfAnEvictedConnectionNeverReachesItsHandler(int freeBytes) throws Exception {
     TestTransportServer server =
         TestTransportServer.open(

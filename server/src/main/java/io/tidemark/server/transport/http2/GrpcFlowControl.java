@@ -9,6 +9,7 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
+import io.tidemark.server.flow.CallKind;
 import io.tidemark.server.flow.ConnectionMemory;
 import io.tidemark.server.flow.Upload;
 import io.tidemark.server.rpc.MethodRegistry;
@@ -119,6 +120,9 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
     if (bytes > 0) {
       inboundStream.upload.onChunk(bytes);
     }
+    if (memory.isClosed()) {
+      return bytes + padding;
+    }
     if (completed) {
       inboundStream.onMessageComplete();
     }
@@ -159,6 +163,7 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
       this.clientStreaming = methods.isClientStreaming(call.path());
       this.longLived = call.longLived();
       this.upload = new Upload(memory, this::onAdmitted);
+      call.charge().add(longLived ? 0 : CallKind.REQUEST_BYTES);
     }
 
     /**

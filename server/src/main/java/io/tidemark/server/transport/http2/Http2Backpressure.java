@@ -60,7 +60,12 @@ final class Http2Backpressure {
   }
 
   void onShortCallOpened(ChannelHandlerContext ctx) {
-    long windowBytes = (long) ++shortCalls * Upload.WINDOW_BYTES;
+    shortCalls++;
+    updateInitialWindow(ctx);
+  }
+
+  private void updateInitialWindow(ChannelHandlerContext ctx) {
+    long windowBytes = (long) shortCalls * Upload.WINDOW_BYTES;
     boolean pressure = pool.isUnderPressure();
     long limit = pressure ? pool.spareBytesPerConnection() : pool.freeBytes() / 4;
     if (windowBytes > Math.max(limit, 2L * Upload.WINDOW_BYTES)) {
@@ -120,6 +125,7 @@ final class Http2Backpressure {
     Http2LocalFlowController windows = http2.decoder().flowController();
     Http2Stream whole = http2.connection().connectionStream();
     if (windows.windowSize(whole) <= windows.initialWindowSize(whole) / 8 * 7) {
+      updateInitialWindow(ctx);
       setConnectionWindow(ctx, 0);
     }
   }
