@@ -12,13 +12,13 @@ public record CallKind(int heapBytes, boolean longLived) {
   /** The heap of an HTTP request, with the gateway's call. */
   public static final int HTTP_HEAP_BYTES = 8 * 1024;
 
-  // A short call is charged in three steps, because jetcd sends the headers of a whole burst, then
-  // all its requests, and only then ends the streams.
+  // A short call is charged in steps, because jetcd sends the headers of a whole burst before its
+  // requests, and those before the WINDOW_UPDATE that lets the responses go.
 
-  /** What a short call adds when its request begins, which covers a small one. */
+  /** What a short call adds when its request begins, which covers a small one and its response. */
   public static final int REQUEST_BYTES = 512;
 
-  /** What it adds when its stream ends: the work that it queues, and a small response. */
+  /** The work that a call queues, from the end of its request until it has a status. */
   public static final int WORK_BYTES = 1536;
 
   public static final CallKind SHORT = new CallKind(2048, false);

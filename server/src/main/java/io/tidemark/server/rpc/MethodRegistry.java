@@ -18,6 +18,7 @@ import io.tidemark.common.flow.ClientRegistry;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Limit;
 import io.tidemark.server.flow.AdmissionQueue.Ticket;
+import io.tidemark.server.flow.CallKind;
 import io.tidemark.server.flow.Charge;
 import io.tidemark.server.flow.ConnectionMemory;
 import java.util.HashMap;
@@ -278,6 +279,7 @@ public final class MethodRegistry {
 
     private final Responder responder;
     private final ConnectionMemory memory;
+    private final Charge work;
     private final Charge growth;
     private @Nullable Ticket turn;
     private @Nullable RawRequest rawRequest;
@@ -293,6 +295,7 @@ public final class MethodRegistry {
       this.timed = timed;
       this.responder = responder;
       this.memory = CallAttributes.memory(call.getAttributes());
+      this.work = memory.newCharge();
       this.growth = memory.newCharge();
 
       // Request two messages, to detect a client that sends more than one.
@@ -316,6 +319,8 @@ public final class MethodRegistry {
         return;
       }
       rawRequest = null;
+      work.set(CallKind.WORK_BYTES);
+      responder.setOnCloseHandler(work::release);
       try {
         Flow flow = classify(responder.headers(), responder.attributes()).flow();
         grow(parser.decompressionBytes(received), () -> measure(received, flow));
@@ -345,7 +350,11 @@ public final class MethodRegistry {
       growth.release();
       // A client that does not read its response must not keep other requests waiting.
       Executor eventLoop = CallAttributes.eventLoop(responder.attributes());
-      responder.setOnCloseHandler(() -> CallAttributes.execute(eventLoop, this::endTurn));
+      responder.setOnCloseHandler(
+          () -> {
+            work.release();
+            CallAttributes.execute(eventLoop, this::endTurn);
+          });
       Ticket next = memory.expansions().enter(bytes, () -> !responder.hasResponded(), charged);
       turn = next;
       if (next.isAdmitted()) {
@@ -400,6 +409,7 @@ public final class MethodRegistry {
     @Override
     public void onCancel() {
       endTurn();
+      work.release();
       growth.release();
       responder.notifyDone();
     }

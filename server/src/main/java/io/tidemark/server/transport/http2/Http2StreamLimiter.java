@@ -86,7 +86,6 @@ final class Http2StreamLimiter extends Http2FrameListenerDecorator {
               public void onStreamHalfClosed(Http2Stream stream) {
                 Call call = stream.getProperty(callKey);
                 if (call != null && !call.longLived) {
-                  call.charge.add(CallKind.WORK_BYTES);
                   backpressure.onShortCallReceived(stream);
                 }
               }
