@@ -83,7 +83,12 @@ record ServiceWiring(
         new AdmissionValidator(new RequestLimits(limits.maxTxnOps(), limits.maxRequestBytes())),
         readExecutors,
         new ReadHandler(
-            store, authorizer, readExecutors.scans(), readExecutors.oversizeReads(), metrics),
+            store,
+            authorizer,
+            readExecutors.scans(),
+            readExecutors.oversizeReads(),
+            raftConfig.memory().heap(),
+            metrics),
         new WriteHandler(quota, raft.admin(), store, authorizer, headers),
         headers);
   }

@@ -188,9 +188,8 @@ final class KvReaderTest {
 
   /** Returns the next chunk as RangeStream sends it. */
   private static ByteString next(RangeChunkIterator stream, ReadView view) {
-    RangeResult chunk = stream.peek();
-    assertEquals(chunk, stream.peek());
-    stream.advance(chunk);
+    RangeResult chunk = stream.copy(view).next();
+    assertEquals(chunk, stream.next());
     return stream.hasNext() ? chunk.kvs() : ResponseEncoder.range(view.revision(), chunk);
   }
 
@@ -277,7 +276,7 @@ final class KvReaderTest {
     try (ReadView view = fixture.store().view()) {
       RangeChunkIterator stream = new RangeChunkIterator(view, rangeAt("k", 9), 1000, 16 << 20);
       assertTrue(stream.hasNext());
-      assertThrows(FutureRevisionException.class, stream::peek);
+      assertThrows(FutureRevisionException.class, stream::next);
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.watch;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.WriteTxn;
@@ -68,7 +69,7 @@ public class WatchBench {
         new WatchableStore(
             "bench",
             MvccWatchHistory.forReaders(new Source(store), 1),
-            WatchLimits.defaults(),
+            WatchLimits.forHeap(MemoryBudget.DEFAULT.heap()),
             1,
             System::nanoTime,
             error -> {});
@@ -139,7 +140,9 @@ public class WatchBench {
     for (boolean more = true; more; ) {
       more = shard.doWork() + shard.stepCatchUpWorker() > 0;
       for (WatchStream stream : readers) {
-        for (WatchMessage message = stream.poll(); message != null; message = stream.poll()) {
+        for (WatchMessage message = stream.poll(Integer.MAX_VALUE);
+            message != null;
+            message = stream.poll(Integer.MAX_VALUE)) {
           events += message instanceof WatchMessage.Events list ? list.events().size() : 0;
         }
       }

@@ -1,7 +1,6 @@
 package io.tidemark.watch;
 
 import io.tidemark.common.flow.Priority;
-import io.tidemark.mvcc.history.RevisionFragment;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.history.RetainedHistory;
 import io.tidemark.watch.history.RevisionRing;
@@ -12,14 +11,17 @@ import io.tidemark.watch.index.WatcherGroup;
 import io.tidemark.watch.index.WatcherSet;
 import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchLimits;
+import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchSpec;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,14 +31,17 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The scan ends at a revision boundary: when any watcher's event batch is full, when the scan
  * limits are reached, or at the current revision. It covers the same last revision for all its
- * watchers. For a watcher that receives a very large revision {@linkplain Watcher#isStreaming() in
- * fragments}, it reads one fragment instead.
+ * watchers. For watchers at a {@link LargeRevision}, it reads one chunk instead, or continues the
+ * measurement.
  *
  * <p>The dispatcher creates the task and reads its result. {@link #run()} executes on a catch-up
  * thread and modifies no watcher.
  */
 final class CatchUpTask {
   private static final int MAX_SCAN_REVISIONS = 16_384;
+
+  /** A coalescing scan goes this many times as far, because it keeps little of what it reads. */
+  private static final int COALESCING_SCAN_FACTOR = 16;
 
   private final RevisionRing ring;
   private final WatchHistory watchHistory;
@@ -46,7 +51,9 @@ final class CatchUpTask {
   private final long maxScanBytes;
   private final List<Watcher> watchers;
   private final long[] minRevs;
-  private final boolean allAcceptFragments;
+  private final UnsyncedWatcherSyncer.Dependencies dependencies;
+  private final boolean coalesce;
+  private final long maxBatchBytes;
   private final List<EventBatch> eventBatches = new ArrayList<>();
   private final WatcherGroup<Watcher> group = new WatcherGroup<>();
   private final Map<WatcherSet<Watcher>, EventBatch> eventBatchBySet = new HashMap<>();
@@ -54,14 +61,16 @@ final class CatchUpTask {
   /** The number of watchers whose results the dispatcher has delivered. */
   int deliveredWatchers;
 
-  private int nextSub;
+  private LargeRevision.@Nullable Position position;
+  private LargeRevision.@Nullable Chunk chunk;
+  private @Nullable CachedEvents cachedEvents;
+  private long compactRevision;
   private long scannedRevisions;
   private long scannedBytes;
   private long matches;
   private long lastRevision;
 
   private long oversizedRevision;
-  private List<EncodedEvent> oversizedEvents = List.of();
   private @Nullable RuntimeException failure;
 
   CatchUpTask(
@@ -74,10 +83,19 @@ final class CatchUpTask {
     this.watchHistory = dependencies.watchHistory();
     this.limits = dependencies.limits();
     this.counters = dependencies.counters();
-    this.maxScanBytes = dependencies.maxScanBytes();
+    this.dependencies = dependencies;
+    Watcher first = watchers.get(0);
+    this.coalesce = first.coalesces() && first.nextChunk == null;
+    this.maxScanBytes = dependencies.maxScanBytes() * (coalesce ? COALESCING_SCAN_FACTOR : 1);
+    this.maxBatchBytes =
+        coalesce
+            ? limits.maxBatchBytes()
+            : watchers.stream()
+                .mapToLong(watcher -> watcher.stream.cursor.readAheadBytes())
+                .max()
+                .orElseThrow();
     this.minRevs = watchers.stream().mapToLong(Watcher::minRev).toArray();
-    this.allAcceptFragments = watchers.stream().allMatch(Watcher::acceptsFragments);
-    this.nextSub = watchers.get(0).nextSub;
+    this.position = first.nextChunk;
   }
 
   List<Watcher> watchers() {
@@ -103,12 +121,31 @@ final class CatchUpTask {
     return lastRevision;
   }
 
-  /**
-   * Returns the sub-revision at which the next fragment starts, or {@link Watcher#NOT_STREAMING} if
-   * no fragment follows.
-   */
-  int nextSub() {
-    return nextSub;
+  boolean coalesces() {
+    return coalesce;
+  }
+
+  /** Returns the chunk that the task has read, or for which it has measured a revision, if any. */
+  LargeRevision.@Nullable Position position() {
+    return position;
+  }
+
+  /** Returns the cache entry for the results. Called on the dispatcher thread, after the scan. */
+  CachedEvents cachedEvents(WatcherRegistry registry) {
+    if (cachedEvents == null) {
+      cachedEvents =
+          new CachedEvents(
+              registry,
+              new CachedEvents.Origin(
+                  Arrays.stream(minRevs).min().orElseThrow(),
+                  lastRevision,
+                  compactRevision,
+                  WatchMessage.Events.FROM_HISTORY,
+                  scannedBytes,
+                  chunk));
+      eventBatchBySet.values().forEach(cachedEvents::add);
+    }
+    return cachedEvents;
   }
 
   /**
@@ -117,14 +154,6 @@ final class CatchUpTask {
    */
   long oversizedRevision() {
     return oversizedRevision;
-  }
-
-  /**
-   * Returns the events of {@link #oversizedRevision()} for the watchers that accept no fragments,
-   * or an empty list if they exceed the limit for a response.
-   */
-  List<EncodedEvent> oversizedEvents() {
-    return oversizedEvents;
   }
 
   /**
@@ -157,15 +186,9 @@ final class CatchUpTask {
     return failure;
   }
 
-  /**
-   * Returns the events for one watcher, starting at the {@code minRev} it had when the task was
-   * created, and coalesced if it has that option.
-   */
-  List<EncodedEvent> events(int watcherIndex) {
-    EventBatch batch = eventBatches.get(watcherIndex);
-    return watchers.get(watcherIndex).spec.options().coalesce()
-        ? batch.newestFrom(minRevs[watcherIndex])
-        : batch.eventsFrom(minRevs[watcherIndex]);
+  /** Returns the batch of a watcher, which may start before its {@code minRev}. */
+  EventBatch eventBatch(int watcherIndex) {
+    return eventBatches.get(watcherIndex);
   }
 
   /**
@@ -175,7 +198,9 @@ final class CatchUpTask {
   void run() {
     try {
       long from = prepare();
-      if (nextSub == Watcher.NOT_STREAMING && ring.get(from) != null) {
+      // A scan of the ring ends at a revision that it lacks, which would limit the coalescing.
+      boolean inRing = ring.get(from) != null && !(coalesce && from < ring.loadedFromRevision());
+      if (position == null && inRing) {
         readRing(from);
       } else {
         readStore(from);
@@ -202,7 +227,8 @@ final class CatchUpTask {
     for (int i = 0; i < minRevs.length; i++) {
       WatchSpec spec = watchers.get(i).spec;
       EventBatch eventBatch =
-          eventBatchBySet.computeIfAbsent(group.getOrCreateSet(spec), set -> new EventBatch());
+          eventBatchBySet.computeIfAbsent(
+              group.getOrCreateSet(spec), set -> new EventBatch(coalesce));
       eventBatch.registerWatcher(minRevs[i]);
       eventBatches.add(eventBatch);
       from = Math.min(from, minRevs[i]);
@@ -212,11 +238,13 @@ final class CatchUpTask {
   }
 
   private void readRing(long from) {
-    long compactRevision = retained.oldestRevision();
+    compactRevision = retained.oldestRevision();
     RevisionBatch batch = ring.get(from);
     // As on disk and in etcd, events at the compact revision have no prev_kv.
     while (batch != null
-        && tryAddRevision(batch.revision() > compactRevision ? batch : batch.withoutPrevKv())) {
+        && (batch.revision() > compactRevision
+            ? tryAddRevision(batch, dependencies.eventsOf())
+            : tryAddRevision(batch.withoutPrevKv(), RevisionEvents::new))) {
       lastRevision = batch.revision();
       batch = ring.get(lastRevision + 1);
     }
@@ -233,26 +261,21 @@ final class CatchUpTask {
       if (first < snapshot.compactRevision() || first > snapshot.revision()) {
         return;
       }
-
-      if (nextSub != Watcher.NOT_STREAMING) {
-        RevisionFragment fragment =
-            snapshot.readFragment(first, nextSub, group, limits.fragmentBytes());
-        // This cannot fail: the limits never reject the first revision of a task with one watcher.
-        tryAddRevision(fragment.batch());
-        lastRevision = first;
-        nextSub = fragment.nextSub() == 0 ? Watcher.NOT_STREAMING : fragment.nextSub();
+      compactRevision = snapshot.compactRevision();
+      if (position != null) {
+        readChunk(snapshot, first, position.sub());
         return;
       }
-      try (WatchHistory.BatchIterator batchIterator = snapshot.readFrom(first, group)) {
+      // Coalescing needs to load even the largest values.
+      long maxRevisionBytes = dependencies.maxScanBytes() * (coalesce ? 2 : 1);
+      try (WatchHistory.BatchIterator batchIterator =
+          snapshot.readFrom(first, group, maxRevisionBytes)) {
         RevisionBatch batch = batchIterator.next();
         if (batch != null && !batch.isLoaded()) {
           oversizedRevision = batch.revision();
-          if (!allAcceptFragments && eventBatchBySet.size() == 1) {
-            readOversizedEvents(snapshot);
-          }
           return;
         }
-        while (batch != null && tryAddRevision(batch)) {
+        while (batch != null && batch.isLoaded() && tryAddRevision(batch, RevisionEvents::new)) {
           lastRevision = batch.revision();
           batch = batchIterator.next();
         }
@@ -264,39 +287,33 @@ final class CatchUpTask {
     }
   }
 
-  /** Reads the revision in fragments, and keeps only their encoded bytes. */
-  private void readOversizedEvents(WatchHistory.Snapshot snapshot) {
-    List<EncodedEvent> events = new ArrayList<>();
-    long bytes = 0;
-    int sub = 0;
-    do {
-      RevisionFragment fragment =
-          snapshot.readFragment(oversizedRevision, sub, group, limits.maxBatchBytes());
-      scannedBytes += fragment.batch().bytes();
-      RevisionEvents changes = new RevisionEvents(fragment.batch());
-      for (WatcherSet<Watcher> set : Objects.requireNonNull(group.match(changes, Long.MAX_VALUE))) {
-        bytes += set.pendingBytes();
-        if (bytes > watchHistory.maxResponseBytes()) {
-          return;
-        }
-        events.add(EncodedEvent.concat(set.takePending()));
-      }
-      sub = fragment.nextSub();
-    } while (sub != 0);
-    oversizedEvents = events;
+  private void readChunk(WatchHistory.Snapshot snapshot, long revision, int sub) {
+    // It is another object if a compaction has removed prev_kv since the previous task.
+    LargeRevision large =
+        dependencies.largeRevisions().get(watchers.get(0), revision, compactRevision);
+    position = new LargeRevision.Position(large, sub);
+    lastRevision = revision;
+    scannedBytes = large.measure(snapshot, maxScanBytes);
+    if (large.isMeasured()) {
+      LargeRevision.Chunk read = large.chunk(snapshot, sub);
+      chunk = read;
+      scannedBytes += read.scannedBytes();
+      eventBatches.get(0).add(List.of(read.events()), read.events().size());
+    }
   }
 
   /**
    * Adds a whole revision to the event batches, or adds nothing and returns false if the scan must
    * end before it.
    */
-  private boolean tryAddRevision(RevisionBatch batch) {
+  private boolean tryAddRevision(
+      RevisionBatch batch, Function<RevisionBatch, RevisionEvents> eventsOf) {
     if (scannedRevisions > 0
         && (scannedRevisions >= MAX_SCAN_REVISIONS
             || scannedBytes + batch.bytes() > maxScanBytes)) {
       return false;
     }
-    List<WatcherSet<Watcher>> matchedSets = match(batch);
+    List<WatcherSet<Watcher>> matchedSets = match(batch, eventsOf);
     if (matchedSets == null) {
       oversizedRevision = scannedRevisions == 0 ? batch.revision() : 0;
       return false;
@@ -306,7 +323,8 @@ final class CatchUpTask {
       EventBatch eventBatch = eventBatchOf(set);
       fits &=
           !eventBatch.includesRevision(batch.revision())
-              || eventBatch.fits(set.pendingBytes(), limits);
+              || eventBatch.fits(
+                  set.pending(), set.pendingBytes(), maxBatchBytes, limits.maxBatchRevisions());
     }
     for (WatcherSet<Watcher> set : matchedSets) {
       long bytes = set.pendingBytes();
@@ -327,12 +345,13 @@ final class CatchUpTask {
    * Returns the watcher sets that have events in this revision, or null if that would exceed the
    * scan's limit on matches ({@link WatchLimits#maxMatches}).
    */
-  private @Nullable List<WatcherSet<Watcher>> match(RevisionBatch batch) {
+  private @Nullable List<WatcherSet<Watcher>> match(
+      RevisionBatch batch, Function<RevisionBatch, RevisionEvents> eventsOf) {
     if (batch.changes().isEmpty()) {
       return List.of();
     }
     List<WatcherSet<Watcher>> matchedSets =
-        group.match(new RevisionEvents(batch), limits.maxMatches() - matches);
+        group.match(eventsOf.apply(batch), limits.maxMatches() - matches);
     matches += group.matches();
     return matchedSets;
   }

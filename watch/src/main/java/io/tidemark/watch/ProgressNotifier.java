@@ -1,6 +1,5 @@
 package io.tidemark.watch;
 
-import io.tidemark.watch.queue.WatchSendQueue;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -82,10 +81,10 @@ final class ProgressNotifier {
   void defer(WatchStream stream, int count) {
     deferred.put(
         stream,
-        Math.min(WatchSendQueue.MAX_UNSENT_REPLIES, deferred.getOrDefault(stream, 0) + count));
+        Math.min(StreamCursor.MAX_UNSENT_REPLIES, deferred.getOrDefault(stream, 0) + count));
   }
 
-  /** Queues the notifications that are due. */
+  /** Offers the notifications that are due. */
   void run(long nowNanos) {
     if (registry.notifications.isEmpty()) {
       handleDueRequests(nowNanos);
@@ -101,7 +100,7 @@ final class ProgressNotifier {
       Request request = requests.remove();
       WatchStream stream = request.stream;
       stream.pendingProgressRequests--;
-      stream.sendQueue().wakeConsumer(); // which may be waiting to read the next request
+      stream.cursor.wakeTransport(); // which may be waiting to read the next request
       if (!request.streamWide) {
         progressEach(stream, nowNanos);
       } else if (!tryProgressAll(stream, 1)) {
@@ -113,7 +112,7 @@ final class ProgressNotifier {
   private boolean tryProgressAll(WatchStream stream, int count) {
     boolean valid = stream.watchers.canReportProgress(registry.notifiedRevision());
     if (valid) {
-      stream.sendQueue().enqueueProgressAll(registry.notifiedRevision(), count);
+      stream.cursor.offerProgressAll(registry.notifiedRevision(), count);
     }
     return valid;
   }
@@ -127,13 +126,18 @@ final class ProgressNotifier {
       stream.watchers.forEach(
           watcher -> {
             if (watcher.canReportProgress(notifiedRevision)) {
-              stream.sendQueue().enqueueProgress(watcher.queue(), notifiedRevision);
+              stream.cursor.offerProgress(watcher, notifiedRevision);
             }
           });
     }
   }
 
   void remove(WatchStream stream) {
+    deferred.remove(stream);
+    removeTick(stream);
+  }
+
+  private void removeTick(WatchStream stream) {
     Tick tick = stream.progressTick;
     if (tick != null) {
       ticks.remove(tick);
@@ -151,7 +155,7 @@ final class ProgressNotifier {
   private void runDueTicks(long nowNanos) {
     while (!ticks.isEmpty() && ticks.first().deadlineNanos - nowNanos <= 0) {
       WatchStream stream = ticks.first().stream;
-      remove(stream);
+      removeTick(stream);
       if (!stream.watchers.progressNotifyWatchers().isEmpty()) {
         progress(stream);
         schedule(stream, nowNanos);
@@ -165,7 +169,7 @@ final class ProgressNotifier {
       boolean idle = !watcher.eventsSinceTick;
       watcher.eventsSinceTick = false;
       if (idle && watcher.canReportProgress(notifiedRevision)) {
-        stream.sendQueue().enqueueProgress(watcher.queue(), notifiedRevision);
+        stream.cursor.offerProgress(watcher, notifiedRevision);
       }
     }
   }

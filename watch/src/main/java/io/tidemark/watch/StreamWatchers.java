@@ -1,7 +1,6 @@
 package io.tidemark.watch;
 
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -20,7 +19,6 @@ final class StreamWatchers {
 
   private final WatcherIdMap byId;
   private final Set<Watcher> progressNotifyWatchers = new LinkedHashSet<>(2);
-  private final Set<Watcher> victims = new LinkedHashSet<>(2);
 
   private long nextId;
   private long bytes;
@@ -96,12 +94,6 @@ final class StreamWatchers {
     if (!watcher.wasSynced) {
       replayingCount += toInt(isBehind(to)) - toInt(isBehind(from));
     }
-    if (from == WatcherState.VICTIM) {
-      victims.remove(watcher);
-    }
-    if (to == WatcherState.VICTIM) {
-      victims.add(watcher);
-    }
     if (to == WatcherState.ENDED) {
       progressNotifyWatchers.remove(watcher);
       countFutureStart(watcher, -1);
@@ -149,13 +141,6 @@ final class StreamWatchers {
   /** Returns the watchers that requested periodic progress notifications. */
   Set<Watcher> progressNotifyWatchers() {
     return progressNotifyWatchers;
-  }
-
-  /** Returns the victims that no earlier call has returned since their last transition. */
-  List<Watcher> takeVictims() {
-    List<Watcher> taken = List.copyOf(victims);
-    victims.clear();
-    return taken;
   }
 
   private static boolean isBehind(WatcherState state) {

@@ -6,19 +6,19 @@ import io.tidemark.watch.history.RevisionRing;
 import io.tidemark.watch.index.EventBatch;
 import io.tidemark.watch.index.RevisionEvents;
 import io.tidemark.watch.index.WatcherSet;
-import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchLimits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Delivers new revisions to the synced watchers in order; the counterpart of etcd's {@code notify}.
- * It first matches the revisions that arrived since the last iteration and then queues one event
- * batch per watcher. The transport divides a batch into one response per revision. If a revision is
- * too large for the in-memory {@link RevisionRing} or has too many matches for one iteration, the
- * affected watchers become unsynced.
+ * It first matches the revisions that arrived since the last iteration and then offers each watcher
+ * one event batch, which is sent as one response per revision. If a revision is too large for the
+ * in-memory {@link RevisionRing} or has too many matches for one iteration, the affected watchers
+ * become unsynced.
  *
  * <p>Confined to the dispatcher thread.
  *
@@ -29,27 +29,30 @@ final class SyncedWatcherNotifier {
 
   private final RevisionRing ring;
   private final WatcherRegistry registry;
-  private final EventSender sender;
   private final WatchPermissionChecker permissionChecker;
   private final WatchLimits limits;
   private final Function<RevisionBatch, RevisionEvents> eventsOf;
   private final List<WatcherSet<Watcher>> matchedSets = new ArrayList<>();
 
+  /** The size of the revisions that {@link #matchRevisions} has covered. */
+  private long matchedBytes;
+
+  /** The events that are being offered, over several iterations if there are many watchers. */
+  private @Nullable CachedEvents offering;
+
   SyncedWatcherNotifier(
       WatcherRegistry registry,
-      EventSender sender,
       WatchPermissionChecker permissionChecker,
       UnsyncedWatcherSyncer.Dependencies dependencies) {
     this.ring = dependencies.ring();
     this.registry = registry;
-    this.sender = sender;
     this.permissionChecker = permissionChecker;
     this.limits = dependencies.limits();
     this.eventsOf = dependencies.eventsOf();
   }
 
   /**
-   * Queues the events of a bounded number of new revisions for the synced watchers, and returns the
+   * Offers the events of a bounded number of new revisions to the synced watchers, and returns the
    * work done.
    */
   int notifySynced() {
@@ -57,7 +60,12 @@ final class SyncedWatcherNotifier {
     // Check even without new revisions, so that an idle watcher that lost permission is canceled
     // immediately.
     permissionChecker.checkIfRequested();
-    return revisions + registry.notifications.runSome();
+    int work = revisions + registry.notifications.runSome();
+    if (offering != null && registry.notifications.isEmpty()) {
+      offering.finish();
+      offering = null;
+    }
+    return work;
   }
 
   private int matchNewRevisions() {
@@ -78,12 +86,11 @@ final class SyncedWatcherNotifier {
       }
       return 1;
     }
-    for (WatcherSet<Watcher> set : matchedSets) {
-      EventBatch batch = Objects.requireNonNull(set.eventBatch);
-      set.eventBatch = null;
-      registry.notifications.add(set.toList(), watcher -> send(watcher, batch, lastRevision));
+    if (!matchedSets.isEmpty()) {
+      offerMatches(
+          new CachedEvents.Origin(
+              from, lastRevision, -1, ring.publishedNanos(from), matchedBytes, null));
     }
-    matchedSets.clear();
     registry.advanceNotifiedRevision(lastRevision);
     return (int) (lastRevision - from + 1);
   }
@@ -95,7 +102,7 @@ final class SyncedWatcherNotifier {
   private long matchRevisions(long from, long newest) {
     int maxRevisions = Math.min(MAX_REVISIONS_PER_ITERATION, limits.maxBatchRevisions());
     long last = Math.min(newest, from + maxRevisions - 1);
-    long bytes = 0;
+    matchedBytes = 0;
     long matchesLeft = limits.maxMatches();
     long revision = from;
     while (revision <= last) {
@@ -103,8 +110,7 @@ final class SyncedWatcherNotifier {
       if (batch == null) {
         break;
       }
-      bytes += batch.bytes();
-      if (revision > from && bytes > limits.maxBatchBytes()) {
+      if (revision > from && matchedBytes + batch.bytes() > limits.maxBatchBytes()) {
         break;
       }
       List<WatcherSet<Watcher>> matched =
@@ -114,6 +120,7 @@ final class SyncedWatcherNotifier {
       }
       matchesLeft -= registry.synced().matches();
       accumulate(matched);
+      matchedBytes += batch.bytes();
       revision++;
     }
     return revision - 1;
@@ -123,7 +130,7 @@ final class SyncedWatcherNotifier {
     for (WatcherSet<Watcher> set : matched) {
       EventBatch eventBatch = set.eventBatch;
       if (eventBatch == null) {
-        eventBatch = new EventBatch();
+        eventBatch = new EventBatch(false);
         set.eventBatch = eventBatch;
         matchedSets.add(set);
       }
@@ -132,18 +139,24 @@ final class SyncedWatcherNotifier {
     }
   }
 
-  private void send(Watcher watcher, EventBatch batch, long lastRevision) {
-    List<EncodedEvent> events = batch.eventsFrom(watcher.minRev());
-    if (events.isEmpty() || !watcher.isActive()) {
-      return;
+  private void offerMatches(CachedEvents.Origin origin) {
+    CachedEvents cached = new CachedEvents(registry, origin);
+    for (WatcherSet<Watcher> set : matchedSets) {
+      EventBatch batch = Objects.requireNonNull(set.eventBatch);
+      set.eventBatch = null;
+      cached.add(batch);
+      registry.notifications.add(set.toList(), watcher -> offer(watcher, batch, cached));
     }
-    long firstRevision = events.get(0).revision();
-    if (sender.trySend(watcher, events, lastRevision, ring.publishedNanos(firstRevision))) {
-      watcher.advanceMinRev(lastRevision + 1);
-    } else {
-      // The send queue is full. The watcher becomes a victim and later resumes at its first
-      // undelivered event.
-      registry.markVictim(watcher, firstRevision);
+    matchedSets.clear();
+    offering = cached;
+  }
+
+  private static void offer(Watcher watcher, EventBatch batch, CachedEvents cached) {
+    int index = batch.indexOf(watcher.minRev());
+    if (watcher.state == WatcherState.SYNCED && index < batch.events().size()) {
+      watcher.stream.cursor.offer(
+          watcher, PendingBatch.Kind.PER_REVISION, batch.events(), index, cached);
+      watcher.setMinRev(cached.origin.lastRevision() + 1);
     }
   }
 }

@@ -5,9 +5,9 @@ import io.tidemark.common.flow.Priority;
 import io.tidemark.mvcc.model.KeyRange;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -38,10 +38,18 @@ final class UnsyncedWatcherGroup {
   static final long MIN_TASK_COST = 1 << 20;
 
   private final TreeSet<Watcher> all = new TreeSet<>(BY_MIN_REV);
-  private final Map<Priority, TreeMap<Long, Set<Watcher>>> readyByMinRev =
-      new EnumMap<>(Priority.class);
+  private final Map<TaskKind, TreeMap<Long, Set<Watcher>>> readyByMinRev = new LinkedHashMap<>();
   private final FairQueue<Watcher> readyQueue = new FairQueue<>();
-  private final Map<Watcher, FairQueue.Entry<Watcher>> readyEntries = new HashMap<>();
+  private final Map<Watcher, Ready> readyEntries = new HashMap<>();
+
+  /** What the watchers of one catch-up task have in common. */
+  record TaskKind(Priority priority, boolean coalesce, LargeRevision.@Nullable Position chunk) {
+    static TaskKind of(Watcher watcher) {
+      return new TaskKind(watcher.priority(), watcher.coalesces(), watcher.nextChunk);
+    }
+  }
+
+  private record Ready(TaskKind kind, FairQueue.Entry<Watcher> entry) {}
 
   /** The watchers that become ready at {@link #releaseNanos}. */
   private final Set<Watcher> deferred = new LinkedHashSet<>();
@@ -51,12 +59,11 @@ final class UnsyncedWatcherGroup {
   void add(Watcher watcher, boolean ready) {
     all.add(watcher);
     if (ready) {
-      readyEntries.put(watcher, readyQueue.add(watcher.flow(), watcher, MIN_TASK_COST));
-    }
-    // A watcher that is partway through a fragmented revision needs a task of its own, so it is not
-    // indexed for grouping by minRev.
-    if (ready && !watcher.isStreaming()) {
-      readyAt(watcher.priority())
+      TaskKind kind = TaskKind.of(watcher);
+      readyEntries.put(
+          watcher, new Ready(kind, readyQueue.add(watcher.flow(), watcher, MIN_TASK_COST)));
+      readyByMinRev
+          .computeIfAbsent(kind, absent -> new TreeMap<>())
           .computeIfAbsent(watcher.minRev(), minRev -> new LinkedHashSet<>(2))
           .add(watcher);
     }
@@ -132,14 +139,18 @@ final class UnsyncedWatcherGroup {
   }
 
   /**
-   * Dequeues, for one catch-up task, at most {@code max} waiting watchers of a priority with {@code
+   * Dequeues, for one catch-up task, at most {@code max} waiting watchers of a kind with {@code
    * minRev} in {@code [lowest, highest]}, lowest first.
    *
    * @param overdue whether to include the watchers that are {@linkplain Watcher#isOverdue overdue}
    */
-  List<Watcher> choose(Priority priority, long lowest, long highest, int max, boolean overdue) {
+  List<Watcher> choose(TaskKind kind, long lowest, long highest, int max, boolean overdue) {
     List<Watcher> chosen = new ArrayList<>();
-    for (Set<Watcher> sameMinRev : readyAt(priority).subMap(lowest, true, highest, true).values()) {
+    TreeMap<Long, Set<Watcher>> index = readyByMinRev.get(kind);
+    if (index == null) {
+      return chosen;
+    }
+    for (Set<Watcher> sameMinRev : index.subMap(lowest, true, highest, true).values()) {
       for (Iterator<Watcher> next = sameMinRev.iterator();
           next.hasNext() && chosen.size() < max; ) {
         Watcher watcher = next.next();
@@ -155,23 +166,20 @@ final class UnsyncedWatcherGroup {
     return chosen;
   }
 
-  private TreeMap<Long, Set<Watcher>> readyAt(Priority priority) {
-    return readyByMinRev.computeIfAbsent(priority, absent -> new TreeMap<>());
-  }
-
   private void removeReady(Watcher watcher) {
-    FairQueue.Entry<Watcher> entry = readyEntries.remove(watcher);
-    if (entry == null) {
+    Ready ready = readyEntries.remove(watcher);
+    if (ready == null) {
       return;
     }
-    readyQueue.remove(entry);
-    TreeMap<Long, Set<Watcher>> index = readyAt(watcher.priority());
-    Set<Watcher> sameMinRev = index.get(watcher.minRev());
-    if (sameMinRev != null) {
-      sameMinRev.remove(watcher);
-      if (sameMinRev.isEmpty()) {
-        index.remove(watcher.minRev());
-      }
+    readyQueue.remove(ready.entry);
+    TreeMap<Long, Set<Watcher>> index = Objects.requireNonNull(readyByMinRev.get(ready.kind));
+    Set<Watcher> sameMinRev = Objects.requireNonNull(index.get(watcher.minRev()));
+    sameMinRev.remove(watcher);
+    if (sameMinRev.isEmpty()) {
+      index.remove(watcher.minRev());
+    }
+    if (index.isEmpty()) {
+      readyByMinRev.remove(ready.kind);
     }
   }
 }

@@ -3,15 +3,17 @@ package io.tidemark.watch;
 import io.tidemark.common.flow.Limit;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.mvcc.model.RevisionBatch;
+import io.tidemark.watch.UnsyncedWatcherGroup.TaskKind;
 import io.tidemark.watch.history.RevisionRing;
 import io.tidemark.watch.history.WatchHistory;
+import io.tidemark.watch.index.EventBatch;
 import io.tidemark.watch.index.RevisionEvents;
-import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchLimits;
-import io.tidemark.watch.model.WatchMessage;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Catches up the unsynced watchers; the counterpart of etcd's {@code syncWatchers}. Watchers at
@@ -42,12 +44,23 @@ final class UnsyncedWatcherSyncer {
   /** The bytes that a flow is charged for the work on each of its watchers in a task. */
   private static final long WATCHER_COST = 1_024;
 
-  private static final List<Priority> PRIORITIES = List.of(Priority.values());
+  /** etcd's {@code chanBufLen}: a victim that is further behind gets several revisions at once. */
+  private static final int MAX_UNMERGED_REVISIONS = 128;
+
+  /** Protobuf's limit on a message, less its header. */
+  private static final long MAX_MESSAGE_BYTES = Integer.MAX_VALUE - 1024;
+
+  private static final List<TaskKind> INLINE_KINDS =
+      Arrays.stream(Priority.values())
+          .flatMap(
+              priority ->
+                  Stream.of(false, true).map(coalesce -> new TaskKind(priority, coalesce, null)))
+          .toList();
 
   /**
    * The state and limits that all dispatchers and catch-up tasks share.
    *
-   * @param eventsOf returns the events of a batch from the ring, for the synced watchers
+   * @param eventsOf returns the events of a batch from the ring
    * @param maxScanBytes the bytes of history after which a catch-up task ends
    */
   record Dependencies(
@@ -56,10 +69,10 @@ final class UnsyncedWatcherSyncer {
       WatchLimits limits,
       WatchCounters counters,
       Function<RevisionBatch, RevisionEvents> eventsOf,
+      LargeRevision.Registry largeRevisions,
       long maxScanBytes) {}
 
   private final WatcherRegistry registry;
-  private final EventSender sender;
   private final WatchPermissionChecker permissionChecker;
   private final Dependencies dependencies;
   private final CatchUpWorker catchUpWorker;
@@ -77,12 +90,10 @@ final class UnsyncedWatcherSyncer {
 
   UnsyncedWatcherSyncer(
       WatcherRegistry registry,
-      EventSender sender,
       WatchPermissionChecker permissionChecker,
       Dependencies dependencies,
       CatchUpWorker catchUpWorker) {
     this.registry = registry;
-    this.sender = sender;
     this.permissionChecker = permissionChecker;
     this.dependencies = dependencies;
     this.catchUpWorker = catchUpWorker;
@@ -113,10 +124,9 @@ final class UnsyncedWatcherSyncer {
       inlineFrom++;
     }
     int started = 0;
-    for (Priority priority : PRIORITIES) {
+    for (TaskKind kind : INLINE_KINDS) {
       List<Watcher> watchers =
-          unsynced.choose(
-              priority, inlineFrom, Long.MAX_VALUE, WatcherTasks.MAX_PER_ITERATION, true);
+          unsynced.choose(kind, inlineFrom, Long.MAX_VALUE, WatcherTasks.MAX_PER_ITERATION, true);
       if (!watchers.isEmpty()) {
         CatchUpTask task = newTask(watchers);
         task.runFromRing();
@@ -146,17 +156,15 @@ final class UnsyncedWatcherSyncer {
   private static List<Watcher> chooseWatchers(UnsyncedWatcherGroup unsynced) {
     Watcher first = unsynced.pollReady();
     List<Watcher> watchers = new ArrayList<>(List.of(first));
-    if (!first.isStreaming()) {
-      long minRev = first.minRev();
-      long lowest = first.isOverdue() ? minRev : minRev - TASK_REVISION_WINDOW;
-      watchers.addAll(
-          unsynced.choose(
-              first.priority(),
-              lowest,
-              minRev + TASK_REVISION_WINDOW,
-              MAX_WATCHERS_PER_SYNC - 1,
-              first.isOverdue()));
-    }
+    long minRev = first.minRev();
+    long lowest = first.isOverdue() ? minRev : minRev - TASK_REVISION_WINDOW;
+    watchers.addAll(
+        unsynced.choose(
+            TaskKind.of(first),
+            lowest,
+            minRev + TASK_REVISION_WINDOW,
+            MAX_WATCHERS_PER_SYNC - 1,
+            first.isOverdue()));
     return watchers;
   }
 
@@ -216,70 +224,75 @@ final class UnsyncedWatcherSyncer {
       submit(newTask(half));
     }
     List<Watcher> watchers = task.watchers();
+    CachedEvents cached = task.cachedEvents(registry);
     int end = Math.min(watchers.size(), task.deliveredWatchers + count);
     for (int i = task.deliveredWatchers; i < end; i++) {
       Watcher watcher = watchers.get(i);
       if (watcher.catchUpTask == task) { // Otherwise it was canceled or moved to another task.
         watcher.recordScan(task.lastRevision());
-        complete(watcher, task, i);
+        complete(watcher, task, i, cached);
         long scanCost =
             i == 0 ? Math.max(0, task.scannedBytes() - UnsyncedWatcherGroup.MIN_TASK_COST) : 0;
         registry.unsynced().charge(watcher, WATCHER_COST + task.producedBytes(i) + scanCost);
       }
     }
     task.deliveredWatchers = end;
+    if (end == watchers.size()) {
+      cached.finish();
+    }
   }
 
-  private void complete(Watcher watcher, CatchUpTask task, int index) {
-    long lastRevision = Math.max(watcher.minRev() - 1, task.lastRevision());
-    if (watcher.isStreaming()) {
-      completeFragment(watcher, task.events(index), task.nextSub());
-    } else if (!task.exceedsMemoryLimit(index)) {
-      send(watcher, task.events(index), lastRevision);
-    } else if (watcher.acceptsFragments()) {
-      startStreaming(watcher, task.oversizedRevision());
-    } else if (!task.oversizedEvents().isEmpty()) {
-      send(watcher, task.oversizedEvents(), task.oversizedRevision());
+  private void complete(Watcher watcher, CatchUpTask task, int index, CachedEvents cached) {
+    if (watcher.nextChunk != null) {
+      completeChunk(watcher, task, cached);
+    } else if (task.exceedsMemoryLimit(index)) {
+      // If the synced watchers have yet to be notified of this revision, the watcher becomes synced
+      // for now, and unsynced again when they are.
+      long revision = task.oversizedRevision();
+      if (revision <= registry.notifiedRevision()) {
+        LargeRevision large =
+            dependencies.largeRevisions().get(watcher, revision, cached.origin.compactRevision());
+        watcher.nextChunk = new LargeRevision.Position(large, 0);
+      }
+      registry.placeWatcher(watcher, revision);
     } else {
+      completeBatch(watcher, task, task.eventBatch(index), cached);
+    }
+  }
+
+  private void completeChunk(Watcher watcher, CatchUpTask task, CachedEvents cached) {
+    LargeRevision.Chunk chunk = cached.origin.chunk();
+    watcher.nextChunk = task.position();
+    if (chunk == null) { // the revision is still being measured
+      registry.placeWatcher(watcher, watcher.minRev());
+    } else if (chunk.position().revision().bytes() > MAX_MESSAGE_BYTES
+        && !watcher.spec.fragment()) {
       watcher.stream.client().recordRejection(Limit.RESPONSE_SIZE);
       registry.cancelWithReason(watcher, WatcherRegistry.RESPONSE_TOO_LARGE);
+    } else {
+      watcher.stream.cursor.offer(
+          watcher, PendingBatch.Kind.PER_REVISION, List.of(chunk.events()), 0, cached);
+      watcher.nextChunk = chunk.next();
+      registry.placeWatcher(watcher, watcher.minRev() + (chunk.next() == null ? 1 : 0));
     }
   }
 
-  /** Starts streaming a revision that does not fit into memory, one fragment at a time. */
-  private void startStreaming(Watcher watcher, long revision) {
-    // Start sending fragments only if the synced watchers have been notified of this revision.
-    // Otherwise the watcher becomes synced for now, and unsynced again when they are.
-    if (revision <= registry.notifiedRevision()) {
-      watcher.nextSub = 0;
+  private void completeBatch(
+      Watcher watcher, CatchUpTask task, EventBatch batch, CachedEvents cached) {
+    long lastRevision = Math.max(watcher.minRev() - 1, task.lastRevision());
+    int index = batch.indexOf(watcher.minRev());
+    if (index < batch.events().size()) {
+      PendingBatch.Kind kind = PendingBatch.Kind.PER_REVISION;
+      if (task.coalesces()) {
+        kind = PendingBatch.Kind.COALESCED;
+      } else if (!watcher.wasSynced
+          || (watcher.wasVictim && batch.revisions() > MAX_UNMERGED_REVISIONS)) {
+        kind = PendingBatch.Kind.MERGED;
+      }
+      watcher.stream.cursor.offer(watcher, kind, batch.events(), index, cached);
+      watcher.raiseMinProgressRevision(lastRevision);
+      watcher.stream.watchers.raiseMinProgressRevision(lastRevision);
     }
-    registry.placeWatcher(watcher, revision);
-  }
-
-  private void completeFragment(Watcher watcher, List<EncodedEvent> events, int nextSub) {
-    long revision = watcher.minRev();
-    boolean more = nextSub != Watcher.NOT_STREAMING;
-    if (!sender.trySendFragment(watcher, events, more)) {
-      registry.markVictim(watcher, revision);
-      return;
-    }
-    watcher.nextSub = nextSub;
-    registry.placeWatcher(watcher, more ? revision : revision + 1);
-  }
-
-  /** Queues all unsent events of a watcher up to {@code lastRevision}, or makes it a victim. */
-  private void send(Watcher watcher, List<EncodedEvent> events, long lastRevision) {
-    long next = lastRevision + 1;
-    if (events.isEmpty()) {
-      registry.placeWatcher(watcher, next);
-      return;
-    }
-    if (!sender.trySend(watcher, events, lastRevision, WatchMessage.Events.FROM_HISTORY)) {
-      registry.markVictim(watcher, watcher.minRev());
-      return;
-    }
-    watcher.raiseMinProgressRevision(lastRevision);
-    watcher.stream.watchers.raiseMinProgressRevision(lastRevision);
-    registry.placeWatcher(watcher, next);
+    registry.placeWatcher(watcher, lastRevision + 1);
   }
 }

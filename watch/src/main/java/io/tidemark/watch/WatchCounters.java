@@ -17,6 +17,8 @@ final class WatchCounters {
 
   final AtomicInteger streams = new AtomicInteger();
 
+  final LongAdder cachedBytes = new LongAdder();
+  final LongAdder pendingEvents = new LongAdder();
   final LongAdder events = new LongAdder();
   final LongAdder compactCancels = new LongAdder();
   final LongAdder progressAllSent = new LongAdder();

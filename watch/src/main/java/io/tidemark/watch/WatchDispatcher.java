@@ -1,5 +1,7 @@
 package io.tidemark.watch;
 
+import com.google.common.primitives.Longs;
+import io.tidemark.common.flow.ReadAheadCache;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.history.RetainedHistory;
 import io.tidemark.watch.history.RevisionRing;
@@ -8,8 +10,6 @@ import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchSpec;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -26,9 +26,10 @@ import org.jspecify.annotations.Nullable;
  * Owns the watchers of one shard: the streams of one event loop's connections, so that their
  * requests and responses never change threads.
  *
- * <p>Requests are handled as they arrive. Each iteration moves victims, collects completed catch-up
- * tasks, notifies synced watchers, calls {@code syncWatchers} and sends due progress notifications.
- * Each step is bounded, so that none starves the others or the other calls of the event loop.
+ * <p>Requests are handled as they arrive. Each iteration evicts cached events, collects completed
+ * catch-up tasks, notifies synced watchers, calls {@code syncWatchers} and sends due progress
+ * notifications. Each step is bounded, so that none starves the others or the other calls of the
+ * event loop.
  *
  * <p>Confined to the shard's event loop, which this package calls the dispatcher thread, except
  * where a method says otherwise.
@@ -37,11 +38,11 @@ final class WatchDispatcher {
   private static final String EMPTY_RANGE = "mvcc: watcher range is empty";
   private static final String DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
   private static final String COMPACTED = "etcdserver: mvcc: required revision has been compacted";
+  private static final long RETAINED_HISTORY_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final ScheduledExecutorService eventLoop;
   private final RevisionRing ring;
   private final WatchHistory watchHistory;
-  private final WatcherRegistry registry;
   private final WatchPermissionChecker permissionChecker;
   private final SyncedWatcherNotifier notifier;
   private final UnsyncedWatcherSyncer syncer;
@@ -56,9 +57,7 @@ final class WatchDispatcher {
   /** The signals that no idle iteration has followed. An iteration is scheduled unless it is 0. */
   private final AtomicLong signals = new AtomicLong();
 
-  /** The streams whose victims may resume. Each is added once for each time that it was full. */
-  private final Queue<WatchStream> drainedStreams = new ConcurrentLinkedQueue<>();
-
+  final WatcherRegistry registry;
   final WatcherLister lister = new WatcherLister();
 
   private final AtomicInteger streams = new AtomicInteger();
@@ -77,6 +76,7 @@ final class WatchDispatcher {
       ScheduledExecutorService eventLoop,
       Executor catchUpThreads,
       UnsyncedWatcherSyncer.Dependencies dependencies,
+      long maxCachedBytes,
       LongSupplier nanoClock,
       BooleanSupplier isRunning,
       Consumer<Throwable> onFatalError) {
@@ -95,13 +95,14 @@ final class WatchDispatcher {
               }
             },
             this::signal);
-    RetainedHistory retained = new RetainedHistory(watchHistory.compactRevision(), catchUpThreads);
-    this.registry = new WatcherRegistry(dependencies, retained, nanoClock.getAsLong());
-    EventSender sender = new EventSender(dependencies.limits(), dependencies.counters());
+    RetainedHistory retained = new RetainedHistory(watchHistory.compactRevision());
+    this.registry =
+        new WatcherRegistry(
+            dependencies, retained, new ReadAheadCache(() -> maxCachedBytes, nanoClock));
     this.permissionChecker = new WatchPermissionChecker(registry);
-    this.notifier = new SyncedWatcherNotifier(registry, sender, permissionChecker, dependencies);
+    this.notifier = new SyncedWatcherNotifier(registry, permissionChecker, dependencies);
     this.syncer =
-        new UnsyncedWatcherSyncer(registry, sender, permissionChecker, dependencies, catchUpWorker);
+        new UnsyncedWatcherSyncer(registry, permissionChecker, dependencies, catchUpWorker);
     long seed = nanoClock.getAsLong();
     this.progressNotifier =
         new ProgressNotifier(
@@ -124,13 +125,7 @@ final class WatchDispatcher {
     permissionChecker.remove(stream);
     List<Watcher> watchers = new ArrayList<>();
     stream.watchers.forEach(watchers::add);
-    registry.transitions.add(
-        watchers,
-        registry::cancel,
-        () -> {
-          stream.memory.tryResize(0);
-          streams.decrementAndGet();
-        });
+    registry.transitions.add(watchers, registry::cancel, streams::decrementAndGet);
     signal();
   }
 
@@ -142,7 +137,7 @@ final class WatchDispatcher {
       return;
     }
     long nowNanos = nanoClock.getAsLong();
-    registry.compact(nowNanos);
+    registry.compact();
     // Read the revision once for both the header and minRev, so that the watcher receives exactly
     // the events after the header's revision.
     long revision = watchHistory.revision();
@@ -151,11 +146,9 @@ final class WatchDispatcher {
     long minRev = start == 0 ? revision + 1 : start;
     Watcher watcher = new Watcher(stream, id, spec, nextSequence++, minRev);
     watcher.raiseMinProgressRevision(Math.max(start, revision));
-    int overtaken = stream.sendQueue().dropProgressAll();
-    if (overtaken > 0) {
-      progressNotifier.defer(stream, overtaken);
-    }
-    stream.sendQueue().enqueueControl(new WatchMessage.Created(id, revision));
+    // The client would apply a progress notification that this response overtakes to the watcher.
+    stream.cursor.deferProgressAll();
+    stream.cursor.reply(new WatchMessage.Created(id, revision));
     stream.watchers.add(watcher, revision);
     permissionChecker.add(stream);
     if (start > 0 && start < watchHistory.compactRevision()) {
@@ -173,7 +166,7 @@ final class WatchDispatcher {
     if (spec.progressNotify()) {
       progressNotifier.add(stream, nowNanos);
     }
-    if (unsynced || overtaken > 0 || spec.progressNotify()) {
+    if (unsynced || spec.progressNotify()) {
       signal();
     }
   }
@@ -189,30 +182,21 @@ final class WatchDispatcher {
     if (spec.watchId() != 0 && stream.watchers.isIdInUse(spec.watchId())) {
       return DUPLICATE_ID;
     }
-    String denial = stream.authorizer.denialReason(range);
-    if (denial == null
-        && !stream.memory.tryResize(stream.watchers.bytes() + Watcher.bytes(range))) {
-      return WatcherMemory.EXHAUSTED;
-    }
-    return denial;
+    return stream.authorizer.denialReason(range);
   }
 
   void reject(WatchStream stream, String reason) {
-    stream.sendQueue().enqueueControl(new WatchMessage.Rejected(reason, watchHistory.revision()));
+    stream.cursor.reply(new WatchMessage.Rejected(reason, watchHistory.revision()));
   }
 
   void cancel(WatchStream stream, long watchId) {
-    Watcher watcher = stream.watchers.remove(watchId);
+    Watcher watcher = stream.cursor.deferCancel(watchId) ? null : stream.watchers.remove(watchId);
     if (watcher == null) {
       return;
     }
     boolean heldBackProgress = !watcher.canReportProgress(registry.notifiedRevision());
-    stream.memory.tryResize(stream.watchers.bytes());
     registry.cancel(watcher);
-    stream
-        .sendQueue()
-        .enqueueCanceled(
-            new WatchMessage.Canceled(watchId, watchHistory.revision()), watcher.queueIfPresent());
+    stream.cursor.reply(new WatchMessage.Canceled(watchId, watchHistory.revision()));
     if (heldBackProgress) {
       signal();
     }
@@ -227,12 +211,15 @@ final class WatchDispatcher {
     return streams.get() > 0;
   }
 
-  /**
-   * Has the next iteration move the victims of a stream. Also called by other event loops, when
-   * they free the memory that all streams share.
-   */
-  void onDrained(WatchStream stream) {
-    drainedStreams.add(stream);
+  /** Has a watcher that is behind read its next events, because its stream has room for them. */
+  void resume(Watcher watcher) {
+    registry.placeWatcher(watcher, watcher.minRev());
+    signal();
+  }
+
+  /** Sends a number of stream-wide progress notifications once they are valid. */
+  void deferProgress(WatchStream stream, int count) {
+    progressNotifier.defer(stream, count);
     signal();
   }
 
@@ -311,21 +298,19 @@ final class WatchDispatcher {
   /** Returns the time until the next timed work, or the maximum if there is none. */
   private long idleNanos() {
     long now = nanoClock.getAsLong();
-    return Math.min(
+    return Longs.min(
         progressNotifier.idleNanos(now),
-        Math.min(registry.unsynced().nanosUntilRelease(now), registry.nanosUntilStallCheck(now)));
+        registry.unsynced().nanosUntilRelease(now),
+        registry.cache.nanosUntilEviction(),
+        retained().isEmpty() ? Long.MAX_VALUE : RETAINED_HISTORY_CHECK_NANOS);
   }
 
   /** Runs one iteration and returns the amount of work done, or 0 if there was none. */
   int doWork() {
     long now = nanoClock.getAsLong();
-    registry.compact(now);
+    registry.compact();
     int work = handleRestore();
-    for (WatchStream stream = drainedStreams.poll();
-        stream != null;
-        stream = drainedStreams.poll()) {
-      registry.moveVictims(stream);
-    }
+    work += registry.cache.evict();
     work += registry.transitions.runSome();
     work += syncer.processCompletedTasks();
     work += notifier.notifySynced();

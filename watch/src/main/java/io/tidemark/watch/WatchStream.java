@@ -1,5 +1,6 @@
 package io.tidemark.watch;
 
+import com.google.protobuf.ByteString;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.Flow;
@@ -7,40 +8,37 @@ import io.tidemark.common.flow.Priority;
 import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchSpec;
-import io.tidemark.watch.queue.WatchSendQueue;
-import java.util.function.LongPredicate;
+import java.util.List;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One client stream with any number of watchers; the counterpart of etcd's {@code WatchStream}.
  *
- * <p>Each request is handled at once, and {@link #poll()} returns their responses and all events.
+ * <p>Each request is handled at once, and {@link #poll} returns their responses and all events.
  * Created responses are in request order and precede the events of their watcher. No method blocks.
  *
- * <p>Queued events are bounded in bytes. A watcher whose events do not fit becomes a victim and
- * later reads them again from history. The transport must bound the requests: it must stop reading
- * them while {@link #acceptsRequests()} is false, and check again after each poll.
+ * <p>A stream holds no events: the transport takes them from a shared cache when it has room, and a
+ * stream that is not polled costs nothing. The transport must bound the requests: it must stop
+ * reading them while {@link #acceptsRequests()} is false, and check again after each poll.
  *
  * <p>Confined to the event loop for which it was opened.
  */
 public final class WatchStream implements AutoCloseable {
-  /** The heap of the response to a request. */
-  private static final int REQUEST_BYTES = 256;
+  private static final ToLongFunction<List<ByteString>> SERIALIZED_SIZE =
+      fields -> fields.stream().mapToLong(ByteString::size).sum();
 
   private final String owner;
-  private final WatchSendQueue sendQueue;
   private final WatchCounters counters;
   private final WatchDispatcher dispatcher;
 
   final StreamWatchers watchers;
-
+  final StreamCursor cursor;
   final WatchAuthorizer authorizer;
 
-  boolean unrequestedFragmentsAllowed;
-  WatcherMemory memory = WatcherMemory.UNLIMITED;
+  ToLongFunction<List<ByteString>> sizer = SERIALIZED_SIZE;
   private boolean halfClosed;
   private boolean closed;
-  private boolean awaitsBuffer;
 
   /** The client, and the highest priority of the watchers that the stream has requested. */
   private Flow flow;
@@ -57,7 +55,7 @@ public final class WatchStream implements AutoCloseable {
   WatchStream(
       String owner,
       WatchAuthorizer authorizer,
-      WatchSendQueue.Limits limits,
+      ClientAccount defaultClient,
       WatchCounters counters,
       long hashSeed,
       Runnable onOutbound,
@@ -66,9 +64,9 @@ public final class WatchStream implements AutoCloseable {
     this.authorizer = authorizer;
     this.watchers = new StreamWatchers(hashSeed);
     this.counters = counters;
-    this.flow = new Flow(limits.defaultClient(), Priority.NORMAL);
+    this.flow = new Flow(defaultClient, Priority.NORMAL);
     this.dispatcher = dispatcher;
-    this.sendQueue = new WatchSendQueue(limits, onOutbound, () -> dispatcher.onDrained(this));
+    this.cursor = new StreamCursor(this, dispatcher, onOutbound);
     dispatcher.onStreamOpened();
     counters.streams.incrementAndGet();
     flow.client().add(Usage.WATCH_STREAMS, 1);
@@ -83,27 +81,24 @@ public final class WatchStream implements AutoCloseable {
       flow.client().add(Usage.WATCH_STREAMS, -1);
       flow = replacement;
       replacement.client().add(Usage.WATCH_STREAMS, 1);
-      sendQueue.setClient(replacement.client());
     }
   }
 
-  /** Sets the limit for the watchers. Must be called before the first request. */
-  public void setMemory(WatcherMemory memory) {
-    this.memory = memory;
+  /**
+   * Sets how the size in {@link WatchMessage.Start} is computed, for a transport that converts the
+   * events to another format. Must be called before the first request.
+   *
+   * @param sizer returns the size of whole {@code events} fields of a response. The sizes of
+   *     several calls may be added up. It must be thread-safe. Only streams with equal sizers share
+   *     the read of a large revision.
+   */
+  public void setSizer(ToLongFunction<List<ByteString>> sizer) {
+    this.sizer = sizer;
   }
 
   /** Returns the stream's client, with the highest priority of its watchers. */
   public Flow flow() {
     return flow;
-  }
-
-  /**
-   * Declares that the client reassembles fragments even for watchers that did not request them.
-   * Such a watcher then receives a revision that does not fit into memory in fragments, however
-   * large it is. Must be called before the first request.
-   */
-  public void allowUnrequestedFragments() {
-    unrequestedFragmentsAllowed = true;
   }
 
   /**
@@ -127,7 +122,9 @@ public final class WatchStream implements AutoCloseable {
    * rejected, for example for lack of permission.
    */
   public void reject(String cancelReason) {
-    dispatcher.reject(this, cancelReason);
+    if (!closed) {
+      dispatcher.reject(this, cancelReason);
+    }
   }
 
   /** Cancels a watcher. An unknown ID gets no response. */
@@ -152,15 +149,15 @@ public final class WatchStream implements AutoCloseable {
   /** Declares that the client will send no more requests. Its watchers continue. */
   public void halfClose() {
     halfClosed = true;
-    sendQueue.wakeConsumer();
+    cursor.wakeTransport();
   }
 
   /**
-   * Returns whether no more messages will be queued, because the stream is half-closed and all its
-   * watchers have ended. The {@code onOutbound} callback signals that.
+   * Returns whether no message is left or will follow, because the stream is half-closed and all
+   * its watchers have ended. The {@code onOutbound} callback signals that.
    */
   public boolean isFinished() {
-    return halfClosed && watchers.activeCount() == 0;
+    return halfClosed && watchers.activeCount() == 0 && cursor.isIdle();
   }
 
   /**
@@ -168,87 +165,38 @@ public final class WatchStream implements AutoCloseable {
    * request, or a cancellation would discard the events that precede its response.
    */
   public boolean acceptsRequests() {
-    return pendingProgressRequests == 0
-        && sendQueue.controlMessageCount() < WatchSendQueue.MAX_UNSENT_REPLIES;
+    return pendingProgressRequests == 0 && cursor.acceptsRequests();
   }
 
-  /** Returns the heap of the requests whose responses have not been polled. */
-  public long pendingRequestBytes() {
-    return (long) sendQueue.controlMessageCount() * REQUEST_BYTES;
+  /**
+   * Returns the heap that the transport must charge to the client: that of the watchers, and of the
+   * responses that cannot be read again. A watcher that the server has canceled counts until its
+   * client cancels it too.
+   */
+  public long heldBytes() {
+    return watchers.bytes() + cursor.heldBytes();
   }
 
   /**
    * Returns the next message to send, or null if there is none. After a null, the {@code
-   * onOutbound} callback signals new messages. Polling releases the message's bytes from the queue
-   * limits, so poll only while the transport is writable.
-   */
-  public @Nullable WatchMessage poll() {
-    return poll(size -> true);
-  }
-
-  /**
-   * Polls like {@link #poll()}, for a transport that may lack the capacity for the next event
-   * batch.
+   * onOutbound} callback signals new messages; it may do so before this method returns. Poll only
+   * when the result can be sent at once.
    *
-   * @param hasCapacity tests the size in bytes of the next batch; if batches can be coalesced, it
-   *     is first called with the maximum coalesced size. If it rejects the batch, the batch stays
-   *     queued, this method returns null, and the caller must poll again without waiting for a
-   *     callback
+   * @param maxBytes the most bytes of events to return; positive. A larger message is returned as a
+   *     {@link WatchMessage.Start}, followed by {@link WatchMessage.Part}s.
    */
-  public @Nullable WatchMessage poll(LongPredicate hasCapacity) {
-    return sendQueue.poll(hasCapacity);
+  public @Nullable WatchMessage poll(int maxBytes) {
+    return closed ? null : cursor.poll(maxBytes);
   }
 
-  /**
-   * Sets whether the transport waits for memory and not for the client, which then does not count
-   * as having stopped reading.
-   */
-  public void setAwaitsBuffer(boolean awaitsBuffer) {
-    this.awaitsBuffer = awaitsBuffer;
-  }
-
-  /**
-   * Declares that the transport takes no message until the client has read the previous ones. It
-   * must then poll without waiting for a callback.
-   */
-  public void onUnwritable() {
-    sendQueue.onUnwritable();
-  }
-
-  /**
-   * Sets whether the client reads slowly. All such streams together get the share of one client
-   * with low priority, so that they cannot take the memory that the others need.
-   */
-  public void setSlowReader(boolean slow) {
-    sendQueue.setSlowReader(slow);
-  }
-
-  public boolean isSlowReader() {
-    return sendQueue.sharingClient() != client();
-  }
-
-  /** Returns the flow to which the transport must charge its buffers. */
-  public Flow memoryFlow() {
-    return isSlowReader() ? new Flow(sendQueue.sharingClient(), Priority.LOW) : flow;
-  }
-
-  boolean isStalled(long nowNanos) {
-    return !awaitsBuffer && sendQueue.isStalled(nowNanos);
-  }
-
-  /** Returns whether the queued events take memory for which other streams are waiting. */
-  public boolean delaysOtherStreams() {
-    return sendQueue.delaysWaiter();
-  }
-
-  /** Closes the stream, cancels all its watchers and immediately frees the queued messages. */
+  /** Closes the stream, cancels all its watchers and drops its unsent messages. */
   @Override
   public void close() {
     if (closed) {
       return;
     }
     closed = true;
-    sendQueue.close();
+    cursor.close();
     counters.streams.decrementAndGet();
     client().add(Usage.WATCH_STREAMS, -1);
     dispatcher.onStreamClosed(this);
@@ -260,9 +208,5 @@ public final class WatchStream implements AutoCloseable {
 
   String owner() {
     return owner;
-  }
-
-  WatchSendQueue sendQueue() {
-    return sendQueue;
   }
 }

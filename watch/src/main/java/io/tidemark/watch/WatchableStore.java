@@ -3,7 +3,6 @@ package io.tidemark.watch;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.concurrent.ThreadCounts;
 import io.tidemark.common.flow.ClientAccount;
-import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RevisionBatch;
@@ -16,8 +15,6 @@ import io.tidemark.watch.index.RevisionEventsCache;
 import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchStats;
-import io.tidemark.watch.queue.SendQueueBudget;
-import io.tidemark.watch.queue.WatchSendQueue;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -49,16 +46,8 @@ import org.slf4j.LoggerFactory;
 public final class WatchableStore implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(WatchableStore.class);
 
-  /**
-   * The bytes of history that one catch-up task scans. Shards divide it, so that the memory of the
-   * running tasks does not grow with their number.
-   */
-  private static final long MAX_SCAN_BYTES = MemoryBudget.Heap.current().catchUpBytes();
-
   private final WatchHistory watchHistory;
-  private final WatchLimits limits;
   private final RevisionRing ring;
-  private final SendQueueBudget queueBudget;
   private final WatchCounters counters = new WatchCounters();
   private final ClientAccount defaultClient = new ClientAccount("internal");
   private final Function<ScheduledExecutorService, WatchDispatcher> dispatcherFactory;
@@ -94,7 +83,7 @@ public final class WatchableStore implements AutoCloseable {
       Consumer<Throwable> onFatalError) {
     this(
         memberName,
-        MvccWatchHistory.forReaders(source, ThreadCounts.current().watchCatchUpThreads()),
+        new MvccWatchHistory(source),
         limits,
         ThreadCounts.current().clientEventLoops(),
         System::nanoTime,
@@ -109,12 +98,10 @@ public final class WatchableStore implements AutoCloseable {
       LongSupplier nanoClock,
       Consumer<Throwable> onFatalError) {
     this.watchHistory = watchHistory;
-    this.limits = limits;
     this.nanoClock = nanoClock;
     this.hashSeed = nanoClock.getAsLong();
     this.ring =
         new RevisionRing(limits.maxRingBytes(), limits.maxRingRevisions(), watchHistory.revision());
-    this.queueBudget = new SendQueueBudget(limits.maxTotalQueueBytes());
     UnsyncedWatcherSyncer.Dependencies dependencies =
         new UnsyncedWatcherSyncer.Dependencies(
             ring,
@@ -122,7 +109,10 @@ public final class WatchableStore implements AutoCloseable {
             limits,
             counters,
             new RevisionEventsCache()::get,
-            MAX_SCAN_BYTES / maxShards);
+            new LargeRevision.Registry(
+                Math.min(limits.maxBatchBytes(), limits.fragmentBytes()),
+                limits.maxCachedBytes() / 2),
+            Math.max(limits.maxBatchBytes(), limits.maxScanBytes() / maxShards));
     Consumer<Throwable> loggingHandler =
         cause -> {
           LOG.error("watch dispatcher failed", cause);
@@ -134,7 +124,13 @@ public final class WatchableStore implements AutoCloseable {
         eventLoop -> {
           WatchDispatcher dispatcher =
               new WatchDispatcher(
-                  eventLoop, blocking, dependencies, nanoClock, () -> running, loggingHandler);
+                  eventLoop,
+                  blocking,
+                  dependencies,
+                  limits.maxCachedBytes() / maxShards,
+                  nanoClock,
+                  () -> running,
+                  loggingHandler);
           // The shard may miss a concurrent signal from the apply thread, which is harmless: it has
           // no watchers yet.
           dispatchers.add(dispatcher);
@@ -143,8 +139,8 @@ public final class WatchableStore implements AutoCloseable {
   }
 
   /**
-   * The queue has room for all scans and retained snapshots of all shards. A task that does not
-   * fit, or follows the shutdown, runs in the caller.
+   * The queue has room for the scans of all shards. One that follows the shutdown runs in the
+   * caller.
    */
   private static ThreadPoolExecutor newCatchUpThreads(String memberName) {
     int threads = ThreadCounts.current().watchCatchUpThreads();
@@ -153,7 +149,7 @@ public final class WatchableStore implements AutoCloseable {
         threads,
         0,
         TimeUnit.SECONDS,
-        new LinkedBlockingQueue<>(1 << 18),
+        new LinkedBlockingQueue<>(1 << 10),
         DaemonThreads.numberedFactory("tidemark-" + memberName + "-watch-catch-up-"),
         (task, stopped) -> task.run());
   }
@@ -201,21 +197,21 @@ public final class WatchableStore implements AutoCloseable {
 
   /**
    * Signals a compaction. Existing watchers still receive the compacted events, unless their client
-   * has stopped reading or takes longer than {@link RetainedHistory} allows. Called on the apply
-   * thread for every compaction; takes constant time per shard.
+   * takes longer than {@link RetainedHistory} allows. Called on the apply thread for every
+   * compaction; takes constant time per shard.
    *
    * @param uncompacted a view of the current revision that can still read the compacted history;
    *     the caller closes it
    */
   public void onCompaction(ReadView uncompacted, long compactRevision) {
-    retain(() -> watchHistory.openSnapshot(uncompacted), compactRevision);
+    retain(() -> watchHistory.pin(uncompacted), compactRevision);
   }
 
-  void retain(Supplier<WatchHistory.Snapshot> uncompacted, long compactRevision) {
+  void retain(Supplier<WatchHistory.Pin> uncompacted, long compactRevision) {
     signalDispatchers(
         dispatcher -> {
           if (dispatcher.hasStreams()) {
-            dispatcher.retained().add(compactRevision, uncompacted.get(), nanoClock.getAsLong());
+            dispatcher.retained().add(compactRevision, uncompacted.get());
           } else {
             dispatcher.retained().reset(compactRevision);
           }
@@ -256,19 +252,7 @@ public final class WatchableStore implements AutoCloseable {
       WatchAuthorizer authorizer,
       Runnable onOutbound) {
     return new WatchStream(
-        owner,
-        authorizer,
-        new WatchSendQueue.Limits(
-            limits.chanBufBytes(),
-            limits.maxBatchBytes(),
-            queueBudget,
-            watchHistory::compactRevision,
-            defaultClient,
-            nanoClock),
-        counters,
-        hashSeed,
-        onOutbound,
-        dispatcher(eventLoop));
+        owner, authorizer, defaultClient, counters, hashSeed, onOutbound, dispatcher(eventLoop));
   }
 
   /**
@@ -320,8 +304,8 @@ public final class WatchableStore implements AutoCloseable {
         synced - pendingUnsynced,
         unsynced + pendingUnsynced,
         victims,
-        queueBudget.bytes(),
-        queueBudget.events(),
+        counters.cachedBytes.sum(),
+        counters.pendingEvents.sum(),
         ring.revisions(),
         ring.bytes(),
         counters.events.sum(),

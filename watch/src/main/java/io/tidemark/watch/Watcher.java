@@ -7,7 +7,6 @@ import io.tidemark.common.flow.Priority;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.index.WatcherSet;
 import io.tidemark.watch.model.WatchSpec;
-import io.tidemark.watch.queue.WatcherQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,11 +19,9 @@ final class Watcher {
   /**
    * Estimated heap use excluding the keys: an idle watcher plus its entries in the unsynced group.
    */
-  private static final int OVERHEAD_BYTES = 450;
+  private static final int OVERHEAD_BYTES = 500;
 
   private static final int MAX_MISSED_SCANS = 8;
-
-  static final int NOT_STREAMING = -1;
 
   final WatchStream stream;
   final long id;
@@ -33,22 +30,20 @@ final class Watcher {
   /** The creation order, which breaks ties between watchers with equal {@code minRev}. */
   final long sequence;
 
-  /** The watcher's outbound messages. Created on first use, because most watchers are idle. */
-  private @Nullable WatcherQueue queue;
+  // What the watcher has yet to send. Only its stream's cursor changes these fields.
+  @Nullable PendingBatch pending;
+  @Nullable PendingBatch lastPending;
+  boolean scheduled;
 
   /**
-   * The lowest revision that the watcher still accepts; all earlier events have been queued. For a
-   * synced watcher it can trail the last dispatched revision, because a revision updates only the
-   * watchers that it matches.
+   * The lowest revision that the watcher still accepts; all earlier events are sent or pending. It
+   * falls only when pending events are evicted. For a synced watcher it can trail the last
+   * dispatched revision, because a revision updates only the watchers that it matches.
    */
   private long minRev;
 
-  /**
-   * While revision {@link #minRev} is sent in fragments because it is too large for memory, the
-   * sub-revision at which the next fragment starts; otherwise {@link #NOT_STREAMING}. Changes only
-   * while the watcher is assigned to a catch-up task.
-   */
-  int nextSub = NOT_STREAMING;
+  /** The next chunk of revision {@link #minRev} if that is too large to load; otherwise null. */
+  LargeRevision.@Nullable Position nextChunk;
 
   /** The lowest revision that a progress notification may report. */
   private long minProgressRevision;
@@ -67,6 +62,9 @@ final class Watcher {
    */
   boolean wasSynced;
 
+  /** Whether it has been a victim since it was last synced. */
+  boolean wasVictim;
+
   /** Whether its start revision did not exist when it was created. */
   boolean startsInFuture;
 
@@ -82,7 +80,7 @@ final class Watcher {
   int slot;
 
   /**
-   * Whether events were queued since the progress timer last fired; if so, the next periodic
+   * Whether it got events since the progress timer last fired; if so, the next periodic
    * notification is skipped.
    */
   boolean eventsSinceTick;
@@ -115,27 +113,11 @@ final class Watcher {
     return new Flow(stream.client(), priority());
   }
 
-  WatcherQueue queue() {
-    WatcherQueue existing = queue;
-    if (existing == null) {
-      existing = new WatcherQueue(id);
-      queue = existing;
-    }
-    return existing;
-  }
-
-  /** Returns the queue, or null if it has not been created. */
-  @Nullable WatcherQueue queueIfPresent() {
-    return queue;
-  }
-
   long minRev() {
     return minRev;
   }
 
-  /** Advances {@code minRev}, which must never decrease. */
-  void advanceMinRev(long revision) {
-    checkState(revision >= minRev, "minRev decreased: %s < %s", revision, minRev);
+  void setMinRev(long revision) {
     minRev = revision;
   }
 
@@ -163,12 +145,11 @@ final class Watcher {
     return missedScans == MAX_MISSED_SCANS;
   }
 
-  boolean acceptsFragments() {
-    return spec.fragment() || stream.unrequestedFragmentsAllowed;
-  }
-
-  boolean isStreaming() {
-    return nextSub != NOT_STREAMING;
+  /**
+   * Returns whether its next batch is coalesced. A started response must be continued as it was.
+   */
+  boolean coalesces() {
+    return spec.options().coalesce() && !stream.cursor.isSending(this);
   }
 
   boolean isNew() {

@@ -3,7 +3,6 @@ package io.tidemark.watch;
 import static io.tidemark.watch.WatcherListing.MAX_ENTRIES;
 
 import io.tidemark.mvcc.model.KeyRange;
-import io.tidemark.watch.queue.WatcherQueue;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -65,10 +64,11 @@ final class WatcherLister {
               IntStream.range(0, Math.min(count, MAX_ENTRIES)).mapToObj(this::entry).toList()));
     }
 
-    private void add(Watcher watcher, long nextToQueue) {
-      // A watcher whose client has stopped reading stays synced until its send queue is full.
-      WatcherQueue queue = watcher.queueIfPresent();
-      long next = queue == null ? nextToQueue : Math.min(nextToQueue, queue.firstEventRevision());
+    private void add(Watcher watcher, long nextToMatch) {
+      long next = nextToMatch;
+      for (PendingBatch batch = watcher.pending; batch != null; batch = batch.next) {
+        next = batch.events.isEmpty() ? next : Math.min(next, batch.nextRevision());
+      }
       int slot = Math.min(count++, MAX_ENTRIES);
       for (; slot > 0 && nextRevisions[slot - 1] > next; slot--) {
         watchers[slot] = watchers[slot - 1];
@@ -81,7 +81,10 @@ final class WatcherLister {
     private WatcherListing.Entry entry(int slot) {
       Watcher watcher = watchers[slot];
       WatchStream stream = watcher.stream;
-      WatcherQueue queue = watcher.queueIfPresent();
+      int events = 0;
+      for (PendingBatch batch = watcher.pending; batch != null; batch = batch.next) {
+        events += batch.remainingEvents();
+      }
       return new WatcherListing.Entry(
           stream.owner(),
           stream.authorizer.user(),
@@ -89,7 +92,7 @@ final class WatcherLister {
           watcher.spec.range(),
           watcher.state,
           nextRevisions[slot],
-          queue == null ? 0 : queue.events());
+          events);
     }
   }
 }

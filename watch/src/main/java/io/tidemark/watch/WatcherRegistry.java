@@ -2,14 +2,17 @@ package io.tidemark.watch;
 
 import static com.google.common.base.Preconditions.checkState;
 
+import io.tidemark.common.flow.ReadAheadCache;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.history.RetainedHistory;
 import io.tidemark.watch.history.RevisionRing;
 import io.tidemark.watch.history.WatchHistory;
 import io.tidemark.watch.index.WatcherGroup;
 import io.tidemark.watch.index.WatcherSet;
+import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchMessage;
-import java.util.concurrent.TimeUnit;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the synced and unsynced watcher groups and performs all watcher state transitions. No other
@@ -23,19 +26,25 @@ import java.util.concurrent.TimeUnit;
 final class WatcherRegistry {
   static final String RESPONSE_TOO_LARGE = "etcdserver: response is too large";
 
-  private static final long STALL_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  final WatchLimits limits;
+  final WatchCounters counters;
+
+  /** The events that the clients of this shard have yet to take. */
+  final ReadAheadCache cache;
+
+  /** The number of {@link CachedEvents} that start at each revision. */
+  private final TreeMap<Long, Integer> cachedRevisions = new TreeMap<>();
 
   private final WatchHistory watchHistory;
   private final RetainedHistory retained;
   private final RevisionRing ring;
-  private final WatchCounters counters;
   private final WatcherGroup<Watcher> synced = new WatcherGroup<>();
   private final UnsyncedWatcherGroup unsynced = new UnsyncedWatcherGroup();
 
   /** What remains to be done for the synced watchers, up to {@link #notifiedRevision}. */
   final WatcherTasks notifications = new WatcherTasks();
 
-  /** The pending transitions of victims, and of the watchers of closed streams. */
+  /** The cancellations of the watchers of closed streams. */
   final WatcherTasks transitions = new WatcherTasks();
 
   private volatile long notifiedRevision;
@@ -43,12 +52,13 @@ final class WatcherRegistry {
   /** The lowest revision that a watcher may still read. */
   private long oldestRevision;
 
-  private long lastStallCheckNanos;
-
   WatcherRegistry(
-      UnsyncedWatcherSyncer.Dependencies dependencies, RetainedHistory retained, long nowNanos) {
+      UnsyncedWatcherSyncer.Dependencies dependencies,
+      RetainedHistory retained,
+      ReadAheadCache cache) {
     this.retained = retained;
-    this.lastStallCheckNanos = nowNanos;
+    this.cache = cache;
+    this.limits = dependencies.limits();
     this.watchHistory = dependencies.watchHistory();
     this.counters = dependencies.counters();
     this.ring = dependencies.ring();
@@ -66,7 +76,7 @@ final class WatcherRegistry {
 
   /**
    * Returns the revision up to which events have been matched to the synced watchers. They are all
-   * queued once {@link #notifications} is empty.
+   * pending once {@link #notifications} is empty.
    */
   long notifiedRevision() {
     return notifiedRevision;
@@ -85,21 +95,23 @@ final class WatcherRegistry {
     return retained;
   }
 
+  long compactRevision() {
+    return watchHistory.compactRevision();
+  }
+
+  /** Counts cached events, whose history must stay readable in case they are evicted. */
+  void countCachedRevision(long revision, int delta) {
+    cachedRevisions.merge(revision, delta, (a, b) -> a + b == 0 ? null : a + b);
+  }
+
   /**
-   * Releases the compacted history that no watcher needs. Cancels the watchers whose history has
-   * expired, and those that need compacted history although their client has stopped reading.
+   * Releases the compacted history that no watcher needs, and cancels the watchers whose history
+   * has expired.
    */
-  void compact(long nowNanos) {
-    if (nanosUntilStallCheck(nowNanos) <= 0) {
-      lastStallCheckNanos = nowNanos;
-      for (Watcher watcher : unsynced.watchersBelow(watchHistory.compactRevision())) {
-        if (watcher.stream.isStalled(nowNanos)) {
-          cancelCompacted(watcher);
-        }
-      }
-    }
+  void compact() {
     if (notifications.isEmpty()) {
-      retained.release(Math.min(notifiedRevision + 1, unsynced.minRev()), nowNanos);
+      long cached = cachedRevisions.isEmpty() ? Long.MAX_VALUE : cachedRevisions.firstKey();
+      retained.release(Math.min(cached, Math.min(notifiedRevision + 1, unsynced.minRev())));
     }
     oldestRevision = retained.oldestRevision();
     if (unsynced.minRev() < oldestRevision) {
@@ -107,51 +119,38 @@ final class WatcherRegistry {
     }
   }
 
-  long nanosUntilStallCheck(long nowNanos) {
-    return retained.isEmpty() ? Long.MAX_VALUE : lastStallCheckNanos + STALL_CHECK_NANOS - nowNanos;
-  }
-
   /**
    * Advances a watcher's {@code minRev} and sets its state accordingly. It becomes synced if it has
    * every revision that the synced watchers have, and is canceled if {@code minRev} is compacted.
-   * Otherwise it becomes unsynced, or a victim if its stream is under backpressure.
+   * Otherwise it becomes unsynced, and reads more once it has sent its pending events.
    */
   void placeWatcher(Watcher watcher, long minRev) {
+    checkState(minRev >= watcher.minRev(), "minRev decreased: %s < %s", minRev, watcher.minRev());
     if (minRev > notifiedRevision) {
       transition(watcher, WatcherState.SYNCED, minRev);
     } else if (minRev < oldestRevision) {
       cancelCompacted(watcher);
-    } else if (watcher.stream.sendQueue().applyBackpressure(watcher.queue())) {
-      markVictim(watcher, minRev);
     } else {
       transition(watcher, WatcherState.UNSYNCED, minRev);
     }
   }
 
   /**
-   * Makes a watcher a victim, which resumes at {@code minRev} when its stream's send queue has
-   * drained. Cancels it instead if {@code minRev} is compacted.
+   * Makes a watcher a victim, which resumes at {@code minRev} when its stream has room. Cancels it
+   * instead if {@code minRev} is compacted.
+   *
+   * @param chunk the chunk of that revision at which to resume, or null for its start
    */
-  void markVictim(Watcher watcher, long minRev) {
+  void markVictim(Watcher watcher, long minRev, LargeRevision.@Nullable Position chunk) {
     if (minRev < oldestRevision) {
       cancelCompacted(watcher);
       return;
     }
-    counters.queueOverflows.increment();
+    if (watcher.state != WatcherState.VICTIM) {
+      counters.queueOverflows.increment();
+    }
     transition(watcher, WatcherState.VICTIM, minRev);
-  }
-
-  /** Moves the victims of a stream to the unsynced state after its send queue has drained. */
-  void moveVictims(WatchStream stream) {
-    transitions.add(
-        stream.watchers.takeVictims(),
-        watcher -> {
-          if (watcher.isActive()) {
-            boolean blocked = stream.sendQueue().awaitsOtherWatcher(watcher.queue());
-            transition(
-                watcher, blocked ? WatcherState.VICTIM : WatcherState.UNSYNCED, watcher.minRev());
-          }
-        });
+    watcher.nextChunk = chunk;
   }
 
   /**
@@ -169,7 +168,7 @@ final class WatcherRegistry {
         synced.watchers(),
         watcher -> {
           long minRev = Math.max(watcher.minRev(), from);
-          if (watcher.isActive()
+          if (watcher.state == WatcherState.SYNCED
               && minRev <= notifiedRevision
               && watcher.spec.range().intersects(changedKeys)) {
             placeWatcher(watcher, minRev);
@@ -177,44 +176,37 @@ final class WatcherRegistry {
         });
   }
 
-  /** Ends a watcher after a cancel request or the close of its stream. Queues no response. */
+  /** Ends a watcher after a cancel request or the close of its stream. It sends nothing more. */
   void cancel(Watcher watcher) {
     if (watcher.isActive()) {
       transition(watcher, WatcherState.ENDED, watcher.minRev());
     }
+    watcher.stream.cursor.discard(watcher);
   }
 
-  /**
-   * Cancels a watcher that needs a compacted revision, and queues exactly one compacted response.
-   */
+  /** Cancels a watcher that needs a compacted revision, with exactly one compacted response. */
   void cancelCompacted(Watcher watcher) {
     checkState(
         watcher.state != WatcherState.ENDED || watcher.isNew(), "watcher was canceled twice");
     transition(watcher, WatcherState.ENDED, watcher.minRev());
     counters.compactCancels.increment();
-    watcher
-        .stream
-        .sendQueue()
-        .enqueueTerminal(
-            watcher.queue(),
-            new WatchMessage.Compacted(
-                watcher.id, watchHistory.compactRevision(), watchHistory.revision()));
+    watcher.stream.cursor.offerLast(
+        watcher,
+        new WatchMessage.Compacted(
+            watcher.id, watchHistory.compactRevision(), watchHistory.revision()));
   }
 
-  /** Cancels a watcher; its client gets the reason after the events that are already queued. */
+  /** Cancels a watcher; its client gets the reason after the events that are still cached. */
   void cancelWithReason(Watcher watcher, String reason) {
     transition(watcher, WatcherState.ENDED, watcher.minRev());
-    watcher
-        .stream
-        .sendQueue()
-        .enqueueTerminal(
-            watcher.queue(), new WatchMessage.Failed(watcher.id, reason, watchHistory.revision()));
+    watcher.stream.cursor.offerLast(
+        watcher, new WatchMessage.Failed(watcher.id, reason, watchHistory.revision()));
   }
 
   private void transition(Watcher watcher, WatcherState to, long minRev) {
     WatcherState from = watcher.state;
     removeFromGroup(watcher);
-    watcher.advanceMinRev(minRev);
+    watcher.setMinRev(minRev);
     watcher.catchUpTask = null;
     watcher.setState(to);
     if (watcher.spec.prevKv() && (from == WatcherState.ENDED) != (to == WatcherState.ENDED)) {
@@ -223,6 +215,8 @@ final class WatcherRegistry {
     counters.onStateChange(watcher.stream.client(), from, to);
     watcher.stream.watchers.onStateChange(watcher, from, to);
     watcher.wasSynced |= to == WatcherState.SYNCED;
+    watcher.wasVictim =
+        to == WatcherState.VICTIM || (watcher.wasVictim && to != WatcherState.SYNCED);
     addToGroup(watcher);
   }
 
@@ -241,7 +235,7 @@ final class WatcherRegistry {
         watcher.watcherSet = set;
         watcher.slot = set.add(watcher);
       }
-      case UNSYNCED -> unsynced.add(watcher, true);
+      case UNSYNCED -> unsynced.add(watcher, watcher.pending == null);
       case VICTIM -> unsynced.add(watcher, false);
       case ENDED -> {}
     }

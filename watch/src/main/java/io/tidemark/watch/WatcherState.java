@@ -13,8 +13,8 @@ public enum WatcherState {
    */
   UNSYNCED,
   /**
-   * Behind and blocked by backpressure; resumes at its {@code minRev} when the send queue has
-   * drained.
+   * Its client did not take its events before they were evicted; it reads them again when its
+   * stream has room.
    */
   VICTIM,
   /**

@@ -125,16 +125,17 @@ final class EtcdWatchRegressionTest {
 
   /** Covers the same bug for synced watchers whose client stops reading. */
   @Test
-  void bug17529WithAFullQueue() {
+  void bug17529ForVictims() {
     for (int i = 0; i < 600; i++) {
       stream.create(WatchTestHarness.watch(A, 0));
     }
     harness.runAndRead();
     harness.putRepeatedly("a", 100);
     harness.runUntilIdle();
-    assertTrue(harness.store.stats().victims() > 0);
+    harness.evictCachedEvents();
+    assertEquals(600, harness.store.stats().victims());
     harness.compact(101);
-    harness.advanceClock(Duration.ofSeconds(30));
+    harness.advanceClock(WatchTestHarness.PIN_LIFETIME);
     harness.runUntilIdle();
     assertEquals(0, harness.store.stats().victims());
     harness.runAndRead();

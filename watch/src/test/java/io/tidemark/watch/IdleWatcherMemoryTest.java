@@ -3,6 +3,7 @@ package io.tidemark.watch;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchLimits;
@@ -36,7 +37,8 @@ final class IdleWatcherMemoryTest {
   }
 
   private static void check(IntFunction<KeyRange> ranges) {
-    WatchTestHarness harness = new WatchTestHarness(WatchLimits.defaults());
+    WatchTestHarness harness =
+        new WatchTestHarness(WatchLimits.forHeap(MemoryBudget.DEFAULT.heap()));
     List<WatchStream> streams = new ArrayList<>();
     for (int i = 0; i < STREAMS; i++) {
       streams.add(harness.newStream("", WatchAuthorizer.ALLOW_ALL, () -> {}));
@@ -47,7 +49,9 @@ final class IdleWatcherMemoryTest {
     }
     harness.runUntilIdle();
     for (WatchStream stream : streams) {
-      for (WatchMessage message = stream.poll(); message != null; message = stream.poll()) {
+      for (WatchMessage message = stream.poll(Integer.MAX_VALUE);
+          message != null;
+          message = stream.poll(Integer.MAX_VALUE)) {
         assertTrue(message instanceof WatchMessage.Created);
       }
     }

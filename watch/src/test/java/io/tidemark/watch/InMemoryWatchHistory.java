@@ -20,6 +20,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,19 +51,13 @@ final class InMemoryWatchHistory implements WatchHistory {
   private volatile long revision = 1;
   private volatile long compactRevision = -1;
   private int openSnapshots;
+  int chunkReads;
 
   /**
    * The limit on the matching value bytes of one revision; a larger revision is returned as not
    * loaded.
    */
   long maxValueBytes = Long.MAX_VALUE;
-
-  long maxResponseBytes;
-
-  @Override
-  public long maxResponseBytes() {
-    return maxResponseBytes;
-  }
 
   @Override
   public long revision() {
@@ -153,18 +148,40 @@ final class InMemoryWatchHistory implements WatchHistory {
   }
 
   @Override
-  public Snapshot openSnapshot(ReadView view) {
+  public Pin pin(ReadView view) {
     throw new UnsupportedOperationException();
+  }
+
+  /** Pins the current revision with an earlier compact revision. A pin counts as a snapshot. */
+  Pin pin(long compactedAt, BooleanSupplier expired) {
+    long at = revision;
+    openSnapshots++;
+    return new Pin() {
+      @Override
+      public long compactRevision() {
+        return compactedAt;
+      }
+
+      @Override
+      public boolean isExpired() {
+        return expired.getAsBoolean();
+      }
+
+      @Override
+      public @Nullable Snapshot open() {
+        return isExpired() ? null : openSnapshot(at, compactedAt);
+      }
+
+      @Override
+      public void close() {
+        openSnapshots--;
+      }
+    };
   }
 
   private Snapshot openSnapshot(long at, long compactedAt) {
     openSnapshots++;
     return new Snapshot() {
-      @Override
-      public Snapshot duplicate() {
-        return openSnapshot(at, compactedAt);
-      }
-
       @Override
       public long revision() {
         return at;
@@ -176,12 +193,12 @@ final class InMemoryWatchHistory implements WatchHistory {
       }
 
       @Override
-      public BatchIterator readFrom(long first, EventFilter filter) {
+      public BatchIterator readFrom(long first, EventFilter filter, long maxRevisionBytes) {
         if (first < compactedAt || first > at) {
           throw new IllegalStateException(
               "history from " + first + " of " + compactedAt + ".." + at);
         }
-        return read(first, at, filter);
+        return read(first, at, compactedAt, filter);
       }
 
       /** Returns at most two changes, so that even small revisions have many fragments. */
@@ -191,11 +208,13 @@ final class InMemoryWatchHistory implements WatchHistory {
         if (main < compactedAt || main > at) {
           throw new IllegalStateException("fragment of " + main + " of " + compactedAt + ".." + at);
         }
+        chunkReads++;
         List<Change> all = batches.get((int) main - 2).changes();
         List<Change> changes = new ArrayList<>();
         int sub = fromSub;
         for (; sub < all.size(); sub++) {
-          List<Change> matched = filterChanges(main, all.subList(sub, sub + 1), filter);
+          List<Change> matched =
+              filterChanges(main > compactedAt, all.subList(sub, sub + 1), filter);
           if (changes.size() + matched.size() > 2) {
             break;
           }
@@ -211,8 +230,8 @@ final class InMemoryWatchHistory implements WatchHistory {
     };
   }
 
-  private RevisionBatch applyFilter(RevisionBatch batch, EventFilter filter) {
-    List<Change> changes = filterChanges(batch.revision(), batch.changes(), filter);
+  private RevisionBatch applyFilter(RevisionBatch batch, long compactedAt, EventFilter filter) {
+    List<Change> changes = filterChanges(batch.revision() > compactedAt, batch.changes(), filter);
     long valueBytes = 0;
     for (Change change : changes) {
       valueBytes += change.current().getValue().size();
@@ -223,13 +242,13 @@ final class InMemoryWatchHistory implements WatchHistory {
         : new RevisionBatch(batch.revision(), changes, batch.bytes());
   }
 
-  private List<Change> filterChanges(long main, List<Change> all, EventFilter filter) {
+  private List<Change> filterChanges(boolean hasPrevKv, List<Change> all, EventFilter filter) {
     List<Change> changes = new ArrayList<>();
     for (Change change : all) {
       ByteString key = change.current().getKey();
       boolean deletion = change.deletion();
       if (filter.matches(key, deletion)) {
-        boolean withPrevKv = main > compactRevision && filter.needsPrevKv(key, deletion);
+        boolean withPrevKv = hasPrevKv && filter.needsPrevKv(key, deletion);
         changes.add(new Change(deletion, change.current(), withPrevKv ? change.previous() : null));
       }
     }
@@ -240,7 +259,7 @@ final class InMemoryWatchHistory implements WatchHistory {
     return batch.changes().stream().anyMatch(change -> span.contains(change.current().getKey()));
   }
 
-  private BatchIterator read(long first, long last, EventFilter filter) {
+  private BatchIterator read(long first, long last, long compactedAt, EventFilter filter) {
     int from = (int) Math.max(0, first - 2);
     List<RevisionBatch> slice;
     // Hold the list's lock, because a concurrent append would make the copy fail.
@@ -255,7 +274,7 @@ final class InMemoryWatchHistory implements WatchHistory {
     return new BatchIterator() {
       @Override
       public @Nullable RevisionBatch next() {
-        return remaining.hasNext() ? applyFilter(remaining.next(), filter) : null;
+        return remaining.hasNext() ? applyFilter(remaining.next(), compactedAt, filter) : null;
       }
 
       @Override

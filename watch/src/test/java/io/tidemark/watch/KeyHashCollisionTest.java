@@ -3,6 +3,7 @@ package io.tidemark.watch;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchSpec;
 import java.lang.management.ManagementFactory;
@@ -41,7 +42,8 @@ final class KeyHashCollisionTest {
                     WatchTestHarness.watch(
                         WatchTestHarness.key(bits.replace("0", "Aa").replace("1", block)), 0))
             .toList();
-    WatchTestHarness harness = new WatchTestHarness(WatchLimits.defaults());
+    WatchTestHarness harness =
+        new WatchTestHarness(WatchLimits.forHeap(MemoryBudget.DEFAULT.heap()));
     VerifyingWatchClient client = harness.newClient();
     long before = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
     specs.forEach(spec -> client.stream().create(spec));

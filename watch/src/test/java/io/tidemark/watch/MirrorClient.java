@@ -33,6 +33,7 @@ final class MirrorClient {
   /** The last event of each key that passes the watcher's filters. */
   private Map<ByteString, Event> mirror;
 
+  private MessageAssembler assembler = new MessageAssembler();
   private long nextRevision;
   WatchStream stream;
 
@@ -60,7 +61,6 @@ final class MirrorClient {
   private WatchStream connect() {
     WatchStream opened = harness.newStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
     opened.setFlow(flow);
-    opened.allowUnrequestedFragments();
     opened.create(
         new WatchSpec(
             spec.range(),
@@ -78,12 +78,19 @@ final class MirrorClient {
   void reconnect() {
     stream.close();
     fragments.clear();
+    assembler = new MessageAssembler();
     stream = connect();
   }
 
   /** Reads and checks one message. Returns false if there is none. */
   boolean read() {
-    WatchMessage message = stream.poll();
+    return read(Integer.MAX_VALUE);
+  }
+
+  /** Like {@link #read()}, but may read only a part of a message. */
+  boolean read(int maxBytes) {
+    WatchMessage polled = stream.poll(maxBytes);
+    WatchMessage message = polled == null ? null : assembler.add(polled);
     if (message instanceof WatchMessage.Events batch) {
       checkSize(batch.events());
       batch.events().forEach(event -> fragments.addAll(event.decode()));
@@ -100,17 +107,19 @@ final class MirrorClient {
       nextRevision = harness.model.revision() + 1;
       mirror = stateAt(nextRevision - 1);
       reconnect();
+    } else if (message instanceof WatchMessage.Aborted) {
+      assertTrue(nextRevision <= harness.model.compactRevision());
+      reconnect();
     } else if (message != null) {
       assertTrue(message instanceof WatchMessage.Created, message::toString);
     }
-    return message != null;
+    return polled != null;
   }
 
-  /** Reads until the store is idle and nothing is queued. */
+  /** Reads until the store is idle and nothing is left. */
   void catchUp() {
-    do {
-      harness.runUntilIdle();
-    } while (read());
+    harness.runUntilIdle();
+    while (read() || harness.runUntilIdle() || read()) {}
     checkAt(harness.model.revision());
   }
 

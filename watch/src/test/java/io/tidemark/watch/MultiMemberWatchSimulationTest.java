@@ -218,7 +218,7 @@ final class MultiMemberWatchSimulationTest {
           if (random.nextInt(100) < readPercent) {
             int count = random.nextInt(8);
             for (int i = 0; i < count; i++) {
-              client.read();
+              client.read(random.nextBoolean() ? Integer.MAX_VALUE : 1 + random.nextInt(60));
             }
           }
         }

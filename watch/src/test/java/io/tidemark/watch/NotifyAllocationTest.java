@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.ThreadMXBean;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.model.WatchLimits;
 import java.lang.management.ManagementFactory;
@@ -33,7 +34,8 @@ final class NotifyAllocationTest {
    * running.
    */
   private static long bytesAllocated(int watchers) {
-    WatchTestHarness harness = new WatchTestHarness(WatchLimits.defaults());
+    WatchTestHarness harness =
+        new WatchTestHarness(WatchLimits.forHeap(MemoryBudget.DEFAULT.heap()));
     VerifyingWatchClient stream = harness.newClient();
     for (int i = 0; i < watchers; i++) {
       stream.stream().create(WatchTestHarness.watch(WatchTestHarness.key("k" + i % 100), 0));

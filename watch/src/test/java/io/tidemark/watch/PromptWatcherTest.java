@@ -3,13 +3,10 @@ package io.tidemark.watch;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.common.flow.ClientAccount;
-import io.tidemark.common.flow.Flow;
-import io.tidemark.common.flow.Priority;
 import io.tidemark.mvcc.model.KeyRange;
-import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
+import io.tidemark.watch.model.WatchStats;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -17,6 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that no limit of the server makes a difference to a client that keeps reading. */
 final class PromptWatcherTest {
@@ -29,7 +27,7 @@ final class PromptWatcherTest {
   @CsvSource({
     "one iteration, 3, 1, false",
     "more revisions than the ring has, 100, 1, false",
-    "more bytes than the send queue has, 10, 1000, false",
+    "more bytes than the cache has, 10, 1000, false",
     "a revision larger than the ring, 3, 400000, false",
     "a revision larger than the heap allows, 3, 700000, false",
     "fragments across revisions, 10, 60, true"
@@ -37,7 +35,6 @@ final class PromptWatcherTest {
   void getsEachRevisionAloneAndItsProgressDespiteCompactions(
       String cause, int revisions, int valueBytes, boolean fragment) {
     harness.model.maxValueBytes = 2_000_000;
-    client.stream().allowUnrequestedFragments();
     client.create(
         new WatchSpec(KEYS, 0, 0, false, false, false, false, fragment, WatchOptions.DEFAULT));
     String value = "x".repeat(valueBytes);
@@ -60,15 +57,13 @@ final class PromptWatcherTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"false, false, 30", "true, false, 300", "false, true, 300"})
-  void compactedHistoryIsRetainedForABoundedTime(
-      boolean reading, boolean awaitsBuffer, int seconds) {
-    client.stream().setAwaitsBuffer(awaitsBuffer);
+  @ValueSource(booleans = {false, true})
+  void compactedHistoryIsRetainedUntilItsPinExpires(boolean reading) {
     client.create(WatchTestHarness.watch(KEYS, 0));
     harness.putRepeatedly("a", 3_000);
     harness.runUntilIdle();
     harness.compact(3_000);
-    for (int i = 0; i < seconds; i++) {
+    for (int i = 0; i < WatchTestHarness.PIN_LIFETIME.toSeconds(); i++) {
       assertEquals(1, harness.store.stats().watchers());
       if (reading) {
         client.read();
@@ -81,26 +76,28 @@ final class PromptWatcherTest {
     assertEquals(3_000, client.watcher(0).compactRevision);
   }
 
+  /** The others have stopped before an event, or in the middle of it. */
   @ParameterizedTest
-  @CsvSource({"slow, 100000", "unwritable, 100000", "waiting for a buffer, 5000"})
-  void manyClientsThatDoNotReadLeaveRoomInTheSendQueues(String others, int valueBytes) {
-    for (int i = 0; i < 50; i++) {
-      WatchStream stream = harness.newStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
-      stream.setFlow(new Flow(new ClientAccount("client " + i), Priority.NORMAL));
-      stream.create(WatchTestHarness.watch(WatchTestHarness.key("z"), 0));
-      while (stream.poll() != null) {}
-      stream.setSlowReader(others.equals("slow"));
-      if (others.equals("unwritable")) {
-        stream.onUnwritable();
-      }
-    }
+  @CsvSource({"0, 100000", "2, 100000", "2, 10"})
+  void clientsThatDoNotReadChangeNothingForOthers(int polls, int valueBytes) {
+    List<VerifyingWatchClient> others = Stream.generate(harness::newClient).limit(50).toList();
+    others.forEach(other -> other.create(WatchTestHarness.watch(KEYS, 0)));
     client.create(WatchTestHarness.watch(KEYS, 0));
-    harness.put("z", "x".repeat(100_000));
     harness.runAndRead();
-    assertTrue(harness.store.stats().victims() > 0);
-
-    harness.put("a", "x".repeat(valueBytes));
-
+    for (int revision = 2; revision < 10; revision++) {
+      harness.put("a", "x".repeat(valueBytes));
+      harness.stepDispatcher();
+      for (int i = 0; i < polls && revision == 2; i++) {
+        others.forEach(other -> other.read(8));
+      }
+      assertEquals(List.of("events 0 @" + revision + " x1"), client.readAll());
+    }
+    harness.advanceClock(Duration.ofSeconds(1));
+    harness.runUntilIdle();
+    WatchStats stats = harness.store.stats();
+    assertEquals(List.of(1, 50), List.of(stats.synced(), stats.victims()));
+    assertEquals(0, stats.queuedBytes());
+    others.forEach(other -> assertEquals(Watcher.bytes(KEYS), other.stream().heldBytes()));
     harness.checkComplete();
   }
 

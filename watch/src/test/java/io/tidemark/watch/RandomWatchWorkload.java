@@ -20,12 +20,12 @@ final class RandomWatchWorkload {
     this.random = random;
   }
 
-  /** Returns limits small enough that every queue, batch and ring sometimes fills up. */
+  /** Returns limits small enough that every cache, batch and ring sometimes fills up. */
   WatchLimits limits() {
     return new WatchLimits(
         random.nextBoolean() ? 1 << 20 : 2_000,
         8 << random.nextInt(4),
-        1_000 << random.nextInt(4),
+        1_000 << random.nextInt(8),
         random.nextInt(4) == 0 ? 6_000 : 1 << 20,
         300 << random.nextInt(3),
         1 + random.nextInt(8),

@@ -84,8 +84,7 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
   }
 
   WatchHistory history() {
-    // With several shards, most revisions of several keys count as large and are read twice.
-    return shards == 1 ? MvccWatchHistory.forReaders(this, 1) : new MvccWatchHistory(this, 500);
+    return new MvccWatchHistory(this);
   }
 
   WatchableStore watch() {
@@ -220,16 +219,18 @@ final class SimulatedWatchMember implements HistorySource, AutoCloseable {
       runUntilIdle();
       more = false;
       for (VerifyingWatchClient client : clients) {
-        more |= !client.readAll().isEmpty();
+        more |= client.drain();
       }
+      // A poll may have resumed a victim, or made a progress notification valid.
+      more |=
+          watch.dispatchers().stream().mapToInt(SimulatedWatchMember::step).sum() > 0
+              || clients.stream().anyMatch(VerifyingWatchClient::drain);
     }
   }
 
   void checkStats() {
     WatchStats now = watch.stats();
     assertEquals(now.watchers(), now.synced() + now.unsynced() + now.victims());
-    long queued = clients.stream().mapToLong(client -> client.stream().sendQueue().bytes()).sum();
-    assertEquals(queued, now.queuedBytes(), "queuedBytes must equal the sum over all send queues");
   }
 
   void checkNoLeaks() {

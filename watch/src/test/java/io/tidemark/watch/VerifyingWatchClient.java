@@ -18,7 +18,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * every header revision as a bookmark.
  */
 final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
+  static final String PART = "part";
+
   /** The client-side state of one watcher. */
   static final class ObservedWatcher {
     final WatchSpec spec;
@@ -80,7 +81,10 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
   /** The header revision of each response with events. */
   final List<Long> responseRevisions = new ArrayList<>();
 
+  private final MessageAssembler assembler = new MessageAssembler();
+  private long startedWatchId = -1;
   private long fragmentedWatchId = -1;
+  boolean aborted;
   private long lastProgressAll;
   private long highestProgress;
   int compactCancels;
@@ -150,32 +154,38 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
    * signaled.
    */
   @Nullable String read() {
-    return read(size -> true);
+    String message;
+    do {
+      message = read(Integer.MAX_VALUE);
+    } while (PART.equals(message));
+    return message;
   }
 
-  /**
-   * Reads like {@link #read()} with limited capacity. A rejected batch is polled again by the next
-   * read.
-   */
-  @Nullable String read(LongPredicate hasCapacity) {
+  /** Polls once. Returns {@link #PART} if that does not complete a message. */
+  @Nullable String read(int maxBytes) {
     if (!readable) {
       return null;
     }
     readable = false;
-    WatchMessage message =
-        stream.poll(
-            size -> {
-              boolean accepted = hasCapacity.test(size);
-              if (!accepted) {
-                readable = true;
-              }
-              return accepted;
-            });
-    if (message == null) {
+    WatchMessage polled = stream.poll(maxBytes);
+    if (polled == null) {
       return null;
     }
     readable = true;
-    return message.accept(this);
+    if (polled instanceof WatchMessage.Start start) {
+      startedWatchId = start.watchId();
+    }
+    WatchMessage message = assembler.add(polled);
+    return message == null ? PART : message.accept(this);
+  }
+
+  /** Reads all that is available, and returns whether there was anything. */
+  boolean drain() {
+    boolean any = false;
+    while (read(Integer.MAX_VALUE) != null) {
+      any = true;
+    }
+    return any;
   }
 
   /** Reads all available messages. */
@@ -189,6 +199,9 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
 
   /** Asserts that no response or event is missing. Call only when the store is idle. */
   void checkComplete() {
+    if (aborted) {
+      return;
+    }
     if (watchers.values().stream()
         .allMatch(watcher -> watcher.spec.startRevision() <= member.revision())) {
       assertEquals(0, pendingProgress.size(), "progress requests without a response");
@@ -206,7 +219,7 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
 
   /** Verifies this stream with the {@code WatchChecker} that the integration tests also use. */
   void verifyAgainstLog(EventLog log, long until) {
-    assertEquals(List.of(), recorder.violations(log, until), "violations");
+    assertEquals(List.of(), recorder.violations(log, aborted ? 0 : until), "violations");
   }
 
   @Override
@@ -283,8 +296,7 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
       watcher.fragments.addAll(event.decode());
     }
     if (message.fragment()) {
-      assertTrue(
-          watcher.spec.fragment() || stream.unrequestedFragmentsAllowed, "unrequested fragment");
+      assertTrue(watcher.spec.fragment(), "unrequested fragment");
       fragmentedWatchId = id;
       return "fragment " + id + " x" + message.events().size();
     }
@@ -299,11 +311,32 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
             "watcher " + id + " from " + watcher.nextRevision + " to header " + message.revision());
     assertTrue(!expected.isEmpty(), "empty event batch");
     recorder.events(message, watcher.fragments);
-    message.responses().forEach(response -> responseRevisions.add(response.revision()));
+    responseRevisions.add(message.revision());
     watcher.events.addAll(watcher.fragments);
     watcher.fragments.clear();
     watcher.nextRevision = message.revision() + 1;
     return "events " + id + " @" + message.revision() + " x" + expected.size();
+  }
+
+  @Override
+  public String start(WatchMessage.Start message) {
+    throw new AssertionError("not a whole message");
+  }
+
+  @Override
+  public String part(WatchMessage.Part message) {
+    throw new AssertionError("not a whole message");
+  }
+
+  @Override
+  public String aborted(WatchMessage.Aborted message) {
+    ObservedWatcher watcher =
+        activeWatcher(fragmentedWatchId == -1 ? startedWatchId : fragmentedWatchId);
+    assertTrue(
+        watcher.nextRevision <= member.compactRevision(), "aborted although nothing is compacted");
+    aborted = true;
+    stream.close();
+    return "aborted @" + message.revision();
   }
 
   @Override

@@ -7,11 +7,14 @@ import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchSpec;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -34,8 +37,20 @@ final class WatchFairnessTest {
           Duration.ZERO);
 
   private final WatchTestHarness harness = new WatchTestHarness(LIMITS);
+  private final List<WatchStream> open = new ArrayList<>();
 
-  private static ClientAccount watch(
+  /** Runs an iteration, after which all clients take their events. */
+  private int stepDispatcher(WatchTestHarness harness) {
+    int work = harness.stepDispatcher();
+    for (WatchStream stream : open) {
+      while (stream.poll(Integer.MAX_VALUE) != null) {
+        work++;
+      }
+    }
+    return work;
+  }
+
+  private ClientAccount watch(
       WatchTestHarness harness, Priority priority, int streams, int watchersPerStream, long start) {
     ClientAccount account = new ClientAccount("client");
     WatchSpec spec =
@@ -43,6 +58,7 @@ final class WatchFairnessTest {
             WatchSpec.of(A, start), MirrorClient.options(priority, false, false));
     for (int i = 0; i < streams; i++) {
       WatchStream stream = harness.newStream("", WatchAuthorizer.ALLOW_ALL, () -> {});
+      open.add(stream);
       stream.setFlow(new Flow(account, Priority.LOW)); // Its watchers raise the priority.
       for (int j = 0; j < watchersPerStream; j++) {
         stream.create(spec);
@@ -51,14 +67,15 @@ final class WatchFairnessTest {
     return account;
   }
 
-  private static void stepUntilSynced(WatchTestHarness harness, ClientAccount account) {
+  private void stepUntilSynced(WatchTestHarness harness, ClientAccount account) {
     while (account.get(Usage.SYNCED_WATCHERS) == 0) {
-      assertTrue(harness.stepCatchUpWorker() + harness.stepDispatcher() > 0);
+      assertTrue(harness.stepCatchUpWorker() + stepDispatcher(harness) > 0);
     }
   }
 
   /** Returns the events that a storm of 8,000 watchers gets while one watcher reads 200. */
-  private static long stormEventsDuringCatchUp(Priority storm, Priority single) {
+  private long stormEventsDuringCatchUp(Priority storm, Priority single) {
+    open.clear();
     WatchTestHarness harness = new WatchTestHarness(LIMITS);
     harness.putRepeatedly("a", 200);
     harness.runUntilIdle();
@@ -87,7 +104,7 @@ final class WatchFairnessTest {
     int tasks = 0;
     while (low.get(Usage.SYNCED_WATCHERS) == 0) {
       watch(harness, Priority.HIGH, 1, 1, 2);
-      harness.stepDispatcher();
+      stepDispatcher(harness);
       tasks += harness.stepCatchUpWorker();
       assertTrue(tasks <= 10 * 17, "low got less than one task in 17");
     }
@@ -100,7 +117,7 @@ final class WatchFairnessTest {
     ClientAccount ahead = watch(harness, Priority.NORMAL, 1, 1, 900);
     for (int step = 0; ahead.get(Usage.SYNCED_WATCHERS) == 0; step++) {
       watch(harness, Priority.NORMAL, 1, 1, 2);
-      harness.stepDispatcher();
+      stepDispatcher(harness);
       harness.stepCatchUpWorker();
       assertTrue(step < 500, "starved");
     }
@@ -108,7 +125,7 @@ final class WatchFairnessTest {
 
   @Test
   void fanOutAndCloseAreSpreadOverIterations() {
-    WatchTestHarness roomy = new WatchTestHarness(WatchLimits.defaults());
+    WatchTestHarness roomy = new WatchTestHarness(WatchLimits.forHeap(MemoryBudget.DEFAULT.heap()));
     VerifyingWatchClient client = roomy.newClient();
     for (int i = 0; i < 3_000; i++) {
       client.create(WatchTestHarness.watch(WatchTestHarness.key("a"), 0));

@@ -42,25 +42,19 @@ final class WatchOptionsSimulationTest {
   @Tag("slow")
   void coalescingWatchersDoNoWorseThanPlainOnes() {
     Long fixedSeed = Long.getLong("watch.seed");
-    long avoidedCompactions = 0;
     for (long seed = fixedSeed == null ? 1 : fixedSeed;
         seed <= (fixedSeed == null ? Integer.getInteger("watch.seeds", 60) : fixedSeed);
         seed++) {
       try {
-        avoidedCompactions += compare(new Scenario(seed, false), new Scenario(seed, true));
+        compare(new Scenario(seed, false), new Scenario(seed, true));
       } catch (AssertionError | RuntimeException failure) {
         throw new AssertionError("-Dwatch.seed=" + seed, failure);
       }
     }
-    assertTrue(fixedSeed != null || avoidedCompactions > 0, "no plain watcher fell behind");
   }
 
-  /**
-   * Runs rounds in which the clients stall and then read everything. Returns how many fewer
-   * coalescing watchers than plain ones were canceled by a compaction.
-   */
-  private static long compare(Scenario plain, Scenario coalescing) {
-    long avoided = 0;
+  /** Runs rounds in which the clients stall and then read everything. */
+  private static void compare(Scenario plain, Scenario coalescing) {
     for (int round = 0; round < 10; round++) {
       boolean plainWasBlocked = false;
       for (int step = 0; step < 6 * round; step++) {
@@ -76,14 +70,12 @@ final class WatchOptionsSimulationTest {
       }
       Scenario.Received expected = plain.readAll();
       Scenario.Received actual = coalescing.readAll();
-      // Once a shared budget is exhausted, it depends on timing which of the streams is blocked.
+      // Once the shared cache is full, it depends on timing which of the streams is blocked.
       if (!plainWasBlocked || plain.clients.size() == 1) {
         assertTrue(actual.compactions() <= expected.compactions(), "cancellations");
         assertTrue(actual.notified() >= expected.notified(), "progress notifications");
       }
-      avoided += expected.compactions() - actual.compactions();
     }
-    return avoided;
   }
 
   /** A store and its clients. All their inputs follow from the seed. */
@@ -134,10 +126,7 @@ final class WatchOptionsSimulationTest {
         client.compactions = 0;
         client.progressNotifications = 0;
       }
-      do {
-        harness.runUntilIdle();
-      } while (clients.stream().filter(MirrorClient::read).count() > 0);
-      clients.forEach(client -> client.checkAt(harness.model.revision()));
+      clients.forEach(MirrorClient::catchUp);
       return new Received(
           clients.stream().filter(client -> client.compactions > 0).count(),
           clients.stream().filter(client -> client.progressNotifications > 0).count());
@@ -178,7 +167,6 @@ final class WatchOptionsSimulationTest {
       harness =
           new WatchTestHarness(workload.limits(), new InMemoryWatchHistory(), workload.shards());
       harness.model.maxValueBytes = seed % 4 == 0 ? 100 : Long.MAX_VALUE;
-      harness.model.maxResponseBytes = seed % 3 * 400;
       readPercent = 3 + random.nextInt(40);
     }
 
@@ -188,12 +176,9 @@ final class WatchOptionsSimulationTest {
         step();
         checkAccounts();
       }
-      do {
-        harness.runUntilIdle();
-      } while (clients.stream().filter(MirrorClient::read).count() > 0);
-      clients.forEach(client -> client.checkAt(harness.model.revision()));
+      clients.forEach(MirrorClient::catchUp);
       assertEquals(clients.size(), sum(Usage.SYNCED_WATCHERS));
-      assertEquals(0, sum(Usage.WATCH_QUEUE_BYTES));
+      assertEquals(0, harness.store.stats().queuedBytes());
       clients.forEach(client -> client.stream.close());
       harness.runUntilIdle();
       for (ClientAccount account : accounts) {
@@ -210,7 +195,6 @@ final class WatchOptionsSimulationTest {
       assertEquals(
           stats.synced() + stats.unsynced(),
           sum(Usage.SYNCED_WATCHERS) + sum(Usage.UNSYNCED_WATCHERS));
-      assertTrue(sum(Usage.WATCH_QUEUE_BYTES) >= stats.queuedBytes());
     }
 
     private long sum(Usage usage) {
@@ -228,7 +212,8 @@ final class WatchOptionsSimulationTest {
       } else if (roll < 93) {
         clients.stream()
             .filter(client -> random.nextInt(100) < readPercent)
-            .forEach(MirrorClient::read);
+            .forEach(
+                client -> client.read(random.nextBoolean() ? 1 << 20 : 1 + random.nextInt(60)));
       } else {
         rareStep(clients.get(random.nextInt(clients.size())));
       }

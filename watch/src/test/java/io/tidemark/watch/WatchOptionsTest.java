@@ -14,6 +14,7 @@ import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +35,7 @@ final class WatchOptionsTest {
   }
 
   @Test
-  void watcherFromOldRevisionGetsNewestEventOfEachKeyAcrossTasks() {
+  void watcherFromOldRevisionGetsNewestEventOfEachKey() {
     harness.put("a", "1");
     harness.put("b", "1");
     harness.put("c", "1");
@@ -85,14 +86,15 @@ final class WatchOptionsTest {
   }
 
   @Test
-  void slowClientStaysSyncedAndSurvivesACompaction() {
+  void slowClientSurvivesACompaction() {
     MirrorClient client = coalescingClient();
     client.catchUp();
     for (int i = 0; i < 101; i++) {
       harness.put("a", "v");
       harness.runUntilIdle();
     }
-    assertEquals(1, account.get(Usage.SYNCED_WATCHERS));
+    harness.evictCachedEvents();
+    assertEquals(1, account.get(Usage.VICTIM_WATCHERS));
     harness.compact(harness.model.revision());
     client.stream.requestProgressAll();
     client.catchUp();
@@ -101,28 +103,35 @@ final class WatchOptionsTest {
   }
 
   @Test
-  void fewLargeValuesAreCoalescedBeforeTheyFillTheQueue() {
+  void valuesAboveTheBatchLimitAreCoalesced() {
     MirrorClient client = coalescingClient();
     client.catchUp();
     for (int i = 0; i < 100; i++) {
       harness.put("a", "x".repeat(1_100));
       harness.runUntilIdle();
     }
-    assertEquals(1, account.get(Usage.SYNCED_WATCHERS));
     client.catchUp();
     assertEquals(List.of("101 a"), client.received);
   }
 
   @Test
-  void eventsAreNotHeldBackFromAClientThatReads() {
+  void startedResponseIsHeldAndChargedToItsStream() {
     harness.putRepeatedly("a", 50);
+    harness.putRepeatedly("b", 50);
     harness.runUntilIdle();
     MirrorClient client = coalescingClient();
-    harness.stepDispatcher();
-    harness.stepCatchUpWorker();
-    harness.stepDispatcher();
+    harness.runUntilIdle();
+    for (int poll = 0; poll < 3; poll++) {
+      client.read(5);
+    }
+    harness.advanceClock(Duration.ofSeconds(1));
+    harness.runUntilIdle();
+    assertTrue(client.stream.heldBytes() > Watcher.bytes(ALL));
+
     while (client.read()) {}
-    assertEquals(List.of("6 a"), client.received);
+
+    assertEquals(List.of("51 a", "101 b"), client.received);
+    assertEquals(Watcher.bytes(ALL), client.stream.heldBytes());
   }
 
   @Test
@@ -133,10 +142,10 @@ final class WatchOptionsTest {
     harness.runUntilIdle();
     MirrorClient client = coalescingClient();
     harness.runUntilIdle();
-    assertTrue(harness.store.stats().queuedBytes() <= harness.limits.chanBufBytes());
+    assertTrue(harness.store.stats().queuedBytes() <= harness.limits.maxCachedBytes());
     client.stream.close();
     harness.runUntilIdle();
-    assertEquals(0, account.get(Usage.WATCH_QUEUE_BYTES));
+    assertEquals(0, harness.store.stats().queuedBytes());
 
     client = coalescingClient();
     client.catchUp();
@@ -155,7 +164,9 @@ final class WatchOptionsTest {
     harness.put("a", "value");
     harness.runUntilIdle();
     Map<Long, EncodedEvent> events = new HashMap<>();
-    for (WatchMessage message = stream.poll(); message != null; message = stream.poll()) {
+    for (WatchMessage message = stream.poll(Integer.MAX_VALUE);
+        message != null;
+        message = stream.poll(Integer.MAX_VALUE)) {
       if (message instanceof WatchMessage.Events batch) {
         events.put(batch.watchId(), batch.events().get(0));
       }

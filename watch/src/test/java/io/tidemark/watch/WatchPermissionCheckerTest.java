@@ -22,7 +22,9 @@ final class WatchPermissionCheckerTest {
   private List<String> received() {
     harness.runUntilIdle();
     List<String> messages = new ArrayList<>();
-    for (WatchMessage message = stream.poll(); message != null; message = stream.poll()) {
+    for (WatchMessage message = stream.poll(Integer.MAX_VALUE);
+        message != null;
+        message = stream.poll(Integer.MAX_VALUE)) {
       messages.add(message.getClass().getSimpleName());
     }
     return messages;

@@ -9,7 +9,6 @@ import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
@@ -47,7 +46,7 @@ final class WatchProgressTest {
     harness.put("c", "1");
     harness.stepDispatcher();
     stream.progress();
-    assertEquals(List.of("events 0 @3 x1", "progress -1 @3"), responses());
+    assertEquals(List.of("events 0 @2 x1", "progress -1 @3"), responses());
   }
 
   @Test
@@ -177,8 +176,9 @@ final class WatchProgressTest {
       stream.progress();
       harness.stepDispatcher();
     }
-    assertEquals("events 0 @3 x1", stream.read());
-    assertEquals(Collections.nCopies(50, "progress -1 @52"), responses());
+    assertEquals("events 0 @2 x1", stream.read());
+    assertEquals(
+        IntStream.rangeClosed(3, 52).mapToObj(i -> "progress -1 @" + i).toList(), responses());
   }
 
   @Test
@@ -223,18 +223,24 @@ final class WatchProgressTest {
   void periodicProgressDoesNotOvertakeOlderProgressAll() {
     stream.create(withProgressNotify(A, 0, 1));
     responses();
-    harness.put("a", "1");
+    harness.advanceClock(Duration.ofMillis(1_101));
     harness.runUntilIdle();
-    for (int i = 0; i < 2; i++) { // The event suppresses the first periodic notification.
-      harness.advanceClock(Duration.ofMillis(1_101));
-      harness.runUntilIdle();
-    }
     stream.progress();
     harness.runUntilIdle();
     harness.put("b", "1");
     harness.advanceClock(Duration.ofMillis(1_101));
-    assertEquals(
-        List.of("events 1 @2 x1", "progress 1 @2", "progress -1 @2", "progress 1 @3"), responses());
+    assertEquals(List.of("progress -1 @1", "progress 1 @2"), responses());
+  }
+
+  @Test
+  void progressAllWaitsForEventsThatWereEvicted() {
+    stream.create(WatchTestHarness.watch(A, 0));
+    responses();
+    harness.put("a", "1");
+    harness.runUntilIdle();
+    stream.progress();
+    harness.evictCachedEvents();
+    assertEquals(List.of("events 0 @2 x1", "progress -1 @2"), harness.runAndRead(stream));
   }
 
   @Test
@@ -268,6 +274,7 @@ final class WatchProgressTest {
     responses();
     harness.putRepeatedly("a", 200);
     harness.runUntilIdle();
+    harness.evictCachedEvents();
     assertEquals(1, harness.store.stats().victims());
     harness.advanceClock(Duration.ofMillis(2_500));
     harness.runUntilIdle();

@@ -73,7 +73,7 @@ final class WatchReplayFromDiskTest {
     watch =
         new WatchableStore(
             "test",
-            MvccWatchHistory.forReaders(source, 1),
+            new MvccWatchHistory(source),
             WatchTestHarness.SMALL_LIMITS,
             1,
             () -> 0,
@@ -137,13 +137,16 @@ final class WatchReplayFromDiskTest {
 
   private List<Event> readAll(WatchStream stream) {
     List<Event> events = new ArrayList<>();
+    MessageAssembler assembler = new MessageAssembler();
     boolean more = true;
     while (more) {
       while (shard.doWork() + shard.stepCatchUpWorker() > 0) {}
       more = false;
-      for (WatchMessage message = stream.poll(); message != null; message = stream.poll()) {
+      for (WatchMessage message = stream.poll(Integer.MAX_VALUE);
+          message != null;
+          message = stream.poll(Integer.MAX_VALUE)) {
         more = true;
-        if (message instanceof WatchMessage.Events list) {
+        if (assembler.add(message) instanceof WatchMessage.Events list) {
           for (EncodedEvent event : list.events()) {
             events.addAll(event.decode());
           }

@@ -2,6 +2,7 @@ package io.tidemark.watch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.model.WatchLimits;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -17,7 +18,7 @@ final class WatchShardTest {
 
   @Test
   void ringAndNotifiedRevisionFollowTheSlowestShard() {
-    WatchTestHarness harness = twoShards(WatchLimits.defaults());
+    WatchTestHarness harness = twoShards(WatchLimits.forHeap(MemoryBudget.DEFAULT.heap()));
     harness.newClient();
     assertEquals(1, harness.store.dispatchers().size());
     harness.newClient();

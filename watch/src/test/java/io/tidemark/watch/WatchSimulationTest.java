@@ -28,10 +28,10 @@ final class WatchSimulationTest {
     simulate(Integer.getInteger("watch.seeds", 300), Long.MAX_VALUE);
   }
 
-  /** Many revisions exceed the memory limit, so they are streamed in fragments. */
+  /** Many revisions exceed the memory limit, so they are read in chunks. */
   @Test
   @Tag("simulation")
-  void watchGuaranteesHoldWithStreamedRevisions() {
+  void watchGuaranteesHoldWithLargeRevisions() {
     simulate(Integer.getInteger("watch.seeds", 60), 60);
   }
 
@@ -68,7 +68,6 @@ final class WatchSimulationTest {
       this.harness =
           new WatchTestHarness(workload.limits(), new InMemoryWatchHistory(), workload.shards());
       harness.model.maxValueBytes = maxValueBytes;
-      harness.model.maxResponseBytes = seed % 3 * 400;
       this.readPercent = 5 + random.nextInt(60);
     }
 
@@ -78,7 +77,8 @@ final class WatchSimulationTest {
         checkStats();
       }
       harness.checkComplete();
-      assertEquals(0, harness.store.stats().queuedBytes(), "queuedBytes after all queues drained");
+      assertEquals(
+          0, harness.store.stats().queuedBytes(), "queuedBytes after all clients have read");
       WatchStats idle = harness.store.stats();
       assertEquals(
           idle.watchers(),
@@ -99,9 +99,6 @@ final class WatchSimulationTest {
     private void checkStats() {
       WatchStats now = harness.store.stats();
       assertEquals(now.watchers(), now.synced() + now.unsynced() + now.victims());
-      long queued = clients.stream().mapToLong(client -> client.stream().sendQueue().bytes()).sum();
-      assertEquals(
-          queued, now.queuedBytes(), "queuedBytes must equal the sum over all send queues");
     }
 
     private void step() {
@@ -154,10 +151,11 @@ final class WatchSimulationTest {
         if (random.nextInt(100) < readPercent) {
           int count = random.nextInt(8);
           for (int i = 0; i < count; i++) {
-            client.read(size -> random.nextInt(5) > 0);
+            client.read(random.nextBoolean() ? Integer.MAX_VALUE : 1 + random.nextInt(60));
           }
         }
       }
+      clients.removeIf(client -> client.aborted);
     }
 
     private void create() {
@@ -201,11 +199,7 @@ final class WatchSimulationTest {
 
     private void openStream() {
       if (clients.size() < 5) {
-        VerifyingWatchClient client = harness.newClient();
-        if (clients.size() != 1) {
-          client.stream().allowUnrequestedFragments();
-        }
-        clients.add(client);
+        clients.add(harness.newClient());
       }
     }
 

@@ -1,10 +1,11 @@
 package io.tidemark.watch;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
 import io.tidemark.checker.EventLog;
+import io.tidemark.common.flow.ReadAheadCache;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RevisionBatch;
-import io.tidemark.watch.history.WatchHistory;
 import io.tidemark.watch.model.WatchAuthorizer;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchOptions;
@@ -21,7 +22,9 @@ import java.util.List;
 final class WatchTestHarness {
   static final WatchLimits SMALL_LIMITS =
       new WatchLimits(
-          1 << 20, 16, 4_096, 1 << 20, 1_024, 5, 600, Duration.ofSeconds(1), Duration.ZERO);
+          1 << 20, 16, 16_384, 1 << 20, 1_024, 5, 600, Duration.ofSeconds(1), Duration.ZERO);
+
+  static final Duration PIN_LIFETIME = Duration.ofMinutes(5);
 
   final WatchLimits limits;
   final InMemoryWatchHistory model;
@@ -110,10 +113,10 @@ final class WatchTestHarness {
   }
 
   void compact(long revision) {
-    try (WatchHistory.Snapshot uncompacted = model.openSnapshot()) {
-      model.compact(revision);
-      store.retain(uncompacted::duplicate, revision);
-    }
+    long previous = model.compactRevision();
+    model.compact(revision);
+    long deadline = now + PIN_LIFETIME.toNanos();
+    store.retain(() -> model.pin(previous, () -> now - deadline >= 0), revision);
   }
 
   /** Simulates the install of a snapshot that is ahead by {@code revisions} puts of one key. */
@@ -138,9 +141,17 @@ final class WatchTestHarness {
     return store.dispatchers().stream().mapToInt(WatchDispatcher::stepCatchUpWorker).sum();
   }
 
-  /** Runs the dispatcher and the catch-up worker until idle, without reading from any stream. */
-  void runUntilIdle() {
-    while (stepDispatcher() + stepCatchUpWorker() > 0) {}
+  /**
+   * Runs the dispatcher and the catch-up worker until idle, without reading from any stream.
+   * Returns whether there was work.
+   */
+  @CanIgnoreReturnValue
+  boolean runUntilIdle() {
+    boolean worked = false;
+    while (stepDispatcher() + stepCatchUpWorker() > 0) {
+      worked = true;
+    }
+    return worked;
   }
 
   /** Runs and reads all streams until idle. */
@@ -150,9 +161,27 @@ final class WatchTestHarness {
       runUntilIdle();
       more = false;
       for (VerifyingWatchClient client : clients) {
-        more |= !client.readAll().isEmpty();
+        more |= client.drain();
       }
+      // A poll may have resumed a victim, or made a progress notification valid.
+      more |= runUntilIdle() || clients.stream().anyMatch(VerifyingWatchClient::drain);
     }
+  }
+
+  /** Runs and reads one client until idle, and returns its messages. */
+  List<String> runAndRead(VerifyingWatchClient client) {
+    List<String> read = new ArrayList<>();
+    runUntilIdle();
+    do {
+      read.addAll(client.readAll());
+    } while (runUntilIdle());
+    return read;
+  }
+
+  /** Evicts the events that no client is taking. */
+  void evictCachedEvents() {
+    advanceClock(Duration.ofNanos(ReadAheadCache.MAX_IDLE_NANOS));
+    runUntilIdle();
   }
 
   void checkComplete() {

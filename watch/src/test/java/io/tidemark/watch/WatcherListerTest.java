@@ -39,7 +39,8 @@ final class WatcherListerTest {
 
     harness.putRepeatedly("a", 200);
     harness.runUntilIdle();
-    assertEquals(only(WatcherState.VICTIM, 5, harness.store.stats().pendingEvents()), list(A));
+    harness.evictCachedEvents();
+    assertEquals(only(WatcherState.VICTIM, 5, 0), list(A));
 
     harness.runAndRead();
     assertEquals(only(WatcherState.SYNCED, 207, 0), list(A));
@@ -117,7 +118,7 @@ final class WatcherListerTest {
       stream.create(
           watch(i % 2 == 0 ? key("k" + i) : KeyRange.prefix(bytes("k" + i)), 100_000L - i));
       harness.runUntilIdle();
-      assertTrue(stream.poll() != null);
+      assertTrue(stream.poll(Integer.MAX_VALUE) != null);
     }
     assertEquals(watchers, list(KeyRange.ALL).count());
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();

@@ -25,8 +25,6 @@ public final class ClientAccount {
     SYNCED_WATCHERS,
     UNSYNCED_WATCHERS,
     VICTIM_WATCHERS,
-    /** The estimated heap of the events in the send queues of watch streams. */
-    WATCH_QUEUE_BYTES,
     CONNECTIONS,
     /** The estimated heap of connections, calls, watchers and requests. */
     HEAP_BYTES,
@@ -53,11 +51,6 @@ public final class ClientAccount {
 
   public ClientAccount(String name) {
     this.name = name;
-  }
-
-  /** Returns whether a client is {@linkplain Priority#isWithinShare within the normal share}. */
-  public static boolean isWithinShare(long heldBytes, long freeBytes) {
-    return Priority.NORMAL.isWithinShare(heldBytes, freeBytes);
   }
 
   /** Returns {@code user:NAME}, {@code anonymous}, or the address and port of a connection. */

@@ -8,7 +8,7 @@ public enum Limit {
   CLIENT_MEMORY(
       "the client that holds the most loses a connection: check that client, give the member more memory, or close unused connections, streams and watchers"),
   /** The size of one response that is built on the heap. */
-  RESPONSE_SIZE("read in pages, set fragment on the watch, or give the member more memory"),
+  RESPONSE_SIZE("read in pages, or give the member more memory"),
   /** What one write may contain, read, overwrite or return. */
   WRITE_SIZE("split the request, or omit prev_kv"),
   /** The quotas for leases, users and roles, members and alarms, and long keys. */

@@ -36,20 +36,6 @@ public enum Priority {
     return weight;
   }
 
-  /**
-   * Returns whether a client may take more from a memory budget that all clients share. It may hold
-   * 32, 8 or 2 times what is still free, so a client of normal priority that is alone gets 8/9 of
-   * the budget. Those that hold much are rejected first, and memory remains for a new client. This
-   * is the dynamic threshold of Choudhury and Hahne, "Dynamic queue length thresholds for
-   * shared-memory packet switches" (1998).
-   *
-   * @param heldBytes what the client holds so far
-   * @param freeBytes what would be left of the budget afterwards; negative if it would be exceeded
-   */
-  public boolean isWithinShare(long heldBytes, long freeBytes) {
-    return freeBytes >= 0 && heldBytes / (2L * weight) <= freeBytes;
-  }
-
   /** Returns the lower of this priority and another. */
   public Priority atMost(Priority limit) {
     return weight <= limit.weight ? this : limit;

@@ -224,29 +224,17 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
       return Math.min(bytes / 64, 4 * MIB * Math.max(2, threads.processors()));
     }
 
-    /** Returns the limit for all watch send queues, which have 50% of spare capacity on top. */
-    public long watchQueueBytes() {
-      return Math.min(bytes * 3 / 64, 256 * MIB);
+    /**
+     * Returns the size of the cache of events that clients have yet to take. The chunks of large
+     * revisions take half as much again.
+     */
+    public long watchCacheBytes() {
+      return Math.min(bytes / 32, 256 * MIB);
     }
 
     /** Returns the history that a catch-up task scans. Two such tasks run at a time. */
     public long catchUpBytes() {
       return Math.min(bytes / 64, 8 * MIB);
-    }
-
-    /** Returns the limit for the revisions that all catch-up tasks load without taking turns. */
-    public long smallRevisionsBytes() {
-      return bytes / 64;
-    }
-
-    /** Returns the largest revision that a watch loads whole. One is loaded at a time. */
-    public long largestRevisionBytes() {
-      return bytes / 8;
-    }
-
-    /** Returns the largest encoded revision. A large array can take twice its size on the heap. */
-    public long largestWatchResponseBytes() {
-      return largestRevisionBytes() / 2;
     }
   }
 }

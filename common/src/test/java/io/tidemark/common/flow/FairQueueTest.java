@@ -103,19 +103,6 @@ final class FairQueueTest {
   }
 
   @Test
-  void eachClientLeavesMemoryForTheNext() {
-    List<Long> held = new ArrayList<>();
-    for (int i = 0; i < 3; i++) {
-      Flow flow = flow("client", Priority.NORMAL);
-      while (ClientAccount.isWithinShare(queue.costOf(flow.client()), 8990 - queue.totalCost())) {
-        add(flow, 1, 10);
-      }
-      held.add(queue.costOf(flow.client()));
-    }
-    assertEquals(List.of(8000L, 890L, 90L), held);
-  }
-
-  @Test
   void randomOperationsKeepEachFlowInOrderAndLoseNothing() {
     Random random = new Random(1);
     FairQueue<Integer> numbers = new FairQueue<>();

@@ -34,12 +34,10 @@ class MemoryBudgetTest {
                 + heap.logSegmentBytes() * 5 / 2
                 + heap.recentWriteBytes() * 9 / 8
                 + heap.leaseCacheBytes()
-                + heap.largestRevisionBytes()
                 + heap.readBytes() * 2 * heap.readThreads()
                 + heap.catchUpBytes() * 2
                 + heap.watchRingBytes()
-                + heap.watchQueueBytes() * 3 / 2
-                + heap.smallRevisionsBytes();
+                + heap.watchCacheBytes() * 3 / 2;
         assertTrue(shares <= heap.bytes(), budget::toString);
       }
     }

@@ -64,8 +64,6 @@ final class HashFloodingRulesTest {
           .doNotHaveSimpleName("CatchUpTask")
           .and()
           .doNotHaveSimpleName("UnsyncedWatcherGroup")
-          .and()
-          .doNotHaveSimpleName("SendQueueBudget")
           .should()
           .callCodeUnitWhere(
               describe(

@@ -51,9 +51,6 @@ final class LimitReference {
             "Response to a sorted range or a read-only transaction, or a list of leases or their keys",
             heap -> bytes(heap.largestReadBytes()))
         + row(
-            "Response with one revision, for a watch without fragments",
-            heap -> bytes(heap.largestWatchResponseBytes()))
-        + row(
             "Connections, streams, watchers and requests together",
             heap -> bytes(heap.clientBytes()))
         + row("Client connections", heap -> count(heap.clientBytes() / perConnection));

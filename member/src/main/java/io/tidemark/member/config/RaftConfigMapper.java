@@ -96,7 +96,7 @@ public final class RaftConfigMapper {
             .withCompactionBatches(
                 config.limits().compactionBatchLimit(), config.limits().compactionSleepInterval())
             .withOpenFiles(FileDescriptorLimits.ofProcess().storeFiles()),
-        WatchLimits.defaults()
+        WatchLimits.forHeap(memory.heap())
             .withFragmentBytes(config.limits().maxMessageBytes())
             .withProgressInterval(config.limits().watchProgressNotifyInterval()),
         new BackgroundTasksConfig(

@@ -7,6 +7,7 @@ import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.store.LocalReplica;
 import io.tidemark.member.store.StoreDirectory;
 import io.tidemark.mvcc.ReadView;
@@ -73,7 +74,7 @@ class WatchAcrossSnapshotRestoreTest {
         new WatchableStore(
             "restore",
             behind.replica,
-            WatchLimits.defaults(),
+            WatchLimits.forHeap(MemoryBudget.DEFAULT.heap()),
             error -> {
               throw new AssertionError(error);
             });
@@ -112,7 +113,9 @@ class WatchAcrossSnapshotRestoreTest {
     }
     long end = last;
     await("the last event", () -> live.last() == end);
-    await("all watchers to be synced again", () -> watch.stats().synced() == 3);
+    await(
+        "all watchers to be synced again",
+        () -> poll(blocker.stream) == null && future.last() == end && watch.stats().synced() == 3);
     // Revision 7 is the put that blocked the dispatcher.
     assertEquals(
         LongStream.rangeClosed(2, end).filter(r -> r != 7).boxed().toList(), live.revisions());
@@ -188,7 +191,8 @@ class WatchAcrossSnapshotRestoreTest {
   }
 
   private @Nullable WatchMessage poll(WatchStream stream) {
-    return CompletableFuture.supplyAsync(() -> Optional.ofNullable(stream.poll()), loop)
+    return CompletableFuture.supplyAsync(
+            () -> Optional.ofNullable(stream.poll(Integer.MAX_VALUE)), loop)
         .join()
         .orElse(null);
   }

@@ -32,7 +32,7 @@ final class SimulatedProcess {
 
   private static final RaftLimits RAFT_LIMITS = RaftLimits.defaults(1 << 20);
   private static final MvccLimits MVCC_LIMITS = MvccLimits.defaults();
-  private static final WatchLimits WATCH_LIMITS = WatchLimits.defaults();
+  private static final WatchLimits WATCH_LIMITS = WatchLimits.forHeap(MemoryBudget.DEFAULT.heap());
 
   final int host;
   final PeerInfo self;

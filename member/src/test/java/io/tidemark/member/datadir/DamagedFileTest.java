@@ -283,7 +283,7 @@ final class DamagedFileTest {
             defaults.maxBatchesInFlight(),
             defaults.inFlightBytes()),
         MvccLimits.defaults(),
-        WatchLimits.defaults(),
+        WatchLimits.forHeap(MemoryBudget.DEFAULT.heap()),
         BackgroundTasksConfig.NONE);
   }
 }

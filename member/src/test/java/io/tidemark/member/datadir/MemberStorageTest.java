@@ -60,7 +60,7 @@ class MemberStorageTest {
         MemoryBudget.DEFAULT,
         RaftLimits.defaults(1 << 20),
         MvccLimits.defaults(),
-        WatchLimits.defaults(),
+        WatchLimits.forHeap(MemoryBudget.DEFAULT.heap()),
         BackgroundTasksConfig.NONE);
   }
 

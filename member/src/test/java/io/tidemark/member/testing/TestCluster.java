@@ -201,7 +201,7 @@ public final class TestCluster extends LocalCluster {
         MemoryBudget.DEFAULT,
         limits,
         MvccLimits.defaults(),
-        WatchLimits.defaults(),
+        WatchLimits.forHeap(MemoryBudget.DEFAULT.heap()),
         backgroundTasks);
   }
 

@@ -7,6 +7,7 @@ import io.tidemark.server.flow.MemoryPool.Region;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The account of one connection in the {@link MemoryPool}. A charge never fails, but may evict any
@@ -16,6 +17,9 @@ import java.util.concurrent.TimeUnit;
  * to evict it.
  */
 public final class ConnectionMemory {
+  /** One frame of HTTP/2. */
+  private static final int MAX_SMALL_BYTES = 16 * 1024;
+
   private enum State {
     OPEN,
     EVICTED,
@@ -28,6 +32,7 @@ public final class ConnectionMemory {
   private final Runnable disconnect;
   private final AdmissionQueue.Lane uploads;
   private final AdmissionQueue.Lane expansions;
+  private AdmissionQueue.@Nullable Lane reads;
   private volatile ClientAccount client;
   private volatile State state = State.OPEN;
   private volatile long heapBytes;
@@ -68,6 +73,19 @@ public final class ConnectionMemory {
   /** Returns how much one write of a response may have: from 4 to 128 KiB. */
   public int partBytes() {
     return pool.partBytes();
+  }
+
+  /** Returns the size up to which a response is written whole, even if the client has no room. */
+  public int smallBytes() {
+    return Math.min(partBytes(), MAX_SMALL_BYTES);
+  }
+
+  /** Returns the queue of the responses that are read again. Confined to the event loop. */
+  AdmissionQueue.Lane reads() {
+    if (reads == null) {
+      reads = pool.reads.newLane(this);
+    }
+    return reads;
   }
 
   /** Returns whether this connection alone holds a quarter of the network buffers. */
@@ -171,6 +189,9 @@ public final class ConnectionMemory {
 
   /** Must be called without this monitor, because the thread that evicts takes it. */
   void evictIfFull(Region region, long addedBytes) {
+    if (addedBytes > 0 && pool.cache.bytes() > pool.freeBytes()) {
+      pool.cache.evict();
+    }
     if (addedBytes > 0 && region.free() < 0) {
       pool.evictWhileFull(region);
     }

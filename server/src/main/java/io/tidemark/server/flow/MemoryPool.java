@@ -46,6 +46,11 @@ public final class MemoryPool {
   final AdmissionQueue uploads = new AdmissionQueue(() -> freeBytes() / 8);
   final AdmissionQueue expansions = new AdmissionQueue(() -> freeBytes() / 32);
 
+  // Only the lanes limit these reads.
+  final AdmissionQueue reads = new AdmissionQueue(() -> Long.MAX_VALUE);
+
+  final ResponseCache cache = new ResponseCache(this::cacheCapacity);
+
   private final AtomicLong opened = new AtomicLong();
 
   /**
@@ -88,6 +93,15 @@ public final class MemoryPool {
   /** Returns the network buffers that are charged. */
   public long usedBufferBytes() {
     return buffers.used.get();
+  }
+
+  /** Returns the responses that are cached in the free part of the heap. */
+  public long cachedBytes() {
+    return cache.bytes();
+  }
+
+  private long cacheCapacity() {
+    return Math.min(heap.free(), heap.capacity / 2);
   }
 
   /** Returns the heap that can be charged without an eviction. */

@@ -25,15 +25,14 @@ public interface StreamingBody {
      */
     void write(ByteString chunk, boolean last, Runnable onWritten);
 
-    /** Returns whether the sink can mark the boundaries of a message only if it knows its size. */
-    default boolean needsSize() {
+    /**
+     * Announces the size of a message that takes several writes.
+     *
+     * @return whether the sink relies on it, so that the message must have exactly that size
+     */
+    default boolean beginMessage(long bytes) {
       return false;
     }
-
-    /**
-     * Announces the size of a message that takes several writes, if the sink {@link #needsSize}.
-     */
-    default void beginMessage(long bytes) {}
 
     /**
      * Closes the connection or resets the stream, which tells the client that the body is

@@ -2,7 +2,6 @@ package io.tidemark.server.logging;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.common.concurrent.DaemonThreads;
-import io.tidemark.common.flow.ClientAccount;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -117,13 +116,12 @@ public final class BoundedLogWriter implements AutoCloseable {
   }
 
   /**
-   * Queues a line, or drops it if its client exceeds {@linkplain ClientAccount#isWithinShare its
-   * share} of the queue. No client can therefore displace the lines of another. Does not block.
+   * Queues a line, or drops it if its client has queued more than eight times what is still free.
+   * No client can therefore displace the lines of another. Does not block.
    */
   public synchronized void addWithinShare(String client, byte[] line) {
     Share share = shares.getOrDefault(client, new Share(client));
-    if (closed
-        || !ClientAccount.isWithinShare(share.bytes, maxQueuedBytes - queuedBytes - line.length)) {
+    if (closed || share.bytes / 8 > maxQueuedBytes - queuedBytes - line.length) {
       drop(1);
       return;
     }

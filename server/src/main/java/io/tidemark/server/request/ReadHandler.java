@@ -1,6 +1,7 @@
 package io.tidemark.server.request;
 
 import com.codahale.metrics.MetricRegistry;
+import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.common.concurrent.Futures;
@@ -12,11 +13,13 @@ import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.common.metrics.BucketHistogram;
 import io.tidemark.common.metrics.LabeledMetric;
 import io.tidemark.member.store.LocalStore;
+import io.tidemark.mvcc.PinnedView;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
 import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.server.flow.Charge;
 import io.tidemark.server.flow.ConnectionMemory;
+import io.tidemark.server.flow.MessageCursor;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallStage;
 import io.tidemark.server.rpc.CompositeMessage;
@@ -57,15 +60,6 @@ public final class ReadHandler {
   private static final long CONSISTENT_AUTH_TIMEOUT_NANOS = 200_000_000;
 
   /**
-   * The largest response that an ordinary read thread may build. A read that exceeds it is repeated
-   * on the single thread for oversize responses, to bound heap usage.
-   */
-  private static final long MAX_RESPONSE_BYTES = MemoryBudget.Heap.current().readBytes();
-
-  private static final long MAX_OVERSIZE_RESPONSE_BYTES =
-      MemoryBudget.Heap.current().largestReadBytes();
-
-  /**
    * How long one thread works on a batch of point reads. If they take longer, as they do when they
    * wait for the disk, the remaining ones are submitted separately, so that they run in parallel.
    */
@@ -99,6 +93,14 @@ public final class ReadHandler {
   private final Authorizer authorizer;
   private final Executor scanExecutor;
   private final Executor oversizeExecutor;
+
+  /**
+   * The largest response that an ordinary read thread may build. A read that exceeds it is repeated
+   * on the single thread for oversize responses, to bound heap usage.
+   */
+  private final long maxResponseBytes;
+
+  private final long maxOversizeBytes;
   private final BucketHistogram successSeconds;
   private final BucketHistogram failureSeconds;
 
@@ -113,7 +115,10 @@ public final class ReadHandler {
       Authorizer authorizer,
       Executor scanExecutor,
       Executor oversizeExecutor,
+      MemoryBudget.Heap heap,
       MetricRegistry metrics) {
+    this.maxResponseBytes = heap.readBytes();
+    this.maxOversizeBytes = heap.largestReadBytes();
     this.store = store;
     this.authorizer = authorizer;
     this.scanExecutor = scanExecutor;
@@ -131,8 +136,9 @@ public final class ReadHandler {
   /**
    * Waits for a read barrier if one is needed, authorizes the call, runs {@code reader} against a
    * read view on {@code executor}, and sends the result. Does not block. {@code reader} runs again
-   * on a new view, possibly on another executor, if its response is too large for this executor or
-   * is dropped under backpressure. It returns null if it responds to the call in another way.
+   * on a new view, possibly on another executor, if its response is too large for this executor. It
+   * returns null if it responds to the call in another way. If its response can be large, it should
+   * be a {@link RepeatableRead}.
    */
   public void read(
       boolean linearizable,
@@ -144,7 +150,7 @@ public final class ReadHandler {
         linearizable,
         executor,
         responder,
-        () -> readAndSend(required, responder, reader, MAX_RESPONSE_BYTES));
+        () -> readAndSend(required, responder, reader, maxResponseBytes));
   }
 
   /**
@@ -292,7 +298,7 @@ public final class ReadHandler {
     submit(
         read.executor,
         read.responder,
-        () -> readAndSend(read.required, read.responder, read.reader, MAX_RESPONSE_BYTES));
+        () -> readAndSend(read.required, read.responder, read.reader, maxResponseBytes));
   }
 
   /** Runs point reads on one view, and has the event loop send their responses together. */
@@ -339,12 +345,12 @@ public final class ReadHandler {
       return;
     }
     CompositeMessage response =
-        readOrRetry(view, read.required, responder, read.reader, MAX_RESPONSE_BYTES);
+        readOrRetry(view, read.required, responder, read.reader, maxResponseBytes);
     if (response == null) {
       return;
     }
     if (response.size() > Responder.UNTRACKED_RESPONSE_BYTES) {
-      responder.sendAndClose(response); // counts it against the limit on unsent bytes at once
+      send(view, read.reader, response, responder); // charges or caches it at once
     } else {
       sends.add(() -> runOrFail(responder, () -> responder.sendAndClose(response)));
     }
@@ -402,13 +408,85 @@ public final class ReadHandler {
       Function<ReadView, @Nullable CompositeMessage> reader,
       long maxBytes) {
     responder.enterStage(CallStage.READ);
-    CompositeMessage response;
     try (ReadView view = openViewOrFail(required, responder)) {
-      response = view == null ? null : readOrRetry(view, required, responder, reader, maxBytes);
+      CompositeMessage response =
+          view == null ? null : readOrRetry(view, required, responder, reader, maxBytes);
+      if (view != null && response != null) {
+        send(view, reader, response, responder);
+      }
     }
-    if (response != null) {
+  }
+
+  private void send(
+      ReadView view,
+      Function<ReadView, @Nullable CompositeMessage> reader,
+      CompositeMessage response,
+      Responder responder) {
+    if (reader instanceof RepeatableRead repeatable && !responder.isSmall(response)) {
+      responder.sendInParts(
+          response.toByteString(),
+          response.size(),
+          newSource(view, repeatable, response.size(), responder),
+          responder::complete);
+    } else {
       responder.sendAndClose(response);
     }
+  }
+
+  /**
+   * Pins a view, so that a response can be read again. The call fails with "compacted" if the pin
+   * has expired by then.
+   *
+   * @param builtBytes the most that {@code read} builds on the heap
+   */
+  public MessageCursor.Source newSource(
+      ReadView view, RepeatableRead read, long builtBytes, Responder responder) {
+    PinnedView pin = view.pin();
+    return new MessageCursor.Source() {
+      @Override
+      public void read(long remainingBytes, Consumer<ByteString> onRead) {
+        submitPinned(
+            pin,
+            builtBytes > maxResponseBytes,
+            responder,
+            again -> onRead.accept(read.readAgain(again, remainingBytes)));
+      }
+
+      @Override
+      public void close() {
+        pin.close();
+      }
+    };
+  }
+
+  /**
+   * Queues a read of a pinned view, or fails the call with "compacted" if the pin has expired.
+   *
+   * @param oversize whether it may build more than an ordinary read thread has room for
+   */
+  public void submitPinned(
+      PinnedView pin, boolean oversize, Responder responder, Consumer<ReadView> read) {
+    LongConsumer limited =
+        maxBytes -> {
+          try (ReadView view = pin.open()) {
+            if (view == null) {
+              responder.fail(EtcdError.COMPACTED);
+            } else {
+              view.limitResponseBytes(maxBytes);
+              read.accept(view);
+            }
+          }
+        };
+    if (oversize) {
+      submitOversize(responder, limited);
+    } else {
+      submit(scanExecutor, responder, () -> limited.accept(Long.MAX_VALUE));
+    }
+  }
+
+  /** Returns the largest response that an ordinary read thread may build. */
+  public long maxResponseBytes() {
+    return maxResponseBytes;
   }
 
   /** Returns the response, or null if the read will be repeated with a larger limit. */
@@ -418,7 +496,7 @@ public final class ReadHandler {
       Responder responder,
       Function<ReadView, @Nullable CompositeMessage> reader,
       long maxBytes) {
-    boolean oversize = maxBytes > MAX_RESPONSE_BYTES;
+    boolean oversize = maxBytes > maxResponseBytes;
     LongConsumer again = limit -> readAndSend(required, responder, reader, limit);
     CompositeMessage response;
     long startNanos = System.nanoTime();
@@ -427,7 +505,7 @@ public final class ReadHandler {
       response = reader.apply(view);
     } catch (RuntimeException | Error e) {
       if (e instanceof ResponseTooLargeException && !oversize) {
-        submitOversize(oversizeExecutor, responder, again);
+        submitOversize(responder, again);
         return null;
       }
       failureSeconds.observe((System.nanoTime() - startNanos) / 1e9);
@@ -475,21 +553,20 @@ public final class ReadHandler {
    *
    * @param read takes the limit on its response, which is lower if the pool has less room
    */
-  public static void submitOversize(Executor executor, Responder responder, LongConsumer read) {
+  private void submitOversize(Responder responder, LongConsumer read) {
     submit(
-        executor,
+        oversizeExecutor,
         responder,
         () -> {
           ConnectionMemory memory = CallAttributes.memory(responder.attributes());
           Charge borrowed = memory.newCharge();
-          long least = MAX_RESPONSE_BYTES + 1;
-          borrowed.set(
-              Math.min(MAX_OVERSIZE_RESPONSE_BYTES - least, memory.pool().freeBytes() * 2 / 3));
+          long least = maxResponseBytes + 1;
+          borrowed.set(Math.min(maxOversizeBytes - least, memory.pool().freeBytes() * 2 / 3));
           long limit = least + borrowed.bytes();
           try {
             read.accept(limit);
           } catch (ResponseTooLargeException e) {
-            if (limit == MAX_OVERSIZE_RESPONSE_BYTES) {
+            if (limit == maxOversizeBytes) {
               throw e;
             }
             responder.reject(Limit.CLIENT_MEMORY, RpcStatus.of(EtcdError.TOO_MANY_REQUESTS));

@@ -9,6 +9,7 @@ import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.server.flow.ClientConnection;
 import io.tidemark.server.flow.ConnectionMemory;
+import io.tidemark.server.flow.ResponseWriter;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.util.Objects;
@@ -34,9 +35,9 @@ public final class CallAttributes {
   public static final Attributes.Key<ConnectionMemory> MEMORY =
       Attributes.Key.create("tidemark-memory");
 
-  /** Creates the part writer of a call from its request metadata; present on every call. */
-  public static final Attributes.Key<Function<Metadata, MessagePartWriter>> PART_WRITER =
-      Attributes.Key.create("tidemark-part-writer");
+  /** Creates the response writer of a call from its request metadata; present on every call. */
+  public static final Attributes.Key<Function<Metadata, ResponseWriter>> RESPONSE_WRITER =
+      Attributes.Key.create("tidemark-response-writer");
 
   /** The account of the call's connection. Absent if the call has no network connection. */
   public static final Attributes.Key<ClientAccount> ACCOUNT =
@@ -67,8 +68,8 @@ public final class CallAttributes {
     return Objects.requireNonNull(attributes.get(MEMORY));
   }
 
-  public static MessagePartWriter newPartWriter(Attributes attributes, Metadata headers) {
-    return Objects.requireNonNull(attributes.get(PART_WRITER)).apply(headers);
+  public static ResponseWriter newResponseWriter(Attributes attributes, Metadata headers) {
+    return Objects.requireNonNull(attributes.get(RESPONSE_WRITER)).apply(headers);
   }
 
   /**

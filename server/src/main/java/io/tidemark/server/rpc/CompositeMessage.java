@@ -67,11 +67,8 @@ public final class CompositeMessage {
     return ByteString.copyFrom(Arrays.asList(parts));
   }
 
-  /** Copies the message into a buffer that has room for it. */
-  public void copyTo(ByteBuffer target) {
-    for (ByteString part : parts) {
-      part.copyTo(target);
-    }
+  public List<ByteString> parts() {
+    return Arrays.asList(parts);
   }
 
   void writeTo(OutputStream out) throws IOException {

@@ -73,21 +73,6 @@ public final class MethodRegistry {
   /** Registers a unary or server-streaming method. */
   public <ReqT extends Message> MethodRegistry add(
       MethodDescriptor<ReqT, ?> method, RequestHandler<ReqT> handler) {
-    return add(method, method.getType(), handler);
-  }
-
-  /**
-   * Like {@link #add}, for a unary method whose handler may {@linkplain Responder#beginMessage send
-   * its response in parts}. gRPC is told that the method streams, which makes no difference on the
-   * wire, or it would insist on sending one message itself.
-   */
-  public <ReqT extends Message> MethodRegistry addWithLargeResponse(
-      MethodDescriptor<ReqT, ?> method, RequestHandler<ReqT> handler) {
-    return add(method, MethodType.SERVER_STREAMING, handler);
-  }
-
-  private <ReqT extends Message> MethodRegistry add(
-      MethodDescriptor<ReqT, ?> method, MethodType grpcType, RequestHandler<ReqT> handler) {
     boolean timed =
         method.getType() == MethodType.UNARY && SlowCallLogger.isTimed(method.getFullMethodName());
     String name = method.getFullMethodName();
@@ -103,9 +88,11 @@ public final class MethodRegistry {
             handler.handle(request, responder);
           }
         };
+    // gRPC is told that every method streams, which makes no difference on the wire. It would
+    // otherwise insist on sending one message itself, but a large one is sent in parts.
     return addRaw(
         method,
-        grpcType,
+        MethodType.SERVER_STREAMING,
         (call, headers) ->
             new SingleRequestListener<>(
                 prototype,

@@ -18,6 +18,9 @@ import io.tidemark.common.flow.Limit;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.server.flow.Charge;
 import io.tidemark.server.flow.ConnectionMemory;
+import io.tidemark.server.flow.MemoryPool;
+import io.tidemark.server.flow.MessageCursor;
+import io.tidemark.server.flow.ResponseWriter;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
@@ -99,7 +102,10 @@ public final class Responder extends CallStageTimer {
   private Runnable closeCallback = () -> {};
 
   private volatile boolean done;
-  private volatile boolean partUnwritten;
+
+  /** The message that is being sent in parts, or null. Written under the lock. */
+  private volatile @Nullable MessageCursor cursor;
+
   private volatile @Nullable Runnable readyCallback;
   private final AtomicReference<@Nullable Runnable> doneCallback = new AtomicReference<>();
 
@@ -248,6 +254,10 @@ public final class Responder extends CallStageTimer {
 
   /** Sends the final or only response message and closes the call with OK. */
   public void sendAndClose(CompositeMessage message) {
+    if (!isSmall(message)) {
+      sendInParts(message.toByteString(), message.size(), null, this::complete);
+      return;
+    }
     synchronized (lock) {
       if (!isOpen()) {
         return;
@@ -307,47 +317,49 @@ public final class Responder extends CallStageTimer {
     }
   }
 
-  private MessagePartWriter partWriter() {
-    return CallAttributes.newPartWriter(attributes(), headers);
+  /** Returns whether a message is sent whole, however slowly the client reads. */
+  public boolean isSmall(CompositeMessage message) {
+    return message.size() <= MemoryPool.MIN_PART_BYTES || message.size() <= memory.smallBytes();
   }
 
   /**
-   * Starts the only response of a call whose method was registered with {@link
-   * MethodRegistry#addWithLargeResponse}. The caller then sends each {@linkplain #sendPart part}
-   * when the call {@linkplain #isReady is ready}, and after the last one {@linkplain #complete
-   * completes} it.
+   * Sends a message at the pace of the client; see {@link MessageCursor}. The call is not
+   * {@linkplain #isReady ready} meanwhile. A call must not mix this method with {@link
+   * #sendMessage}, whose messages take another path to the socket.
    *
-   * @param size the size of the whole message
-   * @param first the first bytes of the message
+   * @param first the first bytes of the message; all of them if there is no source
+   * @param source reads the message again, or null. It is closed however the call ends.
+   * @param onSent runs on the event loop, unless the call ends first
    */
-  public void beginMessage(int size, ByteString first) {
+  public void sendInParts(
+      ByteString first, long size, MessageCursor.@Nullable Source source, Runnable onSent) {
+    ResponseWriter writer = CallAttributes.newResponseWriter(attributes(), headers);
+    MessageCursor next =
+        new MessageCursor(
+            writer,
+            memory,
+            source,
+            () -> {
+              synchronized (lock) {
+                cursor = null;
+                resumeWrites();
+              }
+              onSent.run();
+            });
     synchronized (lock) {
-      if (isOpen()) {
-        audit(Status.OK, CompositeMessage.of(first));
-        headersSent = true;
-        call.sendHeaders(new Metadata());
-        interceptors
-            .grpcMetrics()
-            .onMessagesWritten(call.getMethodDescriptor().getFullMethodName(), 1, size);
-        countSent(size);
-        sendPart(partWriter().prefix(size).concat(first));
+      if (!isOpen()) {
+        next.close();
+        return;
       }
-    }
-  }
-
-  /** Sends the next bytes of the message. The call is not ready until the socket has taken them. */
-  public void sendPart(ByteString part) {
-    synchronized (lock) {
-      if (isOpen()) {
-        partUnwritten = true;
-        unsent.set(part.size());
-        partWriter()
-            .write(
-                part,
-                () -> {
-                  partUnwritten = false;
-                  notifyReady();
-                });
+      sendHeadersOnce(CompositeMessage.of(first));
+      interceptors
+          .grpcMetrics()
+          .onMessagesWritten(call.getMethodDescriptor().getFullMethodName(), 1, size);
+      countSent(size);
+      cursor = next;
+      next.start(first, size);
+      if (source == null && memory.heapBytes() > memory.pool().freeBytes() / 2) {
+        delayWrites();
       }
     }
   }
@@ -414,7 +426,7 @@ public final class Responder extends CallStageTimer {
 
   /** Returns whether the transport can accept more messages without excessive buffering. */
   public boolean isReady() {
-    return !partUnwritten && call.isReady();
+    return cursor == null && call.isReady();
   }
 
   /** Sets the action to run on the event loop each time {@link #isReady} becomes true. */
@@ -450,12 +462,22 @@ public final class Responder extends CallStageTimer {
     done = true;
     scope.close();
     synchronized (lock) {
+      closeCursor();
       unsent.release();
       resumeWrites();
       audit(Status.CANCELLED, null);
       recordCompletion(Status.CANCELLED);
     }
     runDoneCallback();
+  }
+
+  @GuardedBy("lock")
+  private void closeCursor() {
+    MessageCursor open = cursor;
+    cursor = null;
+    if (open != null) {
+      open.close();
+    }
   }
 
   private void runDoneCallback() {
@@ -471,18 +493,23 @@ public final class Responder extends CallStageTimer {
   }
 
   @GuardedBy("lock")
-  private void writeMessage(CompositeMessage message) {
+  private void sendHeadersOnce(CompositeMessage firstMessage) {
     if (!headersSent) {
-      audit(Status.OK, message);
+      audit(Status.OK, firstMessage);
       headersSent = true;
       call.sendHeaders(new Metadata());
     }
+  }
+
+  @GuardedBy("lock")
+  private void writeMessage(CompositeMessage message) {
+    sendHeadersOnce(message);
     call.sendMessage(message);
     countSent(message.size());
   }
 
   @GuardedBy("lock")
-  private void countSent(int bytes) {
+  private void countSent(long bytes) {
     sentBytes += bytes;
     flow.client().add(Usage.SENT_BYTES, bytes);
   }
@@ -490,6 +517,7 @@ public final class Responder extends CallStageTimer {
   @GuardedBy("lock")
   private void close(Status status) {
     closed = true;
+    closeCursor();
     closeCallback.run();
     audit(status, null);
     call.close(status, new Metadata());

@@ -8,20 +8,14 @@ import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
-import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.model.RangeResult;
-import io.tidemark.mvcc.model.ResponseTooLargeException;
 import io.tidemark.server.request.BackendQuota;
-import io.tidemark.server.request.ReadHandler;
+import io.tidemark.server.request.RepeatableRead;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ServiceContext;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.kv.KvReader;
-import io.tidemark.statemachine.kv.ResponseEncoder;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,7 +30,7 @@ public record KvService(ServiceContext context, int streamChunkBytes) {
 
   public void register(MethodRegistry methodRegistry) {
     methodRegistry
-        .addWithLargeResponse(KVGrpc.getRangeMethod(), this::range)
+        .add(KVGrpc.getRangeMethod(), this::range)
         .add(KVGrpc.getRangeStreamMethod(), this::rangeStream)
         .add(KVGrpc.getPutMethod(), this::put)
         .add(KVGrpc.getDeleteRangeMethod(), this::deleteRange)
@@ -50,8 +44,7 @@ public record KvService(ServiceContext context, int streamChunkBytes) {
     }
     boolean linearizable = !request.getSerializable();
     RequiredPermission required = permissionChecker -> permissionChecker.checkRange(request);
-    Function<ReadView, @Nullable CompositeMessage> reader =
-        view -> rangeResponse(view, request, responder);
+    RangeRead reader = new RangeRead(context, request, responder);
     if (request.getRangeEnd().isEmpty()) {
       context
           .readHandler()
@@ -63,30 +56,6 @@ public record KvService(ServiceContext context, int streamChunkBytes) {
     } else {
       context.scan(linearizable, required, responder, reader);
     }
-  }
-
-  /** Returns the response, or null if it is so large that it is sent in parts. */
-  private @Nullable CompositeMessage rangeResponse(
-      ReadView view, RangeRequest request, Responder responder) {
-    RangeResult result;
-    try {
-      result = KvReader.range(view, request);
-    } catch (ResponseTooLargeException e) {
-      if (!KvReader.canReadInChunks(request)) {
-        throw e;
-      }
-      context.store().counters().countRange();
-      ReadHandler.submit(
-          context.readExecutors().scans(),
-          responder,
-          ChunkedRangeCall.forRange(context, request, responder)::start);
-      return null;
-    }
-    context.store().counters().countRange();
-    return CompositeMessage.of(
-        context.responseHeaders().encodeField(view.revision()),
-        result.kvs(),
-        ResponseEncoder.rangeTail(result.more(), result.count()));
   }
 
   private void rangeStream(RangeRequest request, Responder responder) {
@@ -105,7 +74,7 @@ public record KvService(ServiceContext context, int streamChunkBytes) {
             !request.getSerializable(),
             context.readExecutors().scans(),
             responder,
-            ChunkedRangeCall.forStream(context, request, responder, streamChunkBytes)::start);
+            () -> RangeStreamCall.start(context, request, responder, streamChunkBytes));
   }
 
   private void put(PutRequest request, Responder responder) {
@@ -131,16 +100,18 @@ public record KvService(ServiceContext context, int streamChunkBytes) {
       return;
     }
     responder.markReadOnlyTxn();
-    context.scan(
-        !context.validator().isSerializableRead(request),
-        permissionChecker -> permissionChecker.checkTxn(request),
-        responder,
+    RepeatableRead reader =
         view ->
             context
                 .responseHeaders()
                 .withHeader(
                     KvReader.readOnlyTxnResponse(
-                        view, request, context.store().counters(), responder::isDone)));
+                        view, request, context.store().counters(), responder::isDone));
+    context.scan(
+        !context.validator().isSerializableRead(request),
+        permissionChecker -> permissionChecker.checkTxn(request),
+        responder,
+        reader);
   }
 
   /** Compact requires the root role, which is checked before the request is validated. */

@@ -42,16 +42,12 @@ final class StreamingBodySink implements StreamingBody.Sink {
   }
 
   @Override
-  public boolean needsSize() {
-    return codec != null;
-  }
-
-  @Override
-  public void beginMessage(long bytes) {
+  public boolean beginMessage(long bytes) {
     if (codec != null) {
       chunkOpen = true;
       var unused = codec.write(wrap(ByteString.copyFromUtf8(Long.toHexString(bytes)).concat(CRLF)));
     }
+    return chunkOpen;
   }
 
   @Override

@@ -49,7 +49,7 @@ final class ReadBatchingTest {
         calls.add(services.call(KVGrpc.getRangeMethod(), request));
       }
 
-      services.manualTimerEventLoop.execute(() -> arrivals.forEach(Runnable::run));
+      services.eventLoop.execute(() -> arrivals.forEach(Runnable::run));
       FairExecutor.Task batch = (FairExecutor.Task) tasks.take();
       assertEquals(3 * FairExecutor.TASK_OVERHEAD_BYTES, batch.bytes());
       batch.run();
@@ -89,31 +89,31 @@ final class ReadBatchingTest {
                 services.methodRegistry.find(KVGrpc.getRangeMethod().getFullMethodName())),
             headers,
             RangeRequest.getDefaultInstance(),
-            services.manualTimerEventLoop,
+            services.eventLoop,
             null);
       }
       Runnable bothRead = () -> arrivals.forEach(Runnable::run);
 
-      services.manualTimerEventLoop.execute(arrivals.get(0));
+      services.eventLoop.execute(arrivals.get(0));
       FairExecutor.Task alone = tasks.take();
       assertEquals("a", alone.flow().client().name());
       assertEquals(FairExecutor.TASK_OVERHEAD_BYTES, alone.bytes());
 
       List<FairExecutor.Task> shared = new ArrayList<>();
       while (shared.size() < ReadHandler.MAX_QUEUED_SHARED_TASKS) {
-        services.manualTimerEventLoop.execute(bothRead);
+        services.eventLoop.execute(bothRead);
         shared.add(tasks.take());
       }
       assertEquals(
           List.of(Flow.shared(Priority.NORMAL)),
           shared.stream().map(FairExecutor.Task::flow).distinct().toList());
-      services.manualTimerEventLoop.execute(bothRead);
+      services.eventLoop.execute(bothRead);
       assertEquals("a", tasks.take().flow().client().name());
       assertEquals("b", tasks.take().flow().client().name());
 
       shared.get(0).run();
       tasks.clear(); // A slow first read leaves the second one to a task of its own.
-      services.manualTimerEventLoop.execute(bothRead);
+      services.eventLoop.execute(bothRead);
       assertEquals(Flow.shared(Priority.NORMAL), tasks.take().flow());
     }
   }

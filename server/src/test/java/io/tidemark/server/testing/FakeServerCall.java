@@ -1,5 +1,6 @@
 package io.tidemark.server.testing;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
@@ -19,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +34,7 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
   public final Listener<RawRequest> listener;
 
   private volatile boolean ready = true;
+  private final AtomicReference<@Nullable Runnable> onWritten = new AtomicReference<>();
 
   private final ServerMethodDefinition<RawRequest, CompositeMessage> method;
   private final Attributes attributes;
@@ -49,6 +52,7 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
                 CallAttributes.MEMORY,
                 (pool != null ? pool : new MemoryPool(1L << 40, 1L << 40))
                     .open(new ClientAccount("fake"), loop, () -> {}))
+            .set(CallAttributes.RESPONSE_WRITER, metadata -> new Writer())
             .build();
     this.listener = method.getServerCallHandler().startCall(this, headers);
   }
@@ -91,7 +95,34 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
   /** Makes the call ready for another message. */
   public void signalReady() {
     ready = true;
+    Runnable written = onWritten.getAndSet(null);
+    if (written != null) {
+      CallAttributes.eventLoop(attributes).execute(written);
+    }
     listener.onReady();
+  }
+
+  /** Takes the parts of a message at once, except for the last. */
+  private final class Writer extends RecordingWriter {
+    private @Nullable ByteString message;
+
+    @Override
+    protected void onMessage(ByteString whole) {
+      message = whole;
+    }
+
+    @Override
+    public void send(Runnable written) {
+      if (message == null) {
+        written.run();
+      } else {
+        onWritten.set(written);
+        messages.add(CompositeMessage.of(message));
+      }
+    }
+
+    @Override
+    public void flush() {}
   }
 
   @Override

@@ -8,7 +8,6 @@ import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.propose.Proposals;
 import io.tidemark.member.store.LocalStore;
-import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.Member;
 import io.tidemark.server.flow.MemoryPool;
 import io.tidemark.server.request.AuthenticationResult;
@@ -36,10 +35,9 @@ import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,10 +63,7 @@ public final class ServiceFixture implements AutoCloseable {
   public final AdmissionValidator validator =
       new AdmissionValidator(new RequestLimits(128, MAX_MESSAGE_BYTES));
 
-  /** Every read view that has been opened. */
-  public final BlockingQueue<ReadView> views = new LinkedBlockingQueue<>();
-
-  public final ManualTimerEventLoop manualTimerEventLoop = new ManualTimerEventLoop();
+  public final ScheduledExecutorService eventLoop = Executors.newSingleThreadScheduledExecutor();
 
   /** The pool of the calls; null for an ample one. */
   public @Nullable MemoryPool pool;
@@ -112,9 +107,6 @@ public final class ServiceFixture implements AutoCloseable {
               }
               try {
                 Object result = method.invoke(delegate, arguments);
-                if (result instanceof ReadView view) {
-                  views.add(view);
-                }
                 return deferProposalResults && method.getName().equals("propose")
                     ? defer((CompletableFuture<?>) result)
                     : result;
@@ -151,39 +143,18 @@ public final class ServiceFixture implements AutoCloseable {
   }
 
   public ReadHandler newReadHandler(Executor scans) {
-    return new ReadHandler(store, authorizer, scans, scans, new MetricRegistry());
+    return new ReadHandler(
+        store, authorizer, scans, scans, MemoryBudget.DEFAULT.heap(), new MetricRegistry());
   }
 
   public FakeServerCall call(MethodDescriptor<?, ?> method, MessageLite request) {
-    return FakeServerCall.start(methodRegistry, method, request, manualTimerEventLoop, pool);
+    return FakeServerCall.start(methodRegistry, method, request, eventLoop, pool);
   }
 
   @Override
   public void close() {
     leaderLossMonitor.close();
-    manualTimerEventLoop.shutdownNow();
+    eventLoop.shutdownNow();
     readExecutors.close();
-  }
-
-  /** A scheduled task that the test runs manually. */
-  public record Timer(Runnable action, long minutes, ScheduledFuture<?> future) {}
-
-  /** An event loop that records delayed tasks instead of running them. */
-  public static final class ManualTimerEventLoop extends ScheduledThreadPoolExecutor {
-    public final BlockingQueue<Timer> timers = new LinkedBlockingQueue<>();
-
-    ManualTimerEventLoop() {
-      super(1);
-    }
-
-    @Override
-    public ScheduledFuture<?> schedule(Runnable action, long delay, TimeUnit unit) {
-      if (delay == 0) {
-        return super.schedule(action, delay, unit);
-      }
-      ScheduledFuture<?> future = super.schedule(() -> {}, delay, unit);
-      timers.add(new Timer(action, unit.toMinutes(delay), future));
-      return future;
-    }
   }
 }

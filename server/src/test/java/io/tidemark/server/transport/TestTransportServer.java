@@ -163,7 +163,7 @@ final class TestTransportServer implements AutoCloseable {
             .add(
                 BIG,
                 (request, responder) -> responder.sendAndClose(CompositeMessage.of(zeros(request))))
-            .addWithLargeResponse(ECHO_IN_PARTS, TestTransportServer::echoInParts)
+            .add(ECHO_IN_PARTS, TestTransportServer::echoInParts)
             .add(NEVER, (request, responder) -> pendingReplies.add(responder))
             .addClientStreaming(ECHO_STREAM, (call, headers) -> openStream(call))
             .addClientStreaming(WATCH, (call, headers) -> openStream(call))
@@ -314,13 +314,8 @@ final class TestTransportServer implements AutoCloseable {
   }
 
   private static void echoInParts(BytesValue request, Responder responder) {
-    responder.beginMessage(request.getSerializedSize(), request.toByteString());
-    responder.setOnReadyHandler(
-        () -> {
-          if (responder.isReady()) {
-            responder.complete();
-          }
-        });
+    responder.sendInParts(
+        request.toByteString(), request.getSerializedSize(), null, responder::complete);
   }
 
   private static ByteString zeros(Int64Value size) {

@@ -8,11 +8,13 @@ import io.grpc.Status;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.RangeStreamResponse;
 import io.tidemark.common.flow.ClientAccount;
-import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.model.RevisionException;
+import io.tidemark.member.store.LocalStore;
+import io.tidemark.raftcore.fixtures.LocalCluster;
 import io.tidemark.server.flow.MemoryPool;
 import io.tidemark.server.rpc.CallAttributes;
+import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.service.KvService;
 import io.tidemark.server.testing.FakeServerCall;
 import io.tidemark.server.testing.ServiceFixture;
@@ -48,7 +50,7 @@ final class UnreadResponsesTest {
 
   @Test
   void writeResponsesAreChargedAndDelayFurtherWrites() throws Exception {
-    MemoryPool pool = new MemoryPool(MIB, 2 * LARGE_BYTES);
+    MemoryPool pool = new MemoryPool(2 * LARGE_BYTES, MIB);
     services.pool = pool;
     serveKv(LARGE_BYTES);
     ByteString key = ByteString.copyFromUtf8("k");
@@ -62,12 +64,11 @@ final class UnreadResponsesTest {
     FakeServerCall unread = services.call(KVGrpc.getPutMethod(), put);
     int size = unread.messages.take().size();
     assertTrue(size > LARGE_BYTES);
-    assertEquals(size, pool.usedBufferBytes());
     ClientAccount client = CallAttributes.connectionAccount(unread.getAttributes());
     assertEquals(1, client.get(ClientAccount.Usage.WAITING_RESPONSES));
 
     unread.listener.onComplete();
-    assertEquals(0, pool.usedBufferBytes());
+    LocalCluster.await("the response to be released", () -> pool.usedBytes() == 0);
     assertEquals(0, client.get(ClientAccount.Usage.WAITING_RESPONSES));
   }
 
@@ -76,7 +77,7 @@ final class UnreadResponsesTest {
   }
 
   @Test
-  void unreadRangeStreamTimesOutAndClosesReadView() throws Exception {
+  void unreadRangeStreamHoldsOnlyAPinUntilItEnds() throws Exception {
     KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(server.channel);
     for (int key = 10; key < 40; key++) { // the first chunk has 10 keys, the second 5
       var put =
@@ -92,33 +93,19 @@ final class UnreadResponsesTest {
             .setKey(ByteString.copyFromUtf8("1"))
             .setRangeEnd(ByteString.copyFromUtf8("4"))
             .build();
+    LocalStore store = server.member.raft().store();
+
     FakeServerCall call = services.call(KVGrpc.getRangeStreamMethod(), all);
-    ServiceFixture.Timer first = services.manualTimerEventLoop.timers.take();
-    assertEquals(5, first.minutes());
+    assertEquals(10, keysOf(call.messages.take()));
     call.signalReady();
-    ServiceFixture.Timer second = services.manualTimerEventLoop.timers.take();
-    assertTrue(first.future().isCancelled());
-    assertEquals(2, call.messages.size());
-    second.action().run();
-    Status status = call.closed.join();
-    assertEquals(Status.Code.ABORTED, status.getCode());
-    assertEquals(
-        "etcdserver: range stream aborted: client has not read for five minutes",
-        status.getDescription());
-    ReadView view = services.views.take();
-    while (!isClosed(view)) {
-      Thread.onSpinWait();
-    }
+    assertEquals(5, keysOf(call.messages.take()));
+
+    LocalCluster.await("the pin of the message to be closed", () -> store.pinnedViews() == 1);
+    call.listener.onCancel();
+    LocalCluster.await("the pin of the call to be closed", () -> store.pinnedViews() == 0);
   }
 
-  /** Requests a future revision, so that no data is read from a view that is being closed. */
-  private static boolean isClosed(ReadView view) {
-    try {
-      return view.get(ByteString.EMPTY, Long.MAX_VALUE) == null;
-    } catch (RevisionException open) {
-      return false;
-    } catch (IllegalStateException closed) {
-      return true;
-    }
+  private static int keysOf(CompositeMessage message) throws Exception {
+    return RangeStreamResponse.parseFrom(message.toByteString()).getRangeResponse().getKvsCount();
   }
 }

@@ -61,39 +61,51 @@ public final class RangeChunkIterator {
     this.remaining = query.limit() == 0 ? Long.MAX_VALUE : query.limit();
   }
 
+  /** Returns an independent iterator at the same position, on another view of the same state. */
+  public RangeChunkIterator copy(ReadView sameState) {
+    return new RangeChunkIterator(this, sameState);
+  }
+
+  private RangeChunkIterator(RangeChunkIterator other, ReadView view) {
+    this.view = view;
+    this.query = other.query;
+    this.chunkBytes = other.chunkBytes;
+    this.maxChunkBytes = other.maxChunkBytes;
+    this.nextKey = other.nextKey;
+    this.chunkLimit = other.chunkLimit;
+    this.remaining = other.remaining;
+    this.count = other.count;
+    this.finished = other.finished;
+  }
+
   public boolean hasNext() {
     return !finished;
   }
 
   /**
-   * Reads the next chunk without advancing, so that a caller that cannot send it yet need not keep
-   * it. Its {@code count} is that of the whole range.
+   * Reads the next chunk. Its {@code count} is that of the whole range.
    *
    * @throws io.tidemark.mvcc.model.RevisionException if the revision is compacted or in the future
    */
-  public RangeResult peek() {
+  public RangeResult next() {
     if (finished) {
       throw new NoSuchElementException("no more chunks");
     }
     if (query.target() != SortTarget.KEY) {
+      finished = true;
       return view.range(query); // within the limit that the caller has set on the view
     }
     RangeResult chunk = readChunk();
     if (count < 0) {
       count = chunk.count(); // later queries count only the rest of the range
     }
-    return new RangeResult(chunk.kvs(), chunk.size(), count, chunk.more());
-  }
-
-  /** Moves past the chunk that {@link #peek} has returned. */
-  public void advance(RangeResult chunk) {
     remaining -= chunk.size();
-    finished =
-        query.target() != SortTarget.KEY || query.countOnly() || !chunk.more() || remaining == 0;
+    finished = query.countOnly() || !chunk.more() || remaining == 0;
     if (!finished) {
       nextKey = lastKey(chunk.kvs()).concat(ZERO);
       adjustChunkLimit(chunk.kvs().size());
     }
+    return new RangeResult(chunk.kvs(), chunk.size(), count, chunk.more());
   }
 
   /**

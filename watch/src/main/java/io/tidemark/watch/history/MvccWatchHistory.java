@@ -1,47 +1,19 @@
 package io.tidemark.watch.history;
 
-import io.tidemark.common.memory.MemoryBudget;
+import io.tidemark.mvcc.PinnedView;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.history.EventFilter;
 import io.tidemark.mvcc.history.HistoryCursor;
 import io.tidemark.mvcc.history.RevisionFragment;
 import io.tidemark.mvcc.model.RevisionBatch;
-import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /** A {@link WatchHistory} backed by the member's MVCC store. */
 public final class MvccWatchHistory implements WatchHistory {
-  /** The heap limit for one revision, including its encoded events. */
-  private static final long MAX_REVISION_BYTES = MemoryBudget.Heap.current().largestRevisionBytes();
-
-  /** How many readers may load a revision of up to {@link #MAX_REVISION_BYTES} at a time. */
-  private static final int MAX_LARGE_READERS = 1;
-
   private final HistorySource source;
-  private final long smallRevisionBytes;
-  private final Semaphore largeReaders = new Semaphore(MAX_LARGE_READERS, true);
 
-  /**
-   * Creates an instance.
-   *
-   * @param smallRevisionBytes the heap bytes of a revision above which a reader waits for its turn
-   *     to load it
-   */
-  public MvccWatchHistory(HistorySource source, long smallRevisionBytes) {
+  public MvccWatchHistory(HistorySource source) {
     this.source = source;
-    this.smallRevisionBytes = smallRevisionBytes;
-  }
-
-  /**
-   * Creates an instance for a number of concurrent readers. The largest revision that a reader can
-   * load does not depend on that number, and the heap that they need together stays bounded.
-   */
-  public static MvccWatchHistory forReaders(HistorySource source, int readers) {
-    return new MvccWatchHistory(
-        source,
-        readers <= MAX_LARGE_READERS
-            ? MAX_REVISION_BYTES
-            : MemoryBudget.Heap.current().smallRevisionsBytes() / readers);
   }
 
   @Override
@@ -55,27 +27,34 @@ public final class MvccWatchHistory implements WatchHistory {
   }
 
   @Override
-  public long maxResponseBytes() {
-    return MemoryBudget.Heap.current().largestWatchResponseBytes();
-  }
-
-  @Override
   public Snapshot openSnapshot() {
     return new ViewSnapshot(source.view());
   }
 
   @Override
-  public Snapshot openSnapshot(ReadView view) {
-    return new ViewSnapshot(view.duplicate());
+  public Pin pin(ReadView view) {
+    return new ViewPin(view.pin(), view.compactRevision());
   }
 
-  private final class ViewSnapshot implements Snapshot {
-    private final ReadView view;
-
-    ViewSnapshot(ReadView view) {
-      this.view = view;
+  private record ViewPin(PinnedView pin, long compactRevision) implements Pin {
+    @Override
+    public boolean isExpired() {
+      return pin.isExpired();
     }
 
+    @Override
+    public @Nullable Snapshot open() {
+      ReadView view = pin.open();
+      return view == null ? null : new ViewSnapshot(view);
+    }
+
+    @Override
+    public void close() {
+      pin.close();
+    }
+  }
+
+  private record ViewSnapshot(ReadView view) implements Snapshot {
     @Override
     public long revision() {
       return view.revision();
@@ -87,13 +66,8 @@ public final class MvccWatchHistory implements WatchHistory {
     }
 
     @Override
-    public Snapshot duplicate() {
-      return openSnapshot(view);
-    }
-
-    @Override
-    public BatchIterator readFrom(long revision, EventFilter filter) {
-      return new CursorBatchIterator(view, revision, filter);
+    public BatchIterator readFrom(long revision, EventFilter filter, long maxRevisionBytes) {
+      return new CursorBatchIterator(view.history(revision, filter, maxRevisionBytes));
     }
 
     @Override
@@ -110,41 +84,14 @@ public final class MvccWatchHistory implements WatchHistory {
     }
   }
 
-  private final class CursorBatchIterator implements BatchIterator {
-    private final ReadView view;
-    private final EventFilter filter;
-    private HistoryCursor cursor;
-    private boolean holdsPermit;
-
-    CursorBatchIterator(ReadView view, long revision, EventFilter filter) {
-      this.view = view;
-      this.filter = filter;
-      this.cursor = view.history(revision, filter, smallRevisionBytes);
-    }
-
+  private record CursorBatchIterator(HistoryCursor cursor) implements BatchIterator {
     @Override
     public @Nullable RevisionBatch next() {
-      RevisionBatch batch = cursor.next() ? cursor.batch() : null;
-      if (batch == null
-          || batch.isLoaded()
-          || holdsPermit
-          || smallRevisionBytes >= MAX_REVISION_BYTES) {
-        return batch;
-      }
-      largeReaders.acquireUninterruptibly();
-      holdsPermit = true;
-      HistoryCursor previous = cursor;
-      cursor = view.history(batch.revision(), filter, MAX_REVISION_BYTES);
-      previous.close();
-      return next();
+      return cursor.next() ? cursor.batch() : null;
     }
 
     @Override
     public void close() {
-      if (holdsPermit) {
-        holdsPermit = false;
-        largeReaders.release();
-      }
       cursor.close();
     }
   }

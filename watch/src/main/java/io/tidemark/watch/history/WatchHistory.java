@@ -18,23 +18,26 @@ public interface WatchHistory {
 
   long compactRevision();
 
-  /**
-   * Returns how many bytes of encoded events a reader may collect from the fragments of a revision
-   * that was not loaded. It must keep the {@link BatchIterator} open meanwhile, because that
-   * reserves the memory.
-   */
-  long maxResponseBytes();
-
   Snapshot openSnapshot();
 
-  /** Opens a snapshot of what a view of the store can read. Does not block. */
-  Snapshot openSnapshot(ReadView view);
+  /** Keeps what a view of the store can read, for a bounded time. Does not block. */
+  Pin pin(ReadView view);
+
+  /** History that stays readable until it is closed or expires. Thread-safe; never blocks. */
+  interface Pin extends AutoCloseable {
+    long compactRevision();
+
+    boolean isExpired();
+
+    /** Opens a snapshot, or returns null if the pin has expired. */
+    @Nullable Snapshot open();
+
+    @Override
+    void close();
+  }
 
   /** A consistent view of the history. Not thread-safe. */
   interface Snapshot extends AutoCloseable {
-    /** Opens another snapshot of the same history. Does not block. */
-    Snapshot duplicate();
-
     long revision();
 
     long compactRevision();
@@ -42,8 +45,10 @@ public interface WatchHistory {
     /**
      * Iterates over the matching changes from {@code revision} on, which must not be below the
      * compact revision.
+     *
+     * @param maxRevisionBytes the heap limit for one revision, including its encoded events
      */
-    BatchIterator readFrom(long revision, EventFilter filter);
+    BatchIterator readFrom(long revision, EventFilter filter, long maxRevisionBytes);
 
     /**
      * Reads the matching changes of {@code revision} from sub-revision {@code fromSub} on: as many

@@ -1,7 +1,6 @@
 package io.tidemark.watch.index;
 
 import io.tidemark.watch.model.EncodedEvent;
-import io.tidemark.watch.model.WatchLimits;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -11,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * watchers; the counterpart of etcd's {@code eventBatch}. Not thread-safe.
  */
 public final class EventBatch {
-  private final ArrayList<EncodedEvent> events = new ArrayList<>(4);
-  private @Nullable List<EncodedEvent> shared;
+  private final @Nullable NewestEvents newest;
+  private final List<EncodedEvent> events = new ArrayList<>(4);
   private long bytes;
   private int revisions;
 
@@ -22,10 +21,14 @@ public final class EventBatch {
    */
   private long minRev = Long.MAX_VALUE;
 
-  /** The last call of {@link #newestFrom}, which the next watcher usually repeats. */
-  private @Nullable Coalesced lastCoalesced;
-
-  private record Coalesced(long minRev, List<EncodedEvent> events) {}
+  /**
+   * Creates an empty batch.
+   *
+   * @param coalesce whether it keeps only the {@link NewestEvents}
+   */
+  public EventBatch(boolean coalesce) {
+    this.newest = coalesce ? new NewestEvents() : null;
+  }
 
   public void registerWatcher(long watcherMinRev) {
     minRev = Math.min(minRev, watcherMinRev);
@@ -36,18 +39,27 @@ public final class EventBatch {
   }
 
   /**
-   * Returns whether another revision fits within the batch limits. An empty batch accepts a
-   * revision of any size.
+   * Returns whether another revision fits within the limits. An empty batch accepts a revision of
+   * any size, and a coalesced one any revision that supersedes all of it.
    */
-  public boolean fits(long additionalBytes, WatchLimits limits) {
-    return revisions == 0
-        || (bytes + additionalBytes <= limits.maxBatchBytes()
-            && revisions < limits.maxBatchRevisions());
+  public boolean fits(
+      List<EncodedEvent> revisionEvents, long additionalBytes, long maxBytes, int maxRevisions) {
+    if (revisions == 0) {
+      return true;
+    }
+    if (newest == null) {
+      return bytes + additionalBytes <= maxBytes && revisions < maxRevisions;
+    }
+    long keptBytes = bytes - newest.supersededBytes(revisionEvents);
+    return keptBytes <= 0 || keptBytes + additionalBytes <= maxBytes;
   }
 
   public void add(List<EncodedEvent> revisionEvents, long additionalBytes) {
-    events.addAll(revisionEvents);
-    shared = null;
+    if (newest == null) {
+      events.addAll(revisionEvents);
+    } else {
+      bytes -= newest.add(revisionEvents);
+    }
     bytes += additionalBytes;
     revisions++;
   }
@@ -56,37 +68,32 @@ public final class EventBatch {
     return bytes;
   }
 
-  /**
-   * Returns the {@link NewestEvents} among those at or above {@code watcherMinRev}. The batch must
-   * be complete.
-   */
-  public List<EncodedEvent> newestFrom(long watcherMinRev) {
-    if (lastCoalesced == null || lastCoalesced.minRev != watcherMinRev) {
-      NewestEvents newest = new NewestEvents();
-      newest.tryPrepend(eventsFrom(watcherMinRev), Long.MAX_VALUE);
-      lastCoalesced = new Coalesced(watcherMinRev, newest.events());
-    }
-    return lastCoalesced.events;
+  /** Returns the number of revisions that have been added. */
+  public int revisions() {
+    return revisions;
   }
 
-  /**
-   * Returns the events at or above {@code watcherMinRev}. The whole batch is returned as a shared
-   * list. A suffix is copied, so that a queued response does not pin the earlier events.
-   */
-  public List<EncodedEvent> eventsFrom(long watcherMinRev) {
+  /** Returns the events in order. No revision may be added afterwards. */
+  public List<EncodedEvent> events() {
+    if (newest != null && events.isEmpty()) {
+      events.addAll(newest.events());
+    }
+    return events;
+  }
+
+  /** Returns the index in {@link #events} of the first event at or above a revision. */
+  public int indexOf(long revision) {
+    List<EncodedEvent> all = events();
     int first = 0;
-    int end = events.size();
+    int end = all.size();
     while (first < end) {
       int middle = (first + end) >>> 1;
-      if (events.get(middle).revision() < watcherMinRev) {
+      if (all.get(middle).revision() < revision) {
         first = middle + 1;
       } else {
         end = middle;
       }
     }
-    if (shared == null) {
-      shared = List.copyOf(events);
-    }
-    return first == 0 ? shared : List.copyOf(events.subList(first, events.size()));
+    return first;
   }
 }

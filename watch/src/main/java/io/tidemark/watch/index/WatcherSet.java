@@ -162,6 +162,10 @@ public final class WatcherSet<M> {
     return pendingBytes;
   }
 
+  public List<EncodedEvent> pending() {
+    return pending;
+  }
+
   /** Returns and clears the events that were matched to this set since the last call. */
   public List<EncodedEvent> takePending() {
     List<EncodedEvent> events = pending;

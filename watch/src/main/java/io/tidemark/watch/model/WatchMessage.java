@@ -1,12 +1,11 @@
 package io.tidemark.watch.model;
 
-import java.util.ArrayList;
-import java.util.Collections;
+import com.google.protobuf.ByteString;
 import java.util.List;
 
 /**
- * One response on a watch stream: a {@code WatchResponse} without the cluster and member IDs.
- * Immutable.
+ * One message of a watch stream, or a part of one: a {@code WatchResponse} without the cluster and
+ * member IDs. Immutable.
  */
 public sealed interface WatchMessage {
 
@@ -32,6 +31,12 @@ public sealed interface WatchMessage {
     R failed(Failed message);
 
     R events(Events message);
+
+    R start(Start message);
+
+    R part(Part message);
+
+    R aborted(Aborted message);
 
     R progress(Progress message);
   }
@@ -84,69 +89,56 @@ public sealed interface WatchMessage {
 
   /**
    * The events of whole revisions, or a fragment of them. If {@code fragment} is true, the stream's
-   * next message continues this batch.
+   * next message continues this response.
    *
-   * @param publishedNanos the {@link System#nanoTime} at which the apply thread published the first
-   *     event, or {@link #FROM_HISTORY} if the watcher was not synced
-   * @param perRevision whether each revision is a response of its own; see {@link #responses}
+   * @param publishedNanos the {@link System#nanoTime} at which the apply thread published the
+   *     events, or {@link #FROM_HISTORY} if the watcher was not synced
    */
   record Events(
-      long watchId,
-      long revision,
-      List<EncodedEvent> events,
-      boolean fragment,
-      long publishedNanos,
-      boolean perRevision)
+      long watchId, long revision, List<EncodedEvent> events, boolean fragment, long publishedNanos)
       implements WatchMessage {
     public static final long FROM_HISTORY = Long.MIN_VALUE;
-
-    /** Creates a message for a watcher that is catching up. */
-    public Events(long watchId, long revision, List<EncodedEvent> events, boolean fragment) {
-      this(watchId, revision, events, fragment, FROM_HISTORY, false);
-    }
-
-    /** Returns the responses in which the client receives these events. */
-    public List<Events> responses() {
-      if (!perRevision || events.get(0).revision() == revision) {
-        return List.of(this);
-      }
-      List<Events> responses = new ArrayList<>(1);
-      int first = 0;
-      for (int end = 1; end <= events.size(); end++) {
-        long current = events.get(first).revision();
-        if (end == events.size() || events.get(end).revision() != current) {
-          responses.add(
-              new Events(
-                  watchId, current, events.subList(first, end), false, publishedNanos, false));
-          first = end;
-        }
-      }
-      return responses;
-    }
-
-    /** Concatenates consecutive, unfragmented batches of one watcher into one response. */
-    public static Events coalesce(List<Events> batches) {
-      int size = 0;
-      for (Events batch : batches) {
-        size += batch.events.size();
-      }
-      List<EncodedEvent> all = new ArrayList<>(size);
-      for (Events batch : batches) {
-        all.addAll(batch.events);
-      }
-      Events last = batches.get(batches.size() - 1);
-      return new Events(
-          last.watchId,
-          last.revision,
-          Collections.unmodifiableList(all),
-          false,
-          batches.get(0).publishedNanos,
-          false);
-    }
 
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.events(this);
+    }
+  }
+
+  /**
+   * Starts a message like {@link Events} that is too large to take at once. Its events follow as
+   * {@link Part}s.
+   *
+   * @param size the size of the events, by the stream's sizer
+   */
+  record Start(long watchId, long revision, boolean fragment, long size, long publishedNanos)
+      implements WatchMessage {
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.start(this);
+    }
+  }
+
+  /**
+   * The next bytes of the {@linkplain EncodedEvent#field events} of a message, cut anywhere.
+   *
+   * @param last whether they end the message
+   */
+  record Part(long revision, List<ByteString> bytes, boolean last) implements WatchMessage {
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.part(this);
+    }
+  }
+
+  /**
+   * The rest of a started response can no longer be read, because it was compacted or the client
+   * has lost its permission. The transport must end the stream.
+   */
+  record Aborted(long revision) implements WatchMessage {
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.aborted(this);
     }
   }
 

@@ -2,18 +2,18 @@ package io.tidemark.watch.model;
 
 /**
  * A snapshot of the watch statistics. The three per-state gauges add up to {@code watchers}. The
- * stream, watcher and queue gauges return to 0 when all streams are closed.
+ * stream, watcher and event gauges return to 0 when all streams are closed.
  *
  * @param streams open streams
  * @param watchers active watchers
  * @param synced watchers that are caught up
  * @param unsynced watchers that are catching up from the ring or from disk
- * @param victims watchers blocked until their stream's send queue drains
- * @param queuedBytes bytes queued for all streams
- * @param pendingEvents events that are now waiting in the send queues
+ * @param victims watchers that wait for their client to read
+ * @param queuedBytes heap of the cached events that clients have yet to take
+ * @param pendingEvents cached events, counted for each watcher that has yet to send them
  * @param ringRevisions revisions in the revision ring
  * @param ringBytes bytes in the revision ring
- * @param events events added to a send queue since the start
+ * @param events events sent since the start
  * @param compactCancels total number of watchers canceled by compaction
  * @param progressAllSent total number of progress requests that got a stream-wide notification
  * @param progressAllSkipped total number of progress requests that got no stream-wide notification

@@ -11,6 +11,7 @@ import ch.qos.logback.core.AppenderBase;
 import io.grpc.Status;
 import io.netty.util.ResourceLeakDetector;
 import io.netty.util.internal.PlatformDependent;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.it.support.ResourceIntensive;
 import io.tidemark.testkit.TidemarkCluster;
 import io.tidemark.watch.model.WatchLimits;
@@ -224,7 +225,8 @@ final class RequestFuzzingIT {
     assertFalse(cluster.member(0).server().terminated().isDone());
     stateReader.assertServes();
     // The revision ring retains recent events for watchers, so allow for its size.
-    assertMemory(heap + WatchLimits.defaults().maxRingBytes() / MIB, direct);
+    assertMemory(
+        heap + WatchLimits.forHeap(MemoryBudget.DEFAULT.heap()).maxRingBytes() / MIB, direct);
   }
 
   /** Asserts that only RPCs that need no authentication have succeeded. */

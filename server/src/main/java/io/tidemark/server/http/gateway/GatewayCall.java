@@ -1,7 +1,5 @@
 package io.tidemark.server.http.gateway;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -13,10 +11,8 @@ import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.GrpcServerMetrics;
-import io.tidemark.server.rpc.MessagePartWriter;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.Responder;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -69,7 +65,7 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
   private @Nullable ScheduledFuture<?> deadline;
 
   /** The response of a unary call, held until the call is closed. */
-  private ByteString unaryResponse = ByteString.EMPTY;
+  private @Nullable CompositeMessage unaryResponse;
 
   GatewayCall(
       GatewayRoute gatewayRoute,
@@ -83,10 +79,11 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
     this.eventLoop = CallAttributes.eventLoop(context.attributes());
     this.requestReader = requestReader;
     this.callMetrics = callMetrics;
-    this.responseWriter = new JsonResponseWriter(gatewayRoute, eventLoop);
+    this.responseWriter =
+        new JsonResponseWriter(gatewayRoute, CallAttributes.memory(context.attributes()));
     this.attributes =
         context.attributes().toBuilder()
-            .set(CallAttributes.PART_WRITER, headers -> new PartWriter())
+            .set(CallAttributes.RESPONSE_WRITER, headers -> responseWriter)
             .build();
   }
 
@@ -183,46 +180,24 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
       callMetrics.outboundMessage(-1);
     }
     if (!gatewayRoute.serverStreaming()) {
-      ByteString bytes = message.toByteString();
-      CallAttributes.execute(eventLoop, () -> unaryResponse = ended ? ByteString.EMPTY : bytes);
+      CallAttributes.execute(eventLoop, () -> unaryResponse = ended ? null : message);
       return;
     }
-    sendLine(message, () -> {});
-  }
-
-  private void sendLine(CompositeMessage message, Runnable next) {
     int size = message.size() + MESSAGE_OVERHEAD_BYTES;
     unsentBytes.addAndGet(size);
-    // A copy takes only the charged size, whereas the parts retain several objects for each event.
-    send(
-        UnsafeByteOperations.unsafeWrap(message.toByteString().toByteArray()),
+    CallAttributes.execute(
+        eventLoop,
         () -> {
-          onWritten(size);
-          next.run();
+          responseWriter.addMessage(message.parts());
+          responseWriter.send(() -> onWritten(size));
         });
-  }
-
-  private final class PartWriter implements MessagePartWriter {
-    @Override
-    public void write(ByteString part, Runnable onWritten) {
-      send(part, onWritten);
-    }
-
-    @Override
-    public void writeMessages(List<CompositeMessage> messages, Runnable onWritten) {
-      for (int i = 0; i < messages.size(); i++) {
-        sendLine(messages.get(i), i == messages.size() - 1 ? onWritten : () -> {});
-      }
-    }
-  }
-
-  private void send(ByteString bytes, Runnable onWritten) {
-    CallAttributes.execute(eventLoop, () -> responseWriter.write(bytes, onWritten));
   }
 
   @Override
   public void close(Status status, Metadata trailers) {
-    CallAttributes.execute(eventLoop, () -> end(status));
+    // A handler cancels a stream that can deliver nothing more, which is no error of its response.
+    boolean finished = gatewayRoute.serverStreaming() && status.getCode() == Status.Code.CANCELLED;
+    CallAttributes.execute(eventLoop, () -> end(finished ? Status.OK : status));
   }
 
   @Override
@@ -272,7 +247,7 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
       deadlineTimer.cancel(false);
     }
     responseWriter.end(status, unaryResponse);
-    unaryResponse = ByteString.EMPTY;
+    unaryResponse = null;
   }
 
   /**
@@ -296,10 +271,10 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
 
   private void onDisconnect() {
     if (!ended) {
-      cancel(Status.CANCELLED.withDescription("context canceled"));
       if (hasBacklog()) {
         responseWriter.abort();
       }
+      cancel(Status.CANCELLED.withDescription("context canceled"));
       notifyListener(true);
     }
   }

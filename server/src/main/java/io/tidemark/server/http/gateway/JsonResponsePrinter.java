@@ -7,18 +7,19 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Base64;
 import java.util.Deque;
 import java.util.HexFormat;
-import java.util.Objects;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts one serialized message to JSON, a chunk at a time. Protobuf's own printer cannot pause,
- * and needs the decoded message, which takes many times its serialized size.
+ * Converts one serialized message to JSON, from parts that may be cut anywhere. Protobuf's own
+ * printer cannot pause, and needs the decoded message, which takes many times its serialized size.
  *
  * <p>The output follows protobuf's JSON mapping with the field names of the .proto files: bytes in
  * base64, 64-bit integers as decimal strings, enums by name, and default values omitted. Only the
@@ -26,20 +27,24 @@ import org.jspecify.annotations.Nullable;
  * adjacent, and any other field may occur only once. Not thread-safe.
  */
 final class JsonResponsePrinter {
-  /** The bytes of a value that are converted at once. A multiple of 3, so base64 has no padding. */
-  private static final int SLICE_BYTES = 384;
+  /** The longest tag, followed by the longest number or length. */
+  private static final int MAX_FIELD_START_BYTES = 15;
 
   private final Deque<OpenMessage> open = new ArrayDeque<>();
   private final String suffix;
   private String prefix;
 
-  /** The rest of the current part; null if it has been printed. */
-  private @Nullable CodedInputStream input;
+  /** The end of the previous part, which could not be printed without what follows. */
+  private ByteString carried = ByteString.EMPTY;
 
-  private boolean lastPart;
+  /** The position in the message at which {@link #carried} starts. */
+  private int offset;
 
-  /** The bytes of the current string or bytes value that have yet to be printed. */
+  /** The bytes of the current string, bytes or unknown value that have yet to be read. */
   private int remainingValueBytes;
+
+  /** The field of that value, or null if it is unknown. */
+  private @Nullable FieldDescriptor valueField;
 
   private static final class OpenMessage {
     final Descriptor type;
@@ -59,45 +64,47 @@ final class JsonResponsePrinter {
     open.push(new OpenMessage(type, -1));
   }
 
-  /** Supplies the next whole fields of the message, once the previous ones have been printed. */
-  void feed(ByteString part, boolean last) {
-    input = part.newCodedInput();
-    lastPart = last;
-  }
-
-  /** Returns whether some of the supplied part has yet to be printed. */
-  boolean hasNext() {
-    return input != null;
-  }
-
-  /** Returns the next chunk, which may be empty, and exceeds the target by less than 3 KiB. */
-  ByteString next(int targetBytes) {
-    StringBuilder out = new StringBuilder(256).append(prefix); // one char for each byte of UTF-8
+  /** Returns the JSON for the next bytes of the message, which may be empty. */
+  ByteString print(List<ByteString> part, boolean last) {
+    ByteString bytes = carried.concat(ByteString.copyFrom(part));
+    CodedInputStream in = bytes.newCodedInput();
+    // There is one char for each byte of UTF-8.
+    StringBuilder out = new StringBuilder(256 + bytes.size() / 2 * 3).append(prefix);
     prefix = "";
     try {
-      while (input != null && out.length() < targetBytes) {
-        advance(input, out);
+      while (advance(in, bytes.size() - in.getTotalBytesRead(), last, out)) {
+        // Continue until more bytes are needed.
       }
     } catch (IOException e) {
       throw new IllegalStateException("failed to parse a locally produced response", e);
     }
-    return ByteString.copyFrom(out.toString(), ISO_8859_1);
+    offset += in.getTotalBytesRead();
+    carried = ByteString.copyFrom(bytes.substring(in.getTotalBytesRead()).toByteArray());
+    if (last) {
+      closeMessage(out);
+      out.append(suffix);
+    }
+    return UnsafeByteOperations.unsafeWrap(out.toString().getBytes(ISO_8859_1));
   }
 
-  private void advance(CodedInputStream in, StringBuilder out) throws IOException {
+  /** Prints what the next bytes allow, and returns false if that is nothing. */
+  private boolean advance(CodedInputStream in, int available, boolean last, StringBuilder out)
+      throws IOException {
     if (remainingValueBytes > 0) {
-      printSlice(in, out);
-    } else if (in.getTotalBytesRead() == open.element().endOffset) {
-      closeMessage(out);
-    } else if (!in.isAtEnd()) {
-      printField(in, out);
-    } else {
-      input = null;
-      if (lastPart) {
-        closeMessage(out);
-        out.append(suffix);
-      }
+      // Base64 pads anything but a multiple of three bytes.
+      int bytes = available >= remainingValueBytes ? remainingValueBytes : available / 3 * 3;
+      printValue(in.readRawBytes(bytes), out);
+      return bytes > 0;
     }
+    if (offset + in.getTotalBytesRead() == open.element().endOffset) {
+      closeMessage(out);
+      return true;
+    }
+    boolean complete = available >= (last ? 1 : MAX_FIELD_START_BYTES);
+    if (complete) {
+      printField(in, out);
+    }
+    return complete;
   }
 
   private void closeMessage(StringBuilder out) {
@@ -111,7 +118,12 @@ final class JsonResponsePrinter {
     FieldDescriptor field =
         open.element().type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
     if (field == null || field.getLiteType().getWireType() != wireType) {
-      in.skipField(tag);
+      if (wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
+        valueField = null;
+        remainingValueBytes = in.readRawVarint32();
+      } else {
+        in.skipField(tag);
+      }
       return;
     }
     // A number, or the length of any other value.
@@ -123,13 +135,13 @@ final class JsonResponsePrinter {
     switch (field.getType()) {
       case MESSAGE -> {
         out.append('{');
-        open.push(new OpenMessage(field.getMessageType(), in.getTotalBytesRead() + (int) value));
+        open.push(
+            new OpenMessage(field.getMessageType(), offset + in.getTotalBytesRead() + (int) value));
       }
       case BYTES, STRING -> {
-        out.append('"');
-
+        out.append(value == 0 ? "\"\"" : "\"");
+        valueField = field;
         remainingValueBytes = (int) value;
-        printSlice(in, out);
       }
       default -> printNumber(field, value, out);
     }
@@ -167,10 +179,12 @@ final class JsonResponsePrinter {
     }
   }
 
-  private void printSlice(CodedInputStream in, StringBuilder out) throws IOException {
-    byte[] slice = in.readRawBytes(Math.min(remainingValueBytes, SLICE_BYTES));
+  private void printValue(byte[] slice, StringBuilder out) {
     remainingValueBytes -= slice.length;
-    if (Objects.requireNonNull(open.element().lastField).getType() == FieldDescriptor.Type.BYTES) {
+    if (valueField == null) {
+      return;
+    }
+    if (valueField.getType() == FieldDescriptor.Type.BYTES) {
       out.append(Base64.getEncoder().encodeToString(slice));
     } else {
       for (byte b : slice) {

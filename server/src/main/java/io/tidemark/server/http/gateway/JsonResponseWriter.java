@@ -3,115 +3,181 @@ package io.tidemark.server.http.gateway;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.Descriptor;
 import io.grpc.Status;
+import io.tidemark.server.flow.Charge;
+import io.tidemark.server.flow.ConnectionMemory;
+import io.tidemark.server.flow.MemoryPool;
+import io.tidemark.server.flow.ResponseWriter;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.http.StreamingBody;
-import io.tidemark.server.rpc.CallAttributes;
+import io.tidemark.server.rpc.CompositeMessage;
 import java.util.ArrayDeque;
-import java.util.Queue;
+import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Produces the HTTP response of a gateway call. Messages stay serialized, and the next chunk of
- * JSON is printed only when the socket has taken the previous one. The queue is bounded by the
- * call's backpressure.
+ * Produces the HTTP response of a gateway call. What is added is printed at once, and its JSON is
+ * charged to the pool until the socket has taken it.
  *
- * <p>Confined to the connection's event loop, which serves other connections between two chunks.
+ * <p>Confined to the connection's event loop.
  */
-final class JsonResponseWriter implements StreamingBody {
-  private static final Logger LOG = LoggerFactory.getLogger(JsonResponseWriter.class);
-  private static final int MIN_CHUNK_BYTES = 4 * 1024;
-  private static final int MAX_CHUNK_BYTES = 64 * 1024;
+final class JsonResponseWriter implements StreamingBody, ResponseWriter {
+  /** The heap of a chunk that waits in the transport, however small it is. */
+  private static final int CHUNK_OVERHEAD_BYTES = 200;
 
-  /** A message, or some fields of a unary response. */
-  private record Part(ByteString bytes, boolean last, Runnable onWritten) {}
+  private static final ByteString NEWLINE = ByteString.copyFromUtf8("\n");
+
+  /**
+   * Measures the line that some fields would make on their own. The sum over the fields of a
+   * message is a few bytes more than its line, which is padded with spaces if it must have that
+   * size.
+   *
+   * @param type null for a unary response, whose size is never needed
+   */
+  private record Sizer(@Nullable Descriptor type) implements ToLongFunction<List<ByteString>> {
+    @Override
+    public long applyAsLong(List<ByteString> fields) {
+      if (type == null) {
+        return 0;
+      }
+      JsonResponsePrinter printer = newLinePrinter(type);
+      ByteString bytes = ByteString.copyFrom(fields);
+      long size = NEWLINE.size() + printer.print(List.of(), false).size();
+      for (int from = 0; from < bytes.size(); from += MemoryPool.MAX_PART_BYTES) {
+        int to = Math.min(bytes.size(), from + MemoryPool.MAX_PART_BYTES);
+        size += printer.print(List.of(bytes.substring(from, to)), false).size();
+      }
+      return size + printer.print(List.of(), true).size();
+    }
+  }
+
+  /**
+   * Some JSON.
+   *
+   * @param lineSize the announced size of the line that it starts, or 0
+   * @param endsLine whether a newline follows it
+   */
+  private record Chunk(long lineSize, ByteString json, boolean endsLine, Runnable onWritten) {}
 
   private final GatewayRoute route;
-  private final ScheduledExecutorService eventLoop;
+  private final Descriptor type;
+  private final ConnectionMemory memory;
+  private final Charge unsent;
   private final CompletableFuture<ServerHttpResponse> response = new CompletableFuture<>();
-  private final Queue<Part> parts = new ArrayDeque<>(2);
-  private JsonResponsePrinter printer;
+
+  /** The chunks that wait for {@link #send}, or for the sink. */
+  private final Deque<Chunk> chunks = new ArrayDeque<>(2);
+
+  private @Nullable JsonResponsePrinter printer;
   private @Nullable Sink sink;
 
-  /** The size so far of a line that is being measured for {@link Sink#beginMessage}, or 0. */
-  private long measuredBytes;
+  /** The size of a started line, until its first chunk is added. */
+  private long lineSize;
 
-  private int unwrittenBytes;
-  private boolean drainScheduled;
+  /** What the sink still expects of a line whose size it has been told. */
+  private long remainingLineBytes;
+
   private @Nullable Status endStatus;
   private boolean closed;
 
-  JsonResponseWriter(GatewayRoute route, ScheduledExecutorService eventLoop) {
+  JsonResponseWriter(GatewayRoute route, ConnectionMemory memory) {
     this.route = route;
-    this.eventLoop = eventLoop;
-    this.printer = newPrinter();
-  }
-
-  /** Returns how much JSON is held, besides the message itself, while a message is sent. */
-  static int chunkBytes(long messageBytes) {
-    return (int) Math.max(MIN_CHUNK_BYTES, Math.min(messageBytes / 2, MAX_CHUNK_BYTES));
+    this.type = route.responsePrototype().getDescriptorForType();
+    this.memory = memory;
+    this.unsent = memory.newBufferCharge();
   }
 
   CompletableFuture<ServerHttpResponse> response() {
     return response;
   }
 
-  /**
-   * Queues a message of a stream, or some whole fields of a unary response.
-   *
-   * @param onWritten runs when the socket has taken their JSON; may never run after an abort
-   */
-  void write(ByteString bytes, Runnable onWritten) {
-    if (!closed && endStatus == null) {
-      parts.add(new Part(bytes, route.serverStreaming(), onWritten));
+  /** JSON is larger than its source, and the window of an HTTP response is not known here. */
+  @Override
+  public int room() {
+    return Math.max(memory.smallBytes(), memory.partBytes() / 4);
+  }
+
+  @Override
+  public ToLongFunction<List<ByteString>> sizer() {
+    return new Sizer(route.serverStreaming() ? type : null);
+  }
+
+  @Override
+  public void addMessage(List<ByteString> bytes) {
+    startMessage(0);
+    addPart(bytes, true);
+  }
+
+  @Override
+  public void startMessage(long size) {
+    lineSize = route.serverStreaming() ? size : 0;
+    printer =
+        route.serverStreaming() ? newLinePrinter(type) : new JsonResponsePrinter("", type, "");
+  }
+
+  private static JsonResponsePrinter newLinePrinter(Descriptor type) {
+    return new JsonResponsePrinter("{\"result\":", type, "}");
+  }
+
+  @Override
+  public void addPart(List<ByteString> bytes, boolean last) {
+    if (printer != null && !closed && endStatus == null) {
+      chunks.add(
+          new Chunk(
+              lineSize, printer.print(bytes, last), last && route.serverStreaming(), () -> {}));
+    }
+    lineSize = 0;
+    printer = last ? null : printer;
+  }
+
+  @Override
+  public void send(Runnable onWritten) {
+    Chunk last = chunks.pollLast();
+    if (last != null) {
+      chunks.add(new Chunk(last.lineSize, last.json, last.endsLine, onWritten));
       response.complete(ServerHttpResponse.streamingJson(this));
       drain();
     }
   }
 
+  /** The sink flushes by itself. */
+  @Override
+  public void flush() {}
+
   /**
-   * Ends the response after what is queued.
+   * Ends the response after what has been sent.
    *
-   * @param rest the fields of a unary response that have not been passed to {@link #write}
+   * @param message the response of a unary call, unless that was sent in parts
    */
-  void end(Status status, ByteString rest) {
+  void end(Status status, @Nullable CompositeMessage message) {
     boolean unary = !route.serverStreaming();
-    if (!status.isOk() && !response.isDone()) {
+    if (closed) {
+      return;
+    }
+    if (!response.isDone() && !status.isOk()) {
       closed = true;
       response.complete(unary ? JsonErrors.unaryError(status) : JsonErrors.streamError(status));
-    } else if (!status.isOk() && unary) {
-      abort(); // status 200 has been sent, and the document has no place for an error
-    } else if (!closed && !(unary && respondAtOnce(rest))) {
-      if (unary) {
-        parts.add(new Part(rest, true, () -> {}));
-      }
+    } else if (!response.isDone() && unary) {
+      closed = true;
+      List<ByteString> bytes = message == null ? List.of() : message.parts();
+      response.complete(
+          ServerHttpResponse.json(200, new JsonResponsePrinter("", type, "").print(bytes, true)));
+    } else if (printer != null || (unary && !status.isOk())) {
+      abort(); // status 200 has been sent, and half a document has no place for an error
+    } else {
       endStatus = status;
       response.complete(ServerHttpResponse.streamingJson(this));
       drain();
     }
   }
 
-  /** Sends a unary response with its {@code Content-Length}, if it fits into the smallest chunk. */
-  private boolean respondAtOnce(ByteString message) {
-    if (response.isDone() || message.size() > MIN_CHUNK_BYTES) {
-      return false;
-    }
-    JsonResponsePrinter whole = newPrinter();
-    whole.feed(message, true);
-    ByteString json = whole.next(MIN_CHUNK_BYTES);
-    closed = !whole.hasNext();
-    return closed && response.complete(ServerHttpResponse.json(200, json));
-  }
-
-  /** Drops what is queued. If the body is incomplete, the client gets a transport error. */
+  /** Drops what is unsent. If the body is incomplete, the client gets a transport error. */
   void abort() {
     if (!closed) {
       closed = true;
-      parts.clear();
-      printer = newPrinter();
+      chunks.clear();
       if (sink != null) {
         sink.abort();
       }
@@ -132,16 +198,11 @@ final class JsonResponseWriter implements StreamingBody {
     if (out == null) {
       return;
     }
-    try {
-      while (!parts.isEmpty() && !drainScheduled && unwrittenBytes < MIN_CHUNK_BYTES) {
-        printChunk(parts.element(), out);
-      }
-    } catch (RuntimeException e) {
-      LOG.atError().addKeyValue("method", route.method()).setCause(e).log("failed to send JSON");
-      abort();
+    for (Chunk chunk = chunks.poll(); chunk != null; chunk = chunks.poll()) {
+      write(chunk, out);
     }
     Status status = endStatus;
-    if (status != null && parts.isEmpty() && !closed) {
+    if (status != null && !closed) {
       closed = true;
       if (!status.isOk()) {
         out.write(ByteString.copyFromUtf8(JsonErrors.streamErrorLine(status)), true, () -> {});
@@ -150,55 +211,26 @@ final class JsonResponseWriter implements StreamingBody {
     }
   }
 
-  private void printChunk(Part part, Sink out) {
-    boolean first = !printer.hasNext();
-    if (first) {
-      printer.feed(part.bytes(), part.last());
+  private void write(Chunk chunk, Sink out) {
+    if (chunk.lineSize > 0 && out.beginMessage(chunk.lineSize)) {
+      remainingLineBytes = chunk.lineSize;
     }
-    ByteString chunk = printer.next(chunkBytes(part.bytes().size()));
-    boolean partEnds = !printer.hasNext();
-    if (partEnds && part.last()) {
-      printer = newPrinter();
+    ByteString json = chunk.json;
+    remainingLineBytes = Math.max(0, remainingLineBytes - json.size());
+    if (chunk.endsLine) {
+      String padding = " ".repeat((int) Math.max(0, remainingLineBytes - NEWLINE.size()));
+      json = json.concat(ByteString.copyFromUtf8(padding).concat(NEWLINE));
+      remainingLineBytes = 0;
     }
-    if (measuredBytes > 0 || (first && !partEnds && route.serverStreaming() && out.needsSize())) {
-      measuredBytes += chunk.size();
-      if (partEnds) {
-        out.beginMessage(measuredBytes);
-        measuredBytes = 0;
-        printer.feed(part.bytes(), true);
-      }
-      scheduleDrain();
-      return;
-    }
-    Runnable onWritten = partEnds ? parts.remove().onWritten() : () -> {};
-    int size = chunk.size();
-    unwrittenBytes += size;
+    int bytes = json.size() + CHUNK_OVERHEAD_BYTES;
+    Runnable onWritten = chunk.onWritten;
+    unsent.add(bytes);
     out.write(
-        chunk,
-        partEnds && part.last(),
+        json,
+        chunk.endsLine,
         () -> {
-          unwrittenBytes -= size;
-          scheduleDrain();
+          unsent.add(-bytes);
           onWritten.run();
         });
-  }
-
-  private void scheduleDrain() {
-    if (!drainScheduled && !parts.isEmpty()) {
-      drainScheduled = true;
-      Runnable resume =
-          () -> {
-            drainScheduled = false;
-            drain();
-          };
-      CallAttributes.executeInNextIteration(eventLoop, resume);
-    }
-  }
-
-  private JsonResponsePrinter newPrinter() {
-    Descriptor type = route.responsePrototype().getDescriptorForType();
-    return route.serverStreaming()
-        ? new JsonResponsePrinter("{\"result\":", type, "}\n")
-        : new JsonResponsePrinter("", type, "");
   }
 }

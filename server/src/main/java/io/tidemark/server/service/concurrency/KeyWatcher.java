@@ -66,7 +66,7 @@ final class KeyWatcher implements AutoCloseable {
      */
     void onWatchLost();
 
-    /** Called when the watch was rejected because the member has too many watches. */
+    /** Called when the watch was rejected. */
     void onRejected(CallRejectedException cause);
   }
 
@@ -84,9 +84,10 @@ final class KeyWatcher implements AutoCloseable {
           stream = client.newWatchStream(authorizer, this::resume);
           WatchOptions options =
               WatchOptions.of(new ClientOptions(stream.flow().priority(), false, false));
+          // With fragments, even a large revision arrives in whole events.
           stream.create(
               new WatchSpec(
-                  range, fromRevision, 0, false, deletesOnly, false, false, false, options));
+                  range, fromRevision, 0, false, deletesOnly, false, false, true, options));
         });
   }
 
@@ -117,7 +118,7 @@ final class KeyWatcher implements AutoCloseable {
 
   private void poll() {
     while (!delivering && stream != null && isReady.getAsBoolean()) {
-      WatchMessage message = stream.poll();
+      WatchMessage message = stream.poll(Integer.MAX_VALUE);
       if (message == null) {
         return;
       }
@@ -145,13 +146,12 @@ final class KeyWatcher implements AutoCloseable {
   private void deliver(WatchMessage message) {
     if (message instanceof WatchMessage.Events events) {
       listener.onEvents(events.events());
-    } else if (message instanceof WatchMessage.Compacted
-        || message instanceof WatchMessage.Failed) {
-      stop();
-      listener.onWatchLost();
     } else if (message instanceof WatchMessage.Rejected rejection) {
       stop();
       listener.onRejected(new CallRejectedException(rejection.reason()));
+    } else {
+      stop();
+      listener.onWatchLost();
     }
   }
 }

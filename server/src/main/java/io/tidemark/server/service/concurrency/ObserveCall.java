@@ -9,7 +9,6 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.api.v3electionpb.LeaderResponse;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.server.request.LeaderLossMonitor;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.watch.model.EncodedEvent;
 import java.util.List;
@@ -46,7 +45,6 @@ final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.Termin
   }
 
   void start() {
-    responder.setOnReadyHandler(this::resume);
     responder.setOnDoneHandler(this::close);
     CallRejectedException.reportFailure(
         responder,
@@ -121,7 +119,8 @@ final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.Termin
     LeaderResponse response =
         LeaderResponse.newBuilder().setHeader(client.header(revision)).setKv(leader).build();
     if (responder.isReady()) {
-      responder.sendMessage(CompositeMessage.of(response));
+      responder.sendInParts(
+          response.toByteString(), response.getSerializedSize(), null, this::resume);
       return true;
     }
     watcher.stop();

@@ -16,6 +16,7 @@ import io.tidemark.member.lease.KeepAliveBatcher;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.request.BackendQuota;
 import io.tidemark.server.request.LeaderLossMonitor;
+import io.tidemark.server.request.RepeatableRead;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.CompositeMessage;
@@ -33,9 +34,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@code etcdserverpb.Lease}. Every member serves all lease RPCs; the remaining TTL is
@@ -102,7 +101,8 @@ public final class LeaseService implements AutoCloseable {
   }
 
   private void timeToLive(LeaseTimeToLiveRequest request, Responder responder) {
-    Function<ReadView, @Nullable CompositeMessage> reader = view -> timeToLive(view, request);
+    // The TTL changes, but it is among the first bytes, which are never read again.
+    RepeatableRead reader = view -> timeToLive(view, request);
     if (request.getKeys()) {
       context.scan(true, checker -> checker.checkLeaseRead(request.getID()), responder, reader);
     } else {
@@ -129,11 +129,12 @@ public final class LeaseService implements AutoCloseable {
   }
 
   private void leases(LeaseLeasesRequest request, Responder responder) {
-    context.scan(false, PermissionChecker::checkLeaseList, responder, this::leases);
+    long clock = leaseClock.getAsLong();
+    RepeatableRead reader = view -> leases(view, clock);
+    context.scan(false, PermissionChecker::checkLeaseList, responder, reader);
   }
 
-  private CompositeMessage leases(ReadView view) {
-    long clock = leaseClock.getAsLong();
+  private CompositeMessage leases(ReadView view, long clock) {
     List<RemainingTtl> remainingTtls = new ArrayList<>();
     LeaseReader.forEach(
         view,

@@ -15,12 +15,12 @@ import io.tidemark.common.flow.Flow;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.server.flow.Charge;
 import io.tidemark.server.flow.ConnectionMemory;
+import io.tidemark.server.flow.ResponseWriter;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.StreamAuthorizer;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.server.rpc.CompositeMessage;
-import io.tidemark.server.rpc.MessagePartWriter;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.RpcStatus;
@@ -28,21 +28,17 @@ import io.tidemark.watch.WatchStream;
 import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.function.LongPredicate;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One gRPC Watch stream, comparable to etcd's {@code serverWatchStream}. All its ready responses go
- * into one buffer, and the next buffer is filled when the socket has taken that one (backpressure).
- * The pool is charged for a buffer that waits. A client that half-closes keeps receiving events
- * until its last watcher ends; a cancelled call is released immediately.
+ * One gRPC Watch stream, comparable to etcd's {@code serverWatchStream}. It takes as many responses
+ * as its {@link ResponseWriter} has room for, and the next ones when the socket has taken those. A
+ * client that half-closes keeps receiving events until its last watcher ends; a cancelled call is
+ * released immediately.
  *
  * <p>Confined to the connection's event loop, except for {@link #terminate}.
  *
@@ -59,19 +55,11 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   /** The bytes that the scheduler charges for handling a request. */
   private static final long REQUEST_COST = 1024;
 
-  /** The heap of a buffer that is queued in the transport, however small it is. */
-  static final int BUFFER_OVERHEAD_BYTES = 300;
-
-  /**
-   * Identifies etcd's Go client, which reassembles fragmented watch responses even if it did not
-   * request them. Only calls with this header get unrequested fragments: another client might
-   * mistake a fragment for a whole revision, and lose events when it resumes after that revision.
-   */
-  private static final Metadata.Key<String> CLIENT_API_VERSION =
-      Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER);
-
-  private static final Metadata.Key<String> USER_AGENT =
-      Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER);
+  /** Clients resume their watchers after this status, and then learn why. */
+  private static final Status ABORTED =
+      Status.UNAVAILABLE.withDescription(
+          "etcdserver: the rest of a watch response was compacted or is no longer permitted before"
+              + " the client read it; watch again");
 
   private final ServerCall<RawRequest, CompositeMessage> call;
   private final StreamAuthorizer authorizer;
@@ -80,13 +68,9 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private final WatchSendScheduler scheduler;
   private final WatchStream stream;
   private final ConnectionMemory memory;
-  private final Charge unsentBytes;
-  private final Charge requestBytes;
-  private final MessagePartWriter writer;
-
-  private final boolean javaClient;
+  private final Charge heldBytes;
+  private final ResponseWriter writer;
   private final CallScope scope = new CallScope();
-  private final LongPredicate hasCapacity = this::reserve;
 
   /** Returns the options for a new watcher. Replaced when the call starts. */
   private Supplier<ClientOptions> options = () -> ClientOptions.NONE;
@@ -98,8 +82,8 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   /** Whether the stream may have responses for which it will not signal. */
   private boolean mustPoll;
 
-  /** The size of the buffer that is being filled, or that the socket has yet to take. */
-  private long bufferBytes;
+  /** Whether the socket has yet to take the last write. */
+  private boolean writing;
 
   /** Whether a watcher was rejected for its credentials, on which jetcd opens another stream. */
   private boolean denied;
@@ -118,20 +102,10 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     this.eventLoop = eventLoop;
     this.scheduler = scheduler;
     this.stream = service.openStream(call.getAttributes(), authorizer, this::scheduleSend);
-    if (headers.containsKey(CLIENT_API_VERSION)) {
-      stream.allowUnrequestedFragments();
-    }
     this.memory = CallAttributes.memory(call.getAttributes());
-    this.unsentBytes = memory.newBufferCharge();
-    this.requestBytes = memory.newCharge();
-    Charge watcherBytes = memory.newCharge();
-    stream.setMemory(
-        bytes -> {
-          watcherBytes.set(bytes);
-          return true;
-        });
-    this.writer = CallAttributes.newPartWriter(call.getAttributes(), headers);
-    this.javaClient = String.valueOf(headers.get(USER_AGENT)).contains("grpc-java");
+    this.heldBytes = memory.newCharge();
+    this.writer = CallAttributes.newResponseWriter(call.getAttributes(), headers);
+    stream.setSizer(writer.sizer());
   }
 
   /** Starts reading requests. The member must be able to verify the call's credentials by now. */
@@ -189,7 +163,6 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
 
   @Override
   public void onCancel() {
-    bufferBytes = 0;
     cleanUp();
   }
 
@@ -204,7 +177,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
 
   private void scheduleSend() {
     mustPoll = true;
-    if (bufferBytes == 0) {
+    if (!writing) {
       enqueue();
     }
   }
@@ -226,13 +199,8 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
 
   /** Flushes the connection, unless the socket has taken this call's buffer already. */
   void flush() {
-    if (bufferBytes > 0) {
+    if (writing) {
       writer.flush();
-    }
-    if (bufferBytes > 0) {
-      mustPoll = true;
-      stream.onUnwritable();
-      unsentBytes.set(bufferBytes + BUFFER_OVERHEAD_BYTES);
     }
   }
 
@@ -244,72 +212,91 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   /** Writes the next buffer if the previous one is sent. A failure closes only this call. */
   private long send() {
     try {
-      long written = bufferBytes == 0 && !closed ? writeBuffer() : 0;
+      long written = !writing && !closed ? writeBuffer() : 0;
       checkRequests();
       return written;
     } catch (RuntimeException | Error failure) {
       LOG.warn("closing watch stream after an error", failure);
-      bufferBytes = 0;
       abort();
       return 0;
     }
   }
 
   private long writeBuffer() {
+    long nowNanos = System.nanoTime();
+    int room = writer.room();
+    int smallBytes = memory.smallBytes();
+    int bytes = 0;
+    int responses = 0;
     mustPoll = false;
-    long bufferStartNanos = System.nanoTime();
-    List<CompositeMessage> responses = new ArrayList<>();
-    for (WatchMessage message = poll(); message != null; message = poll()) {
-      bufferBytes += scheduler.encoder().encode(message, responses);
-      service.recordDelay(message, bufferStartNanos);
+    WatchMessage message;
+    while ((message = stream.poll(Math.max(room - bytes, smallBytes))) != null) {
+      if (message instanceof WatchMessage.Aborted) {
+        if (bytes == 0) {
+          end(ABORTED);
+          return 0;
+        }
+        break;
+      }
+      bytes += write(message, nowNanos);
+      responses += message instanceof WatchMessage.Part ? 0 : 1;
+      if (bytes >= room) {
+        break;
+      }
     }
-    if (closed || responses.isEmpty()) {
-      bufferBytes = 0;
-      if (!mustPoll && stream.isFinished()) {
+    mustPoll |= message != null;
+    if (bytes == 0) {
+      if (stream.isFinished()) {
         finish();
       }
       return 0;
     }
-    long bytes = bufferBytes;
     mustPoll |= stream.isFinished();
     flow().client().add(Usage.SENT_BYTES, bytes);
-    service.recordSent(responses.size(), bytes);
-    writer.writeMessages(responses, this::onWritten);
+    service.recordSent(responses, bytes);
+    writing = true;
+    writer.send(this::onWritten);
     return bytes;
   }
 
+  /** Adds a message or a part of one to the buffer, and returns its size. */
+  private int write(WatchMessage message, long nowNanos) {
+    CompositeMessage encoded = message.accept(scheduler.encoder());
+    if (message instanceof WatchMessage.Start start) {
+      service.recordDelay(start.publishedNanos(), nowNanos);
+      writer.startMessage(writer.sizer().applyAsLong(encoded.parts()) + start.size());
+      writer.addPart(encoded.parts(), false);
+    } else if (message instanceof WatchMessage.Part part) {
+      writer.addPart(encoded.parts(), part.last());
+    } else {
+      if (message instanceof WatchMessage.Events events) {
+        service.recordDelay(events.publishedNanos(), nowNanos);
+      } else if (message instanceof WatchMessage.Rejected rejected) {
+        denied |=
+            rejected.reason().contains(EtcdError.PERMISSION_DENIED.message())
+                || rejected.reason().contains(EtcdError.INVALID_AUTH_TOKEN.message());
+      }
+      writer.addMessage(encoded.parts());
+    }
+    return encoded.size();
+  }
+
   private void onWritten() {
-    bufferBytes = 0;
-    unsentBytes.release();
+    writing = false;
     if (mustPoll) {
-      scheduleSend();
+      enqueue();
     }
   }
 
-  /** Returns the next message, or null if there is none for this buffer. May end the call. */
-  private @Nullable WatchMessage poll() {
-    WatchMessage message = stream.poll(hasCapacity);
-    if (message instanceof WatchMessage.Rejected rejected) {
-      denied |=
-          rejected.reason().contains(EtcdError.PERMISSION_DENIED.message())
-              || rejected.reason().contains(EtcdError.INVALID_AUTH_TOKEN.message());
-    }
-    return message;
-  }
-
-  /** Returns whether the buffer has room. Its first message may have any size. */
-  private boolean reserve(long bytes) {
-    boolean fits = bufferBytes == 0 || bufferBytes + bytes <= memory.partBytes();
-    mustPoll |= !fits;
-    return fits;
-  }
-
-  /** Charges the requests that await a response, and reads another if there is room for it. */
+  /** Charges what the stream holds, and reads another request if there is room for it. */
   private void checkRequests() {
     if (requestsInTurn >= REQUESTS_PER_TURN) {
       enqueue();
     }
-    requestBytes.set(closed ? 0 : stream.pendingRequestBytes());
+    long bytes = closed ? 0 : stream.heldBytes();
+    if (bytes != heldBytes.bytes()) {
+      heldBytes.set(bytes);
+    }
     if (!closed
         && requestsPaused
         && requestsInTurn < REQUESTS_PER_TURN
@@ -325,9 +312,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
    * applies any status to a watcher that it has moved to another stream.
    */
   private void finish() {
-    if (!javaClient) {
-      end(Status.OK);
-    } else if (!denied) {
+    if (!denied) {
       end(Status.CANCELLED.withDescription("etcdserver: watch canceled"));
     }
   }
@@ -397,10 +382,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     requestsPaused = false;
     stream.close();
     scope.close();
-    requestBytes.release();
-    if (bufferBytes == 0) {
-      unsentBytes.release();
-    }
+    heldBytes.release();
     service.unregister(this);
   }
 }

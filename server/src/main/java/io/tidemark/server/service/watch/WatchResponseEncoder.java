@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes the messages of a watch stream as WatchResponses. Events are already serialized once for
- * all watchers, so this class only prepends the other fields. Confined to one event loop.
+ * all watchers, so this class only prepends the other fields. A message that is sent in parts gives
+ * one result for each. Confined to one event loop.
  */
 final class WatchResponseEncoder implements WatchMessage.Visitor<CompositeMessage> {
   private static final long INVALID_WATCH_ID = -1;
@@ -28,19 +29,6 @@ final class WatchResponseEncoder implements WatchMessage.Visitor<CompositeMessag
 
   WatchResponseEncoder(ResponseHeaders responseHeaders) {
     this.responseHeaders = responseHeaders;
-  }
-
-  /** Appends the responses for a message, and returns their size. */
-  long encode(WatchMessage message, List<CompositeMessage> out) {
-    List<? extends WatchMessage> responses =
-        message instanceof WatchMessage.Events batch ? batch.responses() : List.of(message);
-    long bytes = 0;
-    for (int i = 0; i < responses.size(); i++) {
-      CompositeMessage response = responses.get(i).accept(this);
-      out.add(response);
-      bytes += response.size();
-    }
-    return bytes;
   }
 
   @Override
@@ -81,18 +69,33 @@ final class WatchResponseEncoder implements WatchMessage.Visitor<CompositeMessag
     List<EncodedEvent> events = message.events();
     ByteString[] parts = new ByteString[2 + events.size()];
     parts[0] = header(message.revision());
-    parts[1] =
-        message.fragment()
-            ? WatchResponse.newBuilder()
-                .setWatchId(message.watchId())
-                .setFragment(true)
-                .build()
-                .toByteString()
-            : watchIdField(message.watchId());
+    parts[1] = eventFields(message.watchId(), message.fragment());
     for (int i = 0; i < events.size(); i++) {
       parts[2 + i] = events.get(i).field();
     }
     return CompositeMessage.of(parts);
+  }
+
+  @Override
+  public CompositeMessage start(WatchMessage.Start message) {
+    return CompositeMessage.of(
+        header(message.revision()), eventFields(message.watchId(), message.fragment()));
+  }
+
+  @Override
+  public CompositeMessage part(WatchMessage.Part message) {
+    return CompositeMessage.of(message.bytes());
+  }
+
+  @Override
+  public CompositeMessage aborted(WatchMessage.Aborted message) {
+    throw new IllegalArgumentException("an aborted response has no encoding");
+  }
+
+  private static ByteString eventFields(long id, boolean fragment) {
+    return fragment
+        ? WatchResponse.newBuilder().setWatchId(id).setFragment(true).build().toByteString()
+        : watchIdField(id);
   }
 
   /** This is all that is encoded for each watcher, and a builder would cost more than the rest. */

@@ -2,7 +2,6 @@ package io.tidemark.server.service.watch;
 
 import io.tidemark.common.flow.FairQueue;
 import io.tidemark.server.rpc.CallAttributes;
-import io.tidemark.watch.model.WatchLimits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -21,6 +20,9 @@ final class WatchSendScheduler {
 
   /** The calls that one iteration may serve. Each may take a system call. */
   static final int MAX_CALLS_PER_RUN = 128;
+
+  /** The bytes that a call is charged for a turn, besides those that it writes. */
+  private static final long TURN_COST = 1024;
 
   private final ScheduledExecutorService eventLoop;
   private final WatchResponseEncoder encoder;
@@ -41,7 +43,7 @@ final class WatchSendScheduler {
 
   /** Queues a call, which must not be queued already. */
   void enqueue(WatchCall call) {
-    readyCalls.add(call.flow(), call, WatchLimits.SMALL_BATCH_BYTES);
+    readyCalls.add(call.flow(), call, TURN_COST);
     if (!runScheduled) {
       runScheduled = true;
       CallAttributes.execute(eventLoop, run);

@@ -112,10 +112,9 @@ public final class WatchService implements AutoCloseable {
     return new StreamAuthorizer(authorizer, headers, attributes);
   }
 
-  void recordDelay(WatchMessage message, long nowNanos) {
-    if (message instanceof WatchMessage.Events batch
-        && batch.publishedNanos() != WatchMessage.Events.FROM_HISTORY) {
-      sendDelaySeconds.observe((nowNanos - batch.publishedNanos()) / 1e9);
+  void recordDelay(long publishedNanos, long nowNanos) {
+    if (publishedNanos != WatchMessage.Events.FROM_HISTORY) {
+      sendDelaySeconds.observe((nowNanos - publishedNanos) / 1e9);
     }
   }
 

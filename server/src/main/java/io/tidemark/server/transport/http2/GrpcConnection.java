@@ -102,8 +102,10 @@ public final class GrpcConnection {
     }
     ChannelHandlerContext grpcContext = pipeline.context(grpc);
     attributes.set(
-        CallAttributes.PART_WRITER,
-        headers -> new Http2PartWriter(grpcContext, grpc, StreamIdHeader.get(headers)));
+        CallAttributes.RESPONSE_WRITER,
+        headers ->
+            new Http2ResponseWriter(
+                grpcContext, grpc, StreamIdHeader.get(headers), connection.memory()));
     grpc.handleProtocolNegotiationCompleted(attributes.build(), null);
     backpressure.start(grpcContext);
   }

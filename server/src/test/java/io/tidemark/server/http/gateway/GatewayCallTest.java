@@ -11,6 +11,8 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.SnapshotResponse;
+import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.server.flow.MemoryPool;
 import io.tidemark.server.http.HttpRequestContext;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.http.StreamingBody;
@@ -35,8 +37,13 @@ class GatewayCallTest {
   private static final int CHUNK = 10_000;
 
   private final ScheduledExecutorService loop = Executors.newSingleThreadScheduledExecutor();
+  private final MemoryPool pool = new MemoryPool(1L << 30, 1L << 30);
   private final HttpRequestContext requestContext =
-      new HttpRequestContext(Attributes.newBuilder().set(CallAttributes.EVENT_LOOP, loop).build());
+      new HttpRequestContext(
+          Attributes.newBuilder()
+              .set(CallAttributes.EVENT_LOOP, loop)
+              .set(CallAttributes.MEMORY, pool.open(new ClientAccount("client"), loop, () -> {}))
+              .build());
 
   /** A handler that sends messages for as long as the call is ready. */
   private static final class Flood extends ServerCall.Listener<RawRequest> {
@@ -158,11 +165,8 @@ class GatewayCallTest {
     onLoop(() -> Objects.requireNonNull(response.streamingBody()).start(client));
     assertEquals(first, flood.sent);
     assertEquals(1, client.parts.size());
-    assertTrue(client.bytes() < CHUNK, () -> "" + client.bytes());
-    while (client.messages < first) {
-      onLoop(client::readAll);
-    }
-    assertEquals(first, flood.sent);
+    assertTrue(pool.usedBufferBytes() > client.bytes());
+
     onLoop(client::readAll);
     assertEquals(2 * first, flood.sent);
   }

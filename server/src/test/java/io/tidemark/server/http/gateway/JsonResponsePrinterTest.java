@@ -1,7 +1,6 @@
 package io.tidemark.server.http.gateway;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -22,20 +21,17 @@ class JsonResponsePrinterTest {
   private final long seed = System.nanoTime();
   private final Random random = new Random(seed);
 
-  /** Prints a message in the smallest chunks. */
+  /** Prints a message from parts of one byte. */
   static String print(String prefix, Message message, String suffix) {
     var printer = new JsonResponsePrinter(prefix, message.getDescriptorForType(), suffix);
-    printer.feed(message.toByteString(), true);
-    return drain(printer);
-  }
-
-  private static String drain(JsonResponsePrinter printer) {
+    ByteString bytes = message.toByteString();
     ByteString json = ByteString.EMPTY;
-    while (printer.hasNext()) {
-      ByteString chunk = printer.next(1);
-      assertTrue(chunk.size() < 3 * 1024);
-      json = json.concat(chunk);
+    for (int i = 0; i < bytes.size(); i++) {
+      json = json.concat(printer.print(List.of(bytes.substring(i, i + 1)), false));
     }
+    json = json.concat(printer.print(List.of(), true));
+    var whole = new JsonResponsePrinter(prefix, message.getDescriptorForType(), suffix);
+    assertEquals(whole.print(List.of(bytes), true), json);
     return json.toStringUtf8();
   }
 
@@ -133,10 +129,10 @@ class JsonResponsePrinterTest {
   void listContinuesAcrossPartsAndUnknownFieldsAndZeroesAreOmitted() {
     var printer = new JsonResponsePrinter("", RangeResponse.getDescriptor(), "");
     StringBuilder json = new StringBuilder();
-    List<String> parts = List.of("12030a0161", "", "7801", "1200", "18002002");
+    List<String> parts = List.of("12030a0161", "", "7801", "7a02", "ffff", "1200", "18002002");
     for (int i = 0; i < parts.size(); i++) {
-      printer.feed(ByteString.fromHex(parts.get(i)), i == parts.size() - 1);
-      json.append(drain(printer));
+      List<ByteString> part = List.of(ByteString.fromHex(parts.get(i)));
+      json.append(printer.print(part, i == parts.size() - 1).toStringUtf8());
     }
     assertEquals("{\"kvs\":[{\"key\":\"YQ==\"},{}],\"count\":\"2\"}", json.toString());
   }

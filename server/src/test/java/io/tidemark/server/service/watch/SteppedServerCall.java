@@ -13,8 +13,8 @@ import io.tidemark.api.etcdserverpb.WatchRequest;
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CompositeMessage;
-import io.tidemark.server.rpc.MessagePartWriter;
 import io.tidemark.server.rpc.RawRequest;
+import io.tidemark.server.testing.RecordingWriter;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -23,8 +23,7 @@ import org.jspecify.annotations.Nullable;
  * A fake call that models the transport's flow control. A flush writes its buffered bytes if the
  * client is reading.
  */
-final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage>
-    implements MessagePartWriter {
+final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
   /** Tracks the bytes that all calls of a test hold in network buffers. */
   static final class Buffers {
     long bytes;
@@ -112,24 +111,33 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage>
     listener.onCancel();
   }
 
-  @Override
-  public void flush() {
+  void flush() {
     if (clientReading && !canceled && unwritten > 0) {
       releaseBuffers();
       onWritten.run();
     }
   }
 
-  @Override
-  public void write(ByteString part, Runnable written) {
-    throw new UnsupportedOperationException();
-  }
+  private final class Writer extends RecordingWriter {
+    @Override
+    protected void onMessage(ByteString whole) {
+      sendMessage(CompositeMessage.of(whole));
+    }
 
-  @Override
-  public void writeMessages(List<CompositeMessage> messages, Runnable written) {
-    messages.forEach(this::sendMessage);
-    writes++;
-    onWritten = written;
+    @Override
+    public void send(Runnable written) {
+      writes++;
+      onWritten = written;
+      unwritten += addedBytes;
+      buffers.bytes += addedBytes;
+      buffers.peakBytes = Math.max(buffers.peakBytes, buffers.bytes);
+      addedBytes = 0;
+    }
+
+    @Override
+    public void flush() {
+      SteppedServerCall.this.flush();
+    }
   }
 
   private void releaseBuffers() {
@@ -158,9 +166,6 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage>
     } catch (InvalidProtocolBufferException e) {
       throw new AssertionError(e);
     }
-    unwritten += message.size();
-    buffers.bytes += message.size();
-    buffers.peakBytes = Math.max(buffers.peakBytes, buffers.bytes);
   }
 
   @Override
@@ -178,7 +183,9 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage>
 
   @Override
   public Attributes getAttributes() {
-    return connection.toBuilder().set(CallAttributes.PART_WRITER, headers -> this).build();
+    return connection.toBuilder()
+        .set(CallAttributes.RESPONSE_WRITER, headers -> new Writer())
+        .build();
   }
 
   @Override

@@ -17,6 +17,7 @@ import io.tidemark.api.etcdserverpb.WatchRequest;
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.Change;
 import io.tidemark.mvcc.model.RevisionBatch;
@@ -47,8 +48,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests backpressure and batching with many watch calls on one manually stepped event loop. */
 @Timeout(30)
@@ -87,7 +86,7 @@ final class WatchCallTest {
       new WatchableStore(
           "calls",
           history,
-          WatchLimits.defaults(),
+          WatchLimits.forHeap(MemoryBudget.DEFAULT.heap()),
           error -> {
             throw new AssertionError(error);
           });
@@ -216,22 +215,19 @@ final class WatchCallTest {
     return Objects.requireNonNull(call.closeStatus).getCode();
   }
 
-  @ParameterizedTest
-  @CsvSource({"grpc-go/1.75.0, OK", "grpc-java-netty/1.70.0, CANCELLED"})
-  void halfClosedStreamEndsAfterItsLastResponse(String agent, Status.Code status) {
-    Metadata headers = new Metadata();
-    headers.put(Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER), agent);
-    SteppedServerCall call = open(headers);
+  @Test
+  void halfClosedStreamEndsAfterItsLastResponse() {
+    SteppedServerCall call = open(new Metadata());
     call.create("a");
     call.cancelAndHalfClose();
-    assertEquals(status, awaitEnd(call));
+    assertEquals(Status.Code.CANCELLED, awaitEnd(call));
     assertEquals(
         List.of(false, true), call.received.stream().map(WatchResponse::getCanceled).toList());
     assertEquals(0, pool.usedBytes());
   }
 
   @Test
-  void unreadResponseIsCharged() {
+  void nothingIsWrittenWhileABufferIsUnread() {
     SteppedServerCall call = watch("a", 1).get(0);
     call.clientReading = false;
     long first = put("a", 10);
@@ -239,12 +235,9 @@ final class WatchCallTest {
     long second = put("a", 10);
     loop.runAll();
     assertEquals(List.of(first), call.events());
-    long eventBytes = call.received.get(1).getSerializedSize();
-    assertEquals(eventBytes + WatchCall.BUFFER_OVERHEAD_BYTES, pool.usedBufferBytes());
     call.resumeReading();
     loop.runAll();
     assertEquals(List.of(first, second), call.events());
-    assertEquals(0, pool.usedBufferBytes());
   }
 
   @Test
@@ -342,7 +335,7 @@ final class WatchCallTest {
     loop.runAll();
     many.forEach(call -> assertEquals(List.of(revision), call.events()));
     assertTrue(
-        buffers.peakBytes < WatchSendScheduler.MAX_BYTES_PER_RUN + 2 * MIB,
+        buffers.peakBytes < WatchSendScheduler.MAX_BYTES_PER_RUN + 2 * MemoryPool.MAX_PART_BYTES,
         () -> "" + buffers.peakBytes);
   }
 }

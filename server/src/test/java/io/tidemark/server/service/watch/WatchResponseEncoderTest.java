@@ -37,7 +37,7 @@ final class WatchResponseEncoderTest {
                 .build()
                 .toByteString(),
             encoder
-                .events(new WatchMessage.Events(watchId, revision, events, false))
+                .events(new WatchMessage.Events(watchId, revision, events, false, 0))
                 .toByteString());
       }
     }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Tests the frames that the server writes past gRPC, and the header that names their stream. */
 @Timeout(30)
-final class Http2PartWriterTest {
+final class Http2ResponseWriterTest {
   /** A length prefix, and a {@code BytesValue} of "abc". */
   private static final ByteString MESSAGE = ByteString.fromHex("0000000005" + "0a03616263");
 

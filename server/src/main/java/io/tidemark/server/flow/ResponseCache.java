@@ -1,0 +1,94 @@
+package io.tidemark.server.flow;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
+import io.tidemark.common.flow.ReadAheadCache;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The unsent bytes of the large responses that can be read again. It uses memory that is free in
+ * the pool, and gives it up when the pool needs it. Thread-safe.
+ */
+final class ResponseCache {
+  @GuardedBy("this")
+  private final ReadAheadCache cache;
+
+  @GuardedBy("this")
+  private boolean timerArmed;
+
+  private volatile long bytes;
+
+  /** Some bytes of one response. */
+  static final class Entry extends ReadAheadCache.Entry {
+    private final Runnable onEvicted;
+    private volatile @Nullable ByteString content;
+
+    private Entry(ByteString content, Runnable onEvicted) {
+      this.content = content;
+      this.onEvicted = onEvicted;
+    }
+
+    @Override
+    protected void onEvicted() {
+      content = null;
+      onEvicted.run();
+    }
+  }
+
+  ResponseCache(LongSupplier capacity) {
+    this.cache = new ReadAheadCache(capacity, System::nanoTime);
+  }
+
+  /**
+   * Adds an entry, and evicts others if necessary.
+   *
+   * @param connection lends its event loop to the timer that evicts unused entries
+   * @param onEvicted runs on any thread, under the lock of the cache
+   */
+  synchronized Entry add(ByteString content, ConnectionMemory connection, Runnable onEvicted) {
+    Entry entry = new Entry(content, onEvicted);
+    cache.add(entry, content.size());
+    evict();
+    armTimer(connection);
+    return entry;
+  }
+
+  /** Returns the bytes of an entry, or null if it has been evicted. */
+  synchronized @Nullable ByteString get(Entry entry) {
+    cache.touch(entry);
+    return entry.content;
+  }
+
+  synchronized void remove(Entry entry) {
+    cache.remove(entry);
+    entry.content = null;
+    bytes = cache.bytes();
+  }
+
+  synchronized void evict() {
+    var unused = cache.evict();
+    bytes = cache.bytes();
+  }
+
+  /** Takes no lock. */
+  long bytes() {
+    return bytes;
+  }
+
+  @GuardedBy("this")
+  private void armTimer(ConnectionMemory connection) {
+    if (!timerArmed && bytes > 0) {
+      timerArmed = true;
+      connection.schedule(
+          () -> onTimer(connection), 1 + TimeUnit.NANOSECONDS.toMillis(cache.nanosUntilEviction()));
+    }
+  }
+
+  private synchronized void onTimer(ConnectionMemory connection) {
+    timerArmed = false;
+    evict();
+    armTimer(connection);
+  }
+}

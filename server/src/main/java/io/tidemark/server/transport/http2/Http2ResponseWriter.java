@@ -1,0 +1,164 @@
+package io.tidemark.server.transport.http2;
+
+import com.google.protobuf.ByteString;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2RemoteFlowController;
+import io.netty.handler.codec.http2.Http2Stream;
+import io.tidemark.server.flow.Charge;
+import io.tidemark.server.flow.ConnectionMemory;
+import io.tidemark.server.flow.ResponseWriter;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Writes the DATA frames of one gRPC call, beside the frames that grpc-netty writes. */
+final class Http2ResponseWriter implements ResponseWriter {
+  private static final ToLongFunction<List<ByteString>> SIZER = Http2ResponseWriter::size;
+
+  /** gRPC over HTTP/2, "Length-Prefixed-Message": the compression flag, and the length. */
+  private static final int PREFIX_BYTES = 5;
+
+  /** The heap of a buffer that waits in the transport, however small it is. */
+  private static final int BUFFER_OVERHEAD_BYTES = 300;
+
+  private static final int NO_PREFIX = -1;
+
+  private record Item(int prefixedSize, List<ByteString> bytes) {}
+
+  private final ChannelHandlerContext ctx;
+  private final Http2ConnectionHandler http2;
+  private final int streamId;
+  private final ConnectionMemory memory;
+  private final Charge unsent;
+  private @Nullable List<Item> items;
+
+  /** The size of the buffer that is being filled, or that the socket has yet to take. */
+  private int bufferBytes;
+
+  Http2ResponseWriter(
+      ChannelHandlerContext ctx,
+      Http2ConnectionHandler http2,
+      int streamId,
+      ConnectionMemory memory) {
+    this.ctx = ctx;
+    this.http2 = http2;
+    this.streamId = streamId;
+    this.memory = memory;
+    this.unsent = memory.newBufferCharge();
+  }
+
+  private static int size(List<ByteString> bytes) {
+    int size = 0;
+    for (int i = 0; i < bytes.size(); i++) {
+      size += bytes.get(i).size();
+    }
+    return size;
+  }
+
+  /** Without a window, one small buffer waits for it, and its completion signals the next room. */
+  @Override
+  public int room() {
+    Http2RemoteFlowController windows = http2.encoder().flowController();
+    Http2Stream stream = http2.connection().stream(streamId);
+    int window =
+        stream == null || !windows.isWritable(stream)
+            ? 0
+            : Math.min(
+                windows.windowSize(stream),
+                windows.windowSize(http2.connection().connectionStream()));
+    return Math.max(memory.smallBytes(), Math.min(window, memory.partBytes()));
+  }
+
+  @Override
+  public ToLongFunction<List<ByteString>> sizer() {
+    return SIZER;
+  }
+
+  @Override
+  public void addMessage(List<ByteString> bytes) {
+    int size = size(bytes);
+    add(new Item(size, bytes), PREFIX_BYTES + size);
+  }
+
+  @Override
+  public void startMessage(long size) {
+    add(new Item(Math.toIntExact(size), List.of()), PREFIX_BYTES);
+  }
+
+  @Override
+  public void addPart(List<ByteString> bytes, boolean last) {
+    add(new Item(NO_PREFIX, bytes), size(bytes));
+  }
+
+  private void add(Item item, int size) {
+    if (items == null) {
+      items = new ArrayList<>();
+    }
+    items.add(item);
+    bufferBytes += size;
+  }
+
+  @Override
+  public void send(Runnable onWritten) {
+    List<Item> added = items == null ? List.of() : items;
+    items = null;
+    ByteBuf data = ctx.alloc().ioBuffer(bufferBytes).writerIndex(bufferBytes);
+    ByteBuffer target = data.nioBuffer();
+    for (Item item : added) {
+      if (item.prefixedSize != NO_PREFIX) {
+        target.put((byte) 0).putInt(item.prefixedSize);
+      }
+      for (int i = 0; i < item.bytes.size(); i++) {
+        item.bytes.get(i).copyTo(target);
+      }
+    }
+    write(data, onWritten);
+  }
+
+  private void write(ByteBuf data, Runnable onWritten) {
+    Http2Stream stream = http2.connection().stream(streamId);
+    if (stream == null || stream.isResetSent() || stream.isTrailersSent()) {
+      data.release();
+      onCompleted();
+    } else if (!stream.isHeadersSent()) { // grpc-netty has queued the headers for a later task
+      ctx.executor()
+          .execute(
+              () -> {
+                write(data, onWritten);
+                flush();
+              });
+    } else {
+      http2
+          .encoder()
+          .writeData(ctx, streamId, data, 0, false, ctx.newPromise())
+          .addListener(
+              written -> {
+                onCompleted();
+                if (written.isSuccess()) {
+                  onWritten.run();
+                }
+              });
+    }
+  }
+
+  private void onCompleted() {
+    bufferBytes = 0;
+    if (unsent.bytes() > 0) {
+      unsent.release();
+    }
+  }
+
+  @Override
+  public void flush() {
+    if (bufferBytes > 0) {
+      ctx.channel().flush();
+    }
+    if (bufferBytes > 0) { // most buffers are written at once, and never charged
+      unsent.set(bufferBytes + BUFFER_OVERHEAD_BYTES);
+    }
+  }
+}
