@@ -19,7 +19,7 @@ final class Watcher {
   /**
    * Estimated heap use excluding the keys: an idle watcher plus its entries in the unsynced group.
    */
-  private static final int OVERHEAD_BYTES = 500;
+  private static final int OVERHEAD_BYTES = 450;
 
   private static final int MAX_MISSED_SCANS = 8;
 

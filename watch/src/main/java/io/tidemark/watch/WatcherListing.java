@@ -23,7 +23,7 @@ public record WatcherListing(int count, List<Entry> slowest) {
    * @param range the watched keys
    * @param state any state but {@link WatcherState#ENDED}
    * @param nextRevision the first revision whose events the transport has not taken
-   * @param pendingEvents the watcher's events in the send queue
+   * @param pendingEvents the cached events that the watcher has yet to send
    */
   public record Entry(
       String owner,

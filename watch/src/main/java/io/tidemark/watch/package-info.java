@@ -7,18 +7,16 @@
  *
  * <p>An active watcher is in one of three states. A <em>synced</em> watcher receives new revisions
  * as they are dispatched. An <em>unsynced</em> watcher is behind and is catching up from the
- * revision ring or from disk. A <em>victim</em> is blocked by backpressure from its stream's send
- * queue or from the budget that all streams share. {@code WatcherRegistry} makes every state
- * transition.
+ * revision ring or from disk. A <em>victim</em> did not take its events before they left the cache,
+ * and waits until its stream has room. {@code WatcherRegistry} makes every state transition.
  *
- * <p>A revision that is too large for the heap is <em>streamed</em>: the watcher stays unsynced and
- * reads one fragment per catch-up task, and its stream sends nothing else until the last fragment.
- * If its client accepts no fragments, one task concatenates their encoded events into one response.
+ * <p>A stream holds no events. Its {@code StreamCursor} refers to {@code CachedEvents}, which all
+ * watchers of a shard share, and hands the transport as many bytes as that asks for. A revision
+ * that is too large to load is a {@code LargeRevision}: it is measured, and then read in chunks.
  *
- * <p>Catch-up tasks are scheduled fairly among clients and priorities, and each client gets only
- * its share of the memory limits. A watcher with the coalesce option has the same states and limits
- * as any other. Coalescing ({@code NewestEvents}) only removes events from the batches that it
- * reads from history, and from the backlog in its send queue.
+ * <p>Catch-up tasks are scheduled fairly among clients and priorities. A watcher with the coalesce
+ * option has the same states and limits as any other. Coalescing ({@code NewestEvents}) only
+ * removes events from the batches that it reads from history.
  *
  * <h2>Threads</h2>
  *
@@ -28,7 +26,7 @@
  *       their cost does not depend on the number of watchers.
  *   <li>The streams of each <b>event loop</b> form a shard. Shards share the ring, the encoded
  *       events, the memory limits and the counters.
- *   <li>That loop is the shard's <b>dispatcher thread</b>, and owns its streams, send queues and
+ *   <li>That loop is the shard's <b>dispatcher thread</b>, and owns its streams, cached events and
  *       watchers. It handles requests as it reads them. Each iteration of {@code WatchDispatcher}
  *       does a bounded amount of the other work. It never reads from disk.
  *   <li>The <b>catch-up threads</b> run up to two {@code CatchUpTask}s of each shard at a time,
@@ -40,7 +38,6 @@
  * <ul>
  *   <li>{@code model}: requests, responses, limits and statistics.
  *   <li>{@code index}: matching of events to watchers, by key and by interval tree.
- *   <li>{@code queue}: the per-stream send queue and the memory budget that all streams share.
  *   <li>{@code history}: the ring of recent revisions, and access to older ones in the store.
  * </ul>
  *
@@ -60,7 +57,7 @@
  *     <td>{@code WatchableStore.notify(batches)}, {@code SyncedWatcherNotifier.notifySynced()}</td>
  *     <td>etcd matches and sends at the end of the write transaction. Here the apply thread only
  *         appends to {@code RevisionRing}. The dispatcher matches up to 64 revisions per iteration
- *         and queues one batch per watcher, which is sent as one response per revision.
+ *         and offers one batch per watcher, which is sent as one response per revision.
  *         If a revision has left the ring, the synced watchers that it may affect become
  *         unsynced.</td>
  *   </tr>
@@ -85,16 +82,16 @@
  *   </tr>
  *   <tr>
  *     <td>{@code victims}</td>
- *     <td>{@code StreamWatchers.victims}, {@code WatcherRegistry.markVictim}</td>
+ *     <td>{@code StreamCursor.onEvicted}, {@code WatcherRegistry.markVictim}</td>
  *     <td>etcd keeps the undelivered events with the victim. Here a victim keeps only its {@code
  *         minRev} and reads the events again, which bounds the memory of a slow client. Those that
  *         are compacted meanwhile come from {@code RetainedHistory}.</td>
  *   </tr>
  *   <tr>
  *     <td>{@code moveVictims}, {@code syncVictimsLoop}</td>
- *     <td>{@code WatcherRegistry.moveVictims}</td>
- *     <td>There is no retry timer. When a send queue has drained to its low watermark, or the
- *         shared budget has capacity again, the dispatcher moves that stream's victims to the unsynced state.</td>
+ *     <td>{@code WatchDispatcher.resume}</td>
+ *     <td>There is no retry timer. A victim becomes unsynced when the transport polls its
+ *         stream again.</td>
  *   </tr>
  *   <tr>
  *     <td>{@code syncWatchers}</td>
@@ -115,13 +112,14 @@
  *   <tr>
  *     <td>{@code minRev}</td>
  *     <td>{@code Watcher.minRev}</td>
- *     <td>The same meaning: the lowest revision that the watcher still accepts. It never decreases.
+ *     <td>The same meaning: the lowest revision that the watcher still accepts. It falls back only
+ *         to an event that was evicted before it was sent.
  *         For a synced watcher it advances only when the watcher receives events, so that a revision
  *         costs nothing for the watchers it does not match.</td>
  *   </tr>
  *   <tr>
  *     <td>{@code progress}</td>
- *     <td>{@code ProgressNotifier.progress}, {@code WatchSendQueue.enqueueProgress}</td>
+ *     <td>{@code ProgressNotifier.progress}, {@code StreamCursor.offerProgress}</td>
  *     <td>The periodic notification for idle, synced watchers. The dispatcher keeps the timers,
  *         instead of the gRPC stream, and reports {@code notifiedRevision}, so that progress is
  *         never ahead of events.</td>
@@ -129,19 +127,17 @@
  *   <tr>
  *     <td>{@code progressAll}</td>
  *     <td>{@code WatchStream.requestProgressAll()}, {@code ProgressNotifier}, {@code
- *         WatchSendQueue.enqueueProgressAll}</td>
- *     <td>Waits until the revision at which it was requested has been queued for every watcher.
- *         It is a barrier in the send queue ({@code ProgressBarriers}), because watchers
- *         are served round-robin. If a watcher has never been synced, the others get
+ *         StreamCursor.offerProgressAll}</td>
+ *     <td>Waits until the revision at which it was requested has been offered to every watcher.
+ *         The cursor sends it between the events up to that revision and the later
+ *         ones. If a watcher has never been synced, the others get
  *         individual progress responses, at most once per 100 ms; etcd sends nothing.</td>
  *   </tr>
  *   <tr>
  *     <td>{@code chanBufLen}</td>
- *     <td>{@code WatchLimits.chanBufBytes}, {@code WatchSendQueue}</td>
- *     <td>etcd limits the number of responses per stream. Here the limit is in bytes (8 MiB by
- *         default), and {@code SendQueueBudget} also limits the total of all streams, because
- *         responses vary widely in size. Both limits are soft: an empty queue can accept one batch
- *         above them.</td>
+ *     <td>{@code WatchLimits.maxCachedBytes}, {@code CachedEvents}</td>
+ *     <td>etcd limits the number of responses per stream. Here a stream has no queue. Events
+ *         are evicted after a second without a reader, or when the cache of all streams is full.</td>
  *   </tr>
  *   <tr>
  *     <td>{@code Restore}</td>

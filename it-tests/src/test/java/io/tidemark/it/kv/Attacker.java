@@ -126,7 +126,7 @@ enum Attacker {
     return switch (this) {
       case CATCH_UP -> now.receivedBytes() - before.receivedBytes() >= HISTORY_BYTES;
       case UNREAD_RESPONSES -> stalled;
-      // The puts must also have filled the send queues behind the stalled streams.
+      // The puts must also have made victims of the watchers of the stalled streams.
       case UNREAD_WATCHES -> stalled && now.completed() + now.failed() >= 12;
       default -> ended >= 2 && now.completed() > 0;
     };

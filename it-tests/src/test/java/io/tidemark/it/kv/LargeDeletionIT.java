@@ -4,9 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
@@ -30,6 +28,7 @@ import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.MemberProcess;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -94,13 +93,11 @@ class LargeDeletionIT {
             .setStartRevision(revision)
             .setPrevKv(true)
             .build();
-    Metadata goClient = new Metadata();
-    goClient.put(Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER), "3.7");
-    List<CompletableFuture<String>> watches =
-        List.of(
-            watch(client, request.toBuilder().setFragment(true).build(), new Metadata()),
-            watch(client, request, goClient),
-            watch(client, request, new Metadata()));
+    List<CompletableFuture<String>> watches = new ArrayList<>();
+    watches.add(watch(client, request.toBuilder().setFragment(true).build()));
+    if (keys * (valueBytes + 256L) < 100 << 20) { // what this JVM can parse as one response
+      watches.add(watch(client, request));
+    }
 
     try {
       delete(client, deletion, keys);
@@ -112,11 +109,9 @@ class LargeDeletionIT {
     }
 
     String delivered = keys + " deletions with " + (long) keys * valueBytes + " bytes";
-    assertEquals(delivered, watches.get(0).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
-    assertEquals(delivered, watches.get(1).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
-    assertEquals(
-        "etcdserver: response is too large",
-        watches.get(2).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+    for (CompletableFuture<String> watch : watches) {
+      assertEquals(delivered, watch.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+    }
 
     cluster.kill(0);
     cluster.restart(0);
@@ -145,7 +140,7 @@ class LargeDeletionIT {
             .setPrevKv(prevKv)
             .build();
     List<CompletableFuture<String>> watches =
-        Stream.generate(() -> watch(client, request, new Metadata())).limit(4).toList();
+        Stream.generate(() -> watch(client, request)).limit(4).toList();
 
     delete(client, Deletion.RANGE, keys);
 
@@ -260,9 +255,7 @@ class LargeDeletionIT {
   }
 
   /** Completes with a summary of the first revision, or with the reason for a cancellation. */
-  private static CompletableFuture<String> watch(
-      MemberClient client, WatchCreateRequest request, Metadata headers) {
-    boolean acceptsFragments = request.getFragment() || !headers.keys().isEmpty();
+  private static CompletableFuture<String> watch(MemberClient client, WatchCreateRequest request) {
     CompletableFuture<String> result = new CompletableFuture<>();
     StreamObserver<WatchResponse> responses =
         new StreamObserver<>() {
@@ -271,7 +264,7 @@ class LargeDeletionIT {
 
           @Override
           public void onNext(WatchResponse response) {
-            assertTrue(!response.getFragment() || acceptsFragments);
+            assertTrue(!response.getFragment() || request.getFragment());
             for (Event event : response.getEventsList()) {
               assertEquals(Event.EventType.DELETE, event.getType());
               assertEquals(key(events++), event.getKv().getKey());
@@ -297,7 +290,7 @@ class LargeDeletionIT {
           }
         };
     WatchGrpc.newStub(client.channel())
-        .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+        .withMaxInboundMessageSize(Integer.MAX_VALUE)
         .watch(responses)
         .onNext(WatchRequest.newBuilder().setCreateRequest(request).build());
     return result;

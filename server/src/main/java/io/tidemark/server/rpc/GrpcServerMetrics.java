@@ -85,7 +85,7 @@ public final class GrpcServerMetrics extends ServerStreamTracer.Factory {
     return callMetrics == null ? new ServerStreamTracer() {} : callMetrics;
   }
 
-  /** Records responses that a {@link MessagePartWriter} writes, which gRPC does not see. */
+  /** Records responses that a {@code ResponseWriter} writes, which gRPC does not see. */
   public void onMessagesWritten(String methodName, int messages, long bytes) {
     Objects.requireNonNull(byMethod.get(methodName)).sent.inc(messages);
     sentBytes.inc(bytes);

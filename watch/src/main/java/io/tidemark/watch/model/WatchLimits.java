@@ -4,8 +4,7 @@ import io.tidemark.common.memory.MemoryBudget;
 import java.time.Duration;
 
 /**
- * The memory and batching limits of the watch module. Compare etcd's {@code chanBufLen} and {@code
- * watchBatchMaxRevs}.
+ * The memory and batching limits of the watch module. Compare etcd's {@code watchBatchMaxRevs}.
  *
  * @param maxRingBytes bytes of recent revisions kept in memory; the oldest are evicted first
  * @param maxRingRevisions number of recent revisions kept in memory

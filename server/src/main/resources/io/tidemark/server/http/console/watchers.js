@@ -14,7 +14,7 @@ const PILLS = { synced: "good", unsynced: "warn", victim: "bad" };
 const STATES = [
   ["synced", "Up to date with the current revision"],
   ["unsynced", "Catching up on earlier revisions"],
-  ["victims", "Blocked: the send queue is full because the client reads too slowly"],
+  ["victims", "Blocked: the client reads too slowly"],
 ];
 
 function bar(watchers) {
