@@ -57,9 +57,9 @@ final class JsonResponseWriter implements StreamingBody, ResponseWriter {
    * Some JSON.
    *
    * @param lineSize the announced size of the line that it starts, or 0
-   * @param endsLine whether a newline follows it
+   * @param endsMessage whether it is the last of its message, which in a stream ends with a newline
    */
-  private record Chunk(long lineSize, ByteString json, boolean endsLine, Runnable onWritten) {}
+  private record Chunk(long lineSize, ByteString json, boolean endsMessage, Runnable onWritten) {}
 
   private final GatewayRoute route;
   private final Descriptor type;
@@ -124,9 +124,7 @@ final class JsonResponseWriter implements StreamingBody, ResponseWriter {
   @Override
   public void addPart(List<ByteString> bytes, boolean last) {
     if (printer != null && !closed && endStatus == null) {
-      chunks.add(
-          new Chunk(
-              lineSize, printer.print(bytes, last), last && route.serverStreaming(), () -> {}));
+      chunks.add(new Chunk(lineSize, printer.print(bytes, last), last, () -> {}));
     }
     lineSize = 0;
     printer = last ? null : printer;
@@ -136,7 +134,7 @@ final class JsonResponseWriter implements StreamingBody, ResponseWriter {
   public void send(Runnable onWritten) {
     Chunk last = chunks.pollLast();
     if (last != null) {
-      chunks.add(new Chunk(last.lineSize, last.json, last.endsLine, onWritten));
+      chunks.add(new Chunk(last.lineSize, last.json, last.endsMessage, onWritten));
       response.complete(ServerHttpResponse.streamingJson(this));
       drain();
     }
@@ -217,7 +215,7 @@ final class JsonResponseWriter implements StreamingBody, ResponseWriter {
     }
     ByteString json = chunk.json;
     remainingLineBytes = Math.max(0, remainingLineBytes - json.size());
-    if (chunk.endsLine) {
+    if (chunk.endsMessage && route.serverStreaming()) {
       String padding = " ".repeat((int) Math.max(0, remainingLineBytes - NEWLINE.size()));
       json = json.concat(ByteString.copyFromUtf8(padding).concat(NEWLINE));
       remainingLineBytes = 0;
@@ -227,7 +225,7 @@ final class JsonResponseWriter implements StreamingBody, ResponseWriter {
     unsent.add(bytes);
     out.write(
         json,
-        chunk.endsLine,
+        chunk.endsMessage,
         () -> {
           unsent.add(-bytes);
           onWritten.run();
