@@ -321,6 +321,7 @@ public final class Member implements AutoCloseable {
     scrape.add("tidemark_pool_capacity_bytes", (double) pool.capacity(), "kind", "heap");
     scrape.add("tidemark_pool_capacity_bytes", (double) pool.bufferCapacity(), "kind", "buffers");
     scrape.add("tidemark_pool_waiting_requests", pool.waitingRequests());
+    scrape.add("tidemark_pool_cache_evictions_total", (double) pool.cacheEvictions());
   }
 
   private void startReadinessWaiter(boolean ownsJvm) {

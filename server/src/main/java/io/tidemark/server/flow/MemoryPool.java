@@ -100,6 +100,11 @@ public final class MemoryPool {
     return cache.bytes();
   }
 
+  /** Returns how often cached bytes of a response were dropped, and had to be read again. */
+  public long cacheEvictions() {
+    return cache.evictions();
+  }
+
   private long cacheCapacity() {
     return Math.min(heap.free(), heap.capacity / 2);
   }

@@ -18,6 +18,9 @@ final class ResponseCache {
   @GuardedBy("this")
   private boolean timerArmed;
 
+  @GuardedBy("this")
+  private long evictions;
+
   private volatile long bytes;
 
   /** Some bytes of one response. */
@@ -68,8 +71,12 @@ final class ResponseCache {
   }
 
   synchronized void evict() {
-    var unused = cache.evict();
+    evictions += cache.evict();
     bytes = cache.bytes();
+  }
+
+  synchronized long evictions() {
+    return evictions;
   }
 
   /** Takes no lock. */
