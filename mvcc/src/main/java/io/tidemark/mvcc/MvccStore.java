@@ -475,11 +475,22 @@ public final class MvccStore implements AutoCloseable {
    */
   @Override
   public void close() {
+    pins.close();
+    close(true);
+  }
+
+  /**
+   * Like {@link #close}, for a store that another one has replaced. Its pins last as they do after
+   * a compaction, so that the responses in progress can finish.
+   */
+  public void closeReplaced() {
+    pins.onStoreReplaced();
     close(true);
   }
 
   /** Closes the store and discards unflushed writes, as a crash would. */
   public void closeWithoutFlush() {
+    pins.close();
     close(false);
   }
 
@@ -521,7 +532,6 @@ public final class MvccStore implements AutoCloseable {
       sharedSnapshot = null;
     }
     backend.disableRateLimit();
-    pins.close();
     compactor.close();
     rollupBuilder.close();
     flushScheduler.close();

@@ -190,6 +190,11 @@ final class PinRegistry implements AutoCloseable {
     return Objects.requireNonNull(pin.compactedAt);
   }
 
+  /** Starts the limits of all pins, because they alone keep the files of a replaced store. */
+  void onStoreReplaced() {
+    onCompaction(Long.MAX_VALUE);
+  }
+
   /** Makes all pins expire, and waits until their snapshots are released. */
   @Override
   public void close() {

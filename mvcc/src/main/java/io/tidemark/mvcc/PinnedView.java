@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A pin does not expire before the store has compacted history that it can read. From then on,
  * it expires after five minutes or when 64 MiB more have been written, whichever is first. All pins
- * expire when the store is closed, as it is when a Raft snapshot replaces it.
+ * expire when the store is closed. If a Raft snapshot replaces it, that counts as a compaction.
  *
  * <p>Thread-safe; never blocks.
  */

@@ -173,6 +173,21 @@ class PinnedViewTest {
     }
   }
 
+  @Test
+  void pinOfAReplacedStoreLastsUntilItsLimit() {
+    overwrite(1, 10);
+    PinnedView pin = pin();
+    store.closeReplaced();
+    try (ReadView view = requireNonNull(pin.open())) {
+      assertEquals(10, requireNonNull(view.get(KEY, 0)).getValue().size());
+    }
+
+    store.setPinLimits(Duration.ZERO, Long.MAX_VALUE / 2);
+
+    store.released().join();
+    assertTrue(pin.isExpired());
+  }
+
   private PinnedView pin() {
     try (ReadView view = store.view()) {
       return view.pin();

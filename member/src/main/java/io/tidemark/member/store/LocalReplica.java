@@ -238,7 +238,7 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
     storeInitializer.accept(restored);
     store = restored;
     loadMembers();
-    old.close();
+    old.closeReplaced();
     Futures.logFailure(old.released().thenRun(() -> storeDirectory.deleteGeneration(retired)));
     metrics.recordInstallFinished();
     LOG.atInfo()

@@ -200,7 +200,10 @@ public final class Responder extends CallStageTimer {
     after(result.whenComplete((value, failure) -> permits.release(bytes)), next);
   }
 
-  /** Sets the action to run under the lock when the call gets its status. */
+  /**
+   * Sets the action to run under the lock when the call gets its status or starts a large message.
+   * It may run more than once.
+   */
   void setOnCloseHandler(Runnable action) {
     closeCallback = action;
   }
@@ -259,7 +262,7 @@ public final class Responder extends CallStageTimer {
       return;
     }
     synchronized (lock) {
-      if (!isOpen()) {
+      if (!isOpen() || cursor != null) {
         return;
       }
       if (message.size() > INCLUDED_RESPONSE_BYTES) {
@@ -347,7 +350,7 @@ public final class Responder extends CallStageTimer {
               onSent.run();
             });
     synchronized (lock) {
-      if (!isOpen()) {
+      if (!isOpen() || cursor != null) {
         next.close();
         return;
       }
@@ -356,6 +359,9 @@ public final class Responder extends CallStageTimer {
           .grpcMetrics()
           .onMessagesWritten(call.getMethodDescriptor().getFullMethodName(), 1, size);
       countSent(size);
+      // The member has done its work. The rest takes as long as the client wants.
+      closeCallback.run();
+      recordCompletion(Status.OK);
       cursor = next;
       next.start(first, size);
       if (source == null && memory.heapBytes() > memory.pool().freeBytes() / 2) {
