@@ -68,7 +68,7 @@ public class WatchBench {
     watch =
         new WatchableStore(
             "bench",
-            MvccWatchHistory.forReaders(new Source(store), 1),
+            new MvccWatchHistory(new Source(store)),
             WatchLimits.forHeap(MemoryBudget.DEFAULT.heap()),
             1,
             System::nanoTime,
@@ -143,6 +143,7 @@ public class WatchBench {
         for (WatchMessage message = stream.poll(Integer.MAX_VALUE);
             message != null;
             message = stream.poll(Integer.MAX_VALUE)) {
+          more = true; // taking a batch lets a watcher read the next
           events += message instanceof WatchMessage.Events list ? list.events().size() : 0;
         }
       }

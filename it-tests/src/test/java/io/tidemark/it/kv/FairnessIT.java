@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -62,6 +63,11 @@ final class FairnessIT {
   private static final int LONG_ROUNDS = Integer.getInteger("fairness.rounds", 200);
   private static final Schedule SHORT = new Schedule(3, 12, 50);
   private static final Schedule LONG = new Schedule(3 * LONG_ROUNDS, LONG_ROUNDS, 100);
+
+  /** {@link SlowClientIT} covers clients that do not read. */
+  private static final Set<Attacker> LONG_ONLY =
+      Set.of(Attacker.UNREAD_RESPONSES, Attacker.UNREAD_WATCHES);
+
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
@@ -83,6 +89,7 @@ final class FairnessIT {
     Stream<Attacker> attackers =
         selected.isEmpty()
             ? Arrays.stream(Attacker.values())
+                .filter(attacker -> target.schedule.equals(LONG) || !LONG_ONLY.contains(attacker))
             : Arrays.stream(selected.toUpperCase(Locale.ROOT).replace('-', '_').split(",", -1))
                 .map(Attacker::valueOf);
     return DynamicTest.stream(

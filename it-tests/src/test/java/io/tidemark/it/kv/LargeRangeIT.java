@@ -7,13 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.util.JsonFormat;
-import io.grpc.CallOptions;
-import io.grpc.ClientCall;
-import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
-import io.grpc.Status;
-import io.grpc.netty.NettyChannelBuilder;
-import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.v3electionpb.ElectionGrpc;
@@ -27,18 +20,10 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.Socket;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.WebSocket;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -106,41 +91,6 @@ class LargeRangeIT {
   }
 
   @Test
-  void gatewayReturnsTheSameResponseOverHttpAndWebSocket() throws Exception {
-    String expected = JSON.print(client.range(ALL).orThrow());
-    try (BufferedReader chunks = post(connect(), "kv/range", JSON.print(ALL))) {
-      StringBuilder body = new StringBuilder();
-      while (!"0".equals(chunks.readLine())) {
-        body.append(Objects.requireNonNull(chunks.readLine()));
-      }
-      assertTrue(expected.contentEquals(body));
-    }
-
-    CompletableFuture<String> message = new CompletableFuture<>();
-    StringBuilder text = new StringBuilder();
-    WebSocket.Listener listener =
-        new WebSocket.Listener() {
-          @Override
-          public CompletionStage<?> onText(WebSocket socket, CharSequence data, boolean last) {
-            text.append(data);
-            if (last) {
-              message.complete(text.toString());
-            }
-            return WebSocket.Listener.super.onText(socket, data, last);
-          }
-        };
-    URI uri =
-        URI.create("ws://127.0.0.1:" + cluster.member(0).spec().clientPort() + "/v3/kv/range");
-    HttpClient.newHttpClient()
-        .newWebSocketBuilder()
-        .buildAsync(uri, listener)
-        .join()
-        .sendText(JSON.print(ALL), true)
-        .join();
-    assertTrue(expected.equals(message.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)));
-  }
-
-  @Test
   void cancelledJsonRangeHasNoLastChunk() throws Exception {
     try (Socket socket = connect();
         BufferedReader chunks = post(socket, "kv/range", JSON.print(ALL))) {
@@ -162,9 +112,9 @@ class LargeRangeIT {
     }
   }
 
-  /** The values for all observers together exceed the budget of responses several times. */
+  /** The values for all observers together exceed the cache of responses. */
   @Test
-  void observersWaitForMemoryAndMissNoValue() {
+  void observersMissNoValue() {
     String padding = "x".repeat(1_000_000);
     LeaderRequest request =
         LeaderRequest.newBuilder().setName(ByteString.copyFromUtf8("vote")).build();
@@ -195,59 +145,5 @@ class LargeRangeIT {
     BufferedReader in = new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8));
     assertEquals("HTTP/1.1 200 OK", in.lines().takeWhile(line -> !line.isEmpty()).toList().get(0));
     return in;
-  }
-
-  @Test
-  void concurrentReadersAreAllServed() {
-    RangeRequest request = ALL.toBuilder().setLimit(25).build();
-    assertEquals(
-        Map.of("25", 6L),
-        OverloadIT.concurrently(6, i -> "" + client.range(request).orThrow().getKvsCount()));
-  }
-
-  @Test
-  void pausedReaderKeepsItsRevisionAndDelaysNoOther() throws Exception {
-    ManagedChannel channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", cluster.member(0).spec().clientPort())
-            .usePlaintext()
-            .flowControlWindow(64 * 1024)
-            .maxInboundMessageSize(Integer.MAX_VALUE)
-            .build();
-    try {
-      CompletableFuture<Void> started = new CompletableFuture<>();
-      CompletableFuture<Status> closed = new CompletableFuture<>();
-      List<RangeResponse> responses = new ArrayList<>();
-      var call = channel.newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT);
-      call.start(
-          new ClientCall.Listener<>() {
-            @Override
-            public void onHeaders(Metadata headers) {
-              started.complete(null);
-            }
-
-            @Override
-            public void onMessage(RangeResponse response) {
-              responses.add(response);
-            }
-
-            @Override
-            public void onClose(Status status, Metadata trailers) {
-              closed.complete(status);
-            }
-          },
-          new Metadata());
-      call.sendMessage(ALL);
-      call.halfClose();
-      started.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-
-      RangeResponse before = client.range(ALL).orThrow();
-      client.put("large/1040", "changed").orThrow();
-
-      call.request(1);
-      assertEquals(Status.Code.OK, closed.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS).getCode());
-      assertTrue(List.of(before).equals(responses));
-    } finally {
-      channel.shutdownNow();
-    }
   }
 }

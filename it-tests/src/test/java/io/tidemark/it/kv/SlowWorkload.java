@@ -111,7 +111,7 @@ enum SlowWorkload {
 
   /** Returns the heap that a frozen client may hold besides its connection and its call. */
   long heldBytes() {
-    return compareTo(WATCH_COALESCED) < 0 ? 0 : 3 * MB / 2;
+    return compareTo(WATCH_COALESCED) < 0 || this == OBSERVE ? 0 : 3 * MB / 2;
   }
 
   static void createKeys(StoreModel store) {

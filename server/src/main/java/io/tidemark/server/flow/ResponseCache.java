@@ -47,7 +47,7 @@ final class ResponseCache {
   /**
    * Adds an entry, and evicts others if necessary.
    *
-   * @param connection lends its event loop to the timer that evicts unused entries
+   * @param connection whose event loop runs the timer that evicts unused entries
    * @param onEvicted runs on any thread, under the lock of the cache
    */
   synchronized Entry add(ByteString content, ConnectionMemory connection, Runnable onEvicted) {

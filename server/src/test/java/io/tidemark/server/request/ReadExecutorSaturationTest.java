@@ -18,6 +18,7 @@ import io.tidemark.api.v3lockpb.LockRequest;
 import io.tidemark.api.v3lockpb.LockResponse;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.service.maintenance.HashRpcHandler;
+import io.tidemark.server.testing.Conditions;
 import io.tidemark.server.testing.FakeServerCall;
 import io.tidemark.server.testing.ServiceFixture;
 import io.tidemark.server.testing.SingleMemberCluster;
@@ -27,7 +28,6 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -57,13 +57,14 @@ public final class ReadExecutorSaturationTest {
       }
       var owner = LockGrpc.newBlockingStub(server.channel).lock(lock(1));
       FakeServerCall waiter = services.call(LockGrpc.getLockMethod(), lock(2));
-      await(() -> server.member.raft().watchableStore().stats().watchers() > 0);
+      Conditions.await(() -> server.member.raft().watchableStore().stats().watchers() > 0);
       saturate(services.readExecutors.scans(), unblock);
       long deleted =
           kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(owner.getKey()).build())
               .getHeader()
               .getRevision();
-      await(() -> server.member.raft().statusReporter().status().dispatchedRevision() >= deleted);
+      Conditions.await(
+          () -> server.member.raft().statusReporter().status().dispatchedRevision() >= deleted);
       unblock.countDown();
       assertEquals(Status.OK, waiter.closed.get());
       assertEquals(
@@ -126,15 +127,6 @@ public final class ReadExecutorSaturationTest {
             executor.execute(() -> await(unblock));
           }
         });
-  }
-
-  private static void await(BooleanSupplier condition) throws InterruptedException {
-    while (!condition.getAsBoolean()) {
-      if (Thread.interrupted()) {
-        throw new InterruptedException();
-      }
-      Thread.onSpinWait();
-    }
   }
 
   private static void await(CountDownLatch latch) {

@@ -18,6 +18,7 @@ import io.tidemark.server.flow.Upload;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
+import io.tidemark.server.testing.Conditions;
 import java.io.ByteArrayInputStream;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -29,7 +30,6 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -67,7 +67,7 @@ final class BackpressureTest {
     Responder pendingReply = server.pendingReplies.take();
     List<Future<BytesValue>> waiting =
         List.of(call(TestTransportServer.ECHO, LARGE), call(TestTransportServer.ECHO, LARGE));
-    await(() -> pool.waitingRequests() == 1); // the other waits in its connection's lane
+    Conditions.await(() -> pool.waitingRequests() == 1); // the other waits in its connection's lane
 
     BytesValue small = BytesValue.of(ByteString.copyFrom(new byte[60_000]));
     assertEquals(small, call(TestTransportServer.ECHO, small).get());
@@ -164,7 +164,7 @@ final class BackpressureTest {
     var pendingReply = server.pendingHttpResponses.take();
     var second = http.sendAsync(sized, BodyHandlers.ofString());
     var third = http.sendAsync(chunked, BodyHandlers.ofString());
-    await(() -> pool.waitingRequests() == 2);
+    Conditions.await(() -> pool.waitingRequests() == 2);
     assertEquals(0, server.pendingHttpResponses.size());
 
     pendingReply.complete(ServerHttpResponse.text(200, "done"));
@@ -198,14 +198,5 @@ final class BackpressureTest {
   private Future<BytesValue> call(
       MethodDescriptor<BytesValue, BytesValue> method, BytesValue request) {
     return ClientCalls.futureUnaryCall(channel.newCall(method, CallOptions.DEFAULT), request);
-  }
-
-  private static void await(BooleanSupplier condition) throws InterruptedException {
-    while (!condition.getAsBoolean()) {
-      if (Thread.interrupted()) {
-        throw new InterruptedException();
-      }
-      Thread.yield();
-    }
   }
 }

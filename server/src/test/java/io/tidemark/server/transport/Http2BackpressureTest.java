@@ -27,6 +27,7 @@ import io.tidemark.server.flow.MemoryPool;
 import io.tidemark.server.flow.TransportLimits;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.rpc.Responder;
+import io.tidemark.server.testing.Conditions;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.http.HttpClient;
@@ -38,7 +39,6 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -84,15 +84,6 @@ final class Http2BackpressureTest {
     return ClientCalls.futureUnaryCall(channel.newCall(method, CallOptions.DEFAULT), request);
   }
 
-  private static void await(BooleanSupplier condition) throws InterruptedException {
-    while (!condition.getAsBoolean()) {
-      if (Thread.interrupted()) {
-        throw new InterruptedException();
-      }
-      Thread.yield();
-    }
-  }
-
   /** No call gets its response before all have been started and the member makes them wait. */
   @ParameterizedTest
   @CsvSource({
@@ -113,14 +104,14 @@ final class Http2BackpressureTest {
     for (int i = 0; i < connections * callsEach; i++) {
       calls.add(call(channels.get(i % connections), TestTransportServer.NEVER, request));
     }
-    await(
+    Conditions.await(
         () ->
             pool.isUnderPressure()
                 || pool.waitingRequests() > 0
                 || (long) server.pendingReplies.size() * size >= 4_000_000);
     connect();
     for (Future<BytesValue> call : calls) {
-      await(
+      Conditions.await(
           () -> {
             Responder responder = server.pendingReplies.poll();
             if (responder != null) {
@@ -143,7 +134,7 @@ final class Http2BackpressureTest {
         Stream.generate(() -> http.sendAsync(request, HttpResponse.BodyHandlers.ofString()))
             .limit(200)
             .toList();
-    await(() -> pool.waitingRequests() > 0);
+    Conditions.await(() -> pool.waitingRequests() > 0);
     for (int i = 0; i < responses.size(); i++) {
       server.pendingHttpResponses.take().complete(ServerHttpResponse.text(200, "done"));
     }
@@ -170,7 +161,7 @@ final class Http2BackpressureTest {
     for (int i = 0; i < 500; i++) {
       var unused = call(channel, TestTransportServer.NEVER, bytes(60_000));
     }
-    await(() -> pool.waitingRequests() > 0);
+    Conditions.await(() -> pool.waitingRequests() > 0);
     stream.sendMessage(bytes(10));
     assertEquals(bytes(10), echoes.take());
   }
@@ -198,7 +189,7 @@ final class Http2BackpressureTest {
         callNever(client, stream);
         server.pendingReplies.take().sendAndClose(bytes(1_000_000));
       }
-      await(() -> server.transport.connectionCount() == 0);
+      Conditions.await(() -> server.transport.connectionCount() == 0);
     }
   }
 

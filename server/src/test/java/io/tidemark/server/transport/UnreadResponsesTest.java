@@ -11,11 +11,11 @@ import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeStreamResponse;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.member.store.LocalStore;
-import io.tidemark.raftcore.fixtures.LocalCluster;
 import io.tidemark.server.flow.MemoryPool;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.service.KvService;
+import io.tidemark.server.testing.Conditions;
 import io.tidemark.server.testing.FakeServerCall;
 import io.tidemark.server.testing.ServiceFixture;
 import io.tidemark.server.testing.SingleMemberCluster;
@@ -68,7 +68,7 @@ final class UnreadResponsesTest {
     assertEquals(1, client.get(ClientAccount.Usage.WAITING_RESPONSES));
 
     unread.listener.onComplete();
-    LocalCluster.await("the response to be released", () -> pool.usedBytes() == 0);
+    Conditions.await(() -> pool.usedBytes() == 0);
     assertEquals(0, client.get(ClientAccount.Usage.WAITING_RESPONSES));
   }
 
@@ -100,9 +100,9 @@ final class UnreadResponsesTest {
     call.signalReady();
     assertEquals(5, keysOf(call.messages.take()));
 
-    LocalCluster.await("the pin of the message to be closed", () -> store.pinnedViews() == 1);
+    Conditions.await(() -> store.pinnedViews() == 1);
     call.listener.onCancel();
-    LocalCluster.await("the pin of the call to be closed", () -> store.pinnedViews() == 0);
+    Conditions.await(() -> store.pinnedViews() == 0);
   }
 
   private static int keysOf(CompositeMessage message) throws Exception {

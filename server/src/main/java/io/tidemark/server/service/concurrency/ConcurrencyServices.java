@@ -10,7 +10,6 @@ import io.tidemark.api.v3electionpb.CampaignRequest;
 import io.tidemark.api.v3electionpb.ElectionGrpc;
 import io.tidemark.api.v3electionpb.LeaderKey;
 import io.tidemark.api.v3electionpb.LeaderRequest;
-import io.tidemark.api.v3electionpb.LeaderResponse;
 import io.tidemark.api.v3electionpb.ProclaimRequest;
 import io.tidemark.api.v3electionpb.ProclaimResponse;
 import io.tidemark.api.v3electionpb.ResignRequest;
@@ -109,17 +108,14 @@ public final class ConcurrencyServices implements AutoCloseable {
         responder,
         client
             .range(WaitQueueKeys.firstCreate(WaitQueueKeys.prefix(request.getName())))
-            .thenAccept(found -> responder.sendAndClose(leaderResponse(client, found))));
+            .thenAccept(found -> sendLeader(client, found)));
   }
 
-  private static LeaderResponse leaderResponse(LocalKvClient client, RangeResponse found) {
+  private static void sendLeader(LocalKvClient client, RangeResponse found) {
     if (found.getKvsCount() == 0) {
       throw new CallRejectedException(NO_LEADER);
     }
-    return LeaderResponse.newBuilder()
-        .setHeader(client.header(found.getHeader().getRevision()))
-        .setKv(found.getKvs(0))
-        .build();
+    client.sendLeader(found.getKvs(0), found.getHeader().getRevision(), client.call()::complete);
   }
 
   private void proclaim(ProclaimRequest request, Responder responder) {

@@ -10,18 +10,23 @@ import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
+import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.api.v3electionpb.LeaderKey;
+import io.tidemark.api.v3electionpb.LeaderResponse;
 import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.flow.FairExecutor;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.server.flow.MessageCursor;
 import io.tidemark.server.request.AuthorizationResult;
 import io.tidemark.server.request.BackendQuota;
+import io.tidemark.server.request.RepeatableRead;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.request.StreamAuthorizer;
 import io.tidemark.server.rpc.CallAttributes;
+import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.service.lease.LeaseGrantFactory;
 import io.tidemark.statemachine.auth.AuthInfo;
@@ -80,6 +85,33 @@ final class LocalKvClient {
     this.watchableStore = watchableStore;
     this.grants = grants;
     this.call = call;
+  }
+
+  /**
+   * Sends the value of an election's leader at the pace of the client. A large one is read again if
+   * the client pauses, unless its revision has been compacted. Blocks.
+   *
+   * @param revision a revision at which the key had this value
+   */
+  void sendLeader(KeyValue leader, long revision, Runnable onSent) {
+    CompositeMessage response = leaderResponse(leader, revision);
+    MessageCursor.Source source = null;
+    if (!call.isSmall(response)) {
+      ByteString key = ByteString.copyFrom(leader.getKey().toByteArray());
+      RepeatableRead read =
+          view -> leaderResponse(Objects.requireNonNull(view.get(key, revision)), revision);
+      try (ReadView view = context.store().view()) {
+        if (view.compactRevision() <= revision) {
+          source = context.readHandler().newSource(view, read, response.size(), call);
+        }
+      }
+    }
+    call.sendInParts(response.toByteString(), response.size(), source, onSent);
+  }
+
+  private CompositeMessage leaderResponse(KeyValue leader, long revision) {
+    return CompositeMessage.of(
+        LeaderResponse.newBuilder().setHeader(header(revision)).setKv(leader).build());
   }
 
   Responder call() {

@@ -6,7 +6,6 @@ import io.grpc.Status;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.api.v3electionpb.LeaderResponse;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.rpc.Responder;
@@ -116,11 +115,8 @@ final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.Termin
 
   /** Sends a value, or drops it, stops the watch and runs {@code onCapacity} later. */
   private synchronized boolean trySend(KeyValue leader, long revision, Runnable onCapacity) {
-    LeaderResponse response =
-        LeaderResponse.newBuilder().setHeader(client.header(revision)).setKv(leader).build();
     if (responder.isReady()) {
-      responder.sendInParts(
-          response.toByteString(), response.getSerializedSize(), null, this::resume);
+      client.sendLeader(leader, revision, this::resume);
       return true;
     }
     watcher.stop();
