@@ -73,9 +73,9 @@ enum SlowWorkload {
   WATCH_LARGE_VALUES(Run::watchValues, GRPC, HTTP, WEBSOCKET),
   WATCH_LARGE_REVISION(run -> run.watchDeletion("whole", false), GRPC, HTTP),
   WATCH_FRAGMENTS(run -> run.watchDeletion("fragments", true), GRPC, HTTP),
+  OBSERVE(Run::observe, GRPC),
   // The remaining rows hold up to one message, because that cannot be read again.
   WATCH_COALESCED(Run::watchCoalesced, GRPC),
-  OBSERVE(Run::observe, GRPC),
   PUT(Run::put, GRPC),
   TXN_THAT_WRITES(Run::writingTxn, GRPC, HTTP),
   PUT_WITH_PREV_KV(Run::overwrite, GRPC),
@@ -106,12 +106,12 @@ enum SlowWorkload {
 
   /** Returns whether the fast client's writes give events to the slow clients of this row. */
   boolean watches() {
-    return compareTo(WATCH_LARGE_VALUES) >= 0 && compareTo(OBSERVE) <= 0;
+    return compareTo(WATCH_LARGE_VALUES) >= 0 && compareTo(WATCH_COALESCED) <= 0;
   }
 
   /** Returns the heap that a frozen client may hold besides its connection and its call. */
   long heldBytes() {
-    return compareTo(WATCH_COALESCED) < 0 || this == OBSERVE ? 0 : 3 * MB / 2;
+    return compareTo(WATCH_COALESCED) < 0 ? 0 : 3 * MB / 2;
   }
 
   static void createKeys(StoreModel store) {
