@@ -106,6 +106,7 @@ record ServiceWiring(
     status.setClientUsage(new ClientUsageSampler(clients, System::nanoTime)::sample);
     return new MethodRegistry(
         limits.maxMessageBytes(),
+        raftConfig.memory().heap().largestRequestBytes(),
         clients,
         new CallInterceptors(
             readiness,

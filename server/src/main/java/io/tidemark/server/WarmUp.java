@@ -98,6 +98,7 @@ final class WarmUp {
     MethodRegistry registry =
         new MethodRegistry(
             transportConfig.maxMessageBytes(),
+            transportConfig.maxMessageBytes(),
             new ClientRegistry(),
             CallInterceptors.unobserved(
                 ReadinessGate.alreadyOpen(), requireSecret(secret), CallClassifier.BY_CONNECTION));

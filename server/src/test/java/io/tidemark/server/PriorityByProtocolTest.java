@@ -183,6 +183,7 @@ final class PriorityByProtocolTest {
     MethodRegistry methods =
         new MethodRegistry(
                 1 << 20,
+                64 << 20,
                 clients,
                 CallInterceptors.unobserved(
                     ReadinessGate.alreadyOpen(), CallFilter.ALLOW_ALL, recording))

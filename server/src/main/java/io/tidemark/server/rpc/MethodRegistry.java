@@ -50,6 +50,7 @@ public final class MethodRegistry {
   public MethodRegistry(int maxMessageBytes) {
     this(
         maxMessageBytes,
+        maxMessageBytes,
         new ClientRegistry(),
         CallInterceptors.unobserved(
             ReadinessGate.alreadyOpen(), CallFilter.ALLOW_ALL, CallClassifier.BY_CONNECTION));
@@ -60,14 +61,18 @@ public final class MethodRegistry {
    *
    * @param maxMessageBytes the request size limit; larger requests are rejected with the same error
    *     as in etcd
+   * @param maxGrowthBytes the most heap that a parsed request may take beyond its encoded size
    * @param clients the accounts of the clients that call these methods
    */
   public MethodRegistry(
-      int maxMessageBytes, ClientRegistry clients, CallInterceptors interceptors) {
+      int maxMessageBytes,
+      long maxGrowthBytes,
+      ClientRegistry clients,
+      CallInterceptors interceptors) {
     this.maxMessageBytes = maxMessageBytes;
     this.clients = clients;
     this.interceptors = interceptors;
-    this.parser = new RequestParser(maxMessageBytes);
+    this.parser = new RequestParser(maxMessageBytes, maxGrowthBytes);
   }
 
   /** Registers a unary or server-streaming method. */

@@ -13,7 +13,6 @@ import io.grpc.MethodDescriptor;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
-import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.common.memory.MessageParser;
 import io.tidemark.server.rpc.MethodRegistry.InvalidMessageException;
 import java.io.IOException;
@@ -45,11 +44,12 @@ public final class RequestParser implements MethodDescriptor.Marshaller<RawReque
               },
               true);
 
-  private final long maxObjectBytes = MemoryBudget.Heap.current().largestRequestBytes();
   private final int maxBytes;
+  private final long maxGrowthBytes;
 
-  RequestParser(int maxBytes) {
+  RequestParser(int maxBytes, long maxGrowthBytes) {
     this.maxBytes = maxBytes;
+    this.maxGrowthBytes = maxGrowthBytes;
   }
 
   @Override
@@ -98,7 +98,7 @@ public final class RequestParser implements MethodDescriptor.Marshaller<RawReque
     try {
       ByteString message = decompress(request);
       long bytes = MessageParser.heapBytes(prototype, message);
-      if (bytes - message.size() > maxObjectBytes) {
+      if (bytes - message.size() > maxGrowthBytes) {
         boolean txn = prototype instanceof TxnRequest;
         throw new InvalidMessageException(
             RpcStatus.of(txn ? EtcdError.TOO_MANY_OPS : EtcdError.REQUEST_TOO_LARGE));

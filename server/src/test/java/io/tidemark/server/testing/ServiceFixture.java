@@ -53,6 +53,7 @@ public final class ServiceFixture implements AutoCloseable {
   public final MethodRegistry methodRegistry =
       new MethodRegistry(
           MAX_MESSAGE_BYTES,
+          64 << 20,
           new ClientRegistry(),
           CallInterceptors.unobserved(
               ReadinessGate.alreadyOpen(),

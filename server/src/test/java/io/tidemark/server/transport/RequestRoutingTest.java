@@ -229,6 +229,7 @@ final class RequestRoutingTest {
     MethodRegistry methods =
         new MethodRegistry(
             1 << 20,
+            64 << 20,
             new ClientRegistry(),
             CallInterceptors.unobserved(gate, CallFilter.ALLOW_ALL, CallClassifier.BY_CONNECTION));
     methods

@@ -149,6 +149,7 @@ final class TestTransportServer implements AutoCloseable {
     MethodRegistry methodRegistry =
         new MethodRegistry(
                 MAX_MESSAGE_BYTES,
+                64 << 20,
                 clients,
                 CallInterceptors.unobserved(
                     ReadinessGate.alreadyOpen(), CallFilter.ALLOW_ALL, classifier))
