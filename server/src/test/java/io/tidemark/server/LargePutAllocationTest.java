@@ -30,14 +30,14 @@ final class LargePutAllocationTest {
           .build();
 
   @Test
-  void aValueIsCopiedOncePerMessageAndOnceIntoItsEntry(@TempDir Path data) throws Exception {
+  void aValueIsCopiedOnArrivalPerMessageAndIntoItsEntry(@TempDir Path data) throws Exception {
     List<MemberConfig> configs = SingleMemberCluster.twoMemberConfigs(data);
     try (SingleMemberCluster a = SingleMemberCluster.launch(configs.get(0));
         SingleMemberCluster b = SingleMemberCluster.launch(configs.get(1))) {
       for (SingleMemberCluster server : List.of(a, b)) {
         server.member.ready().get();
-        // The request, the entry, the forwarded entry if any, and the follower's entry.
-        int copies = server.member.isLeader() ? 3 : 4;
+        // The upload, the request, the entry, the forwarded entry if any, and the follower's entry.
+        int copies = server.member.isLeader() ? 4 : 5;
         KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(server.channel);
         // The least of several writes omits what is allocated only once, or in the background.
         long least = Long.MAX_VALUE;

@@ -231,6 +231,8 @@ final class PriorityByProtocolTest {
           HttpClient.newHttpClient().send(request.build(), HttpResponse.BodyHandlers.ofString());
       assertGranted(expected, path, response.body());
     }
+    // A WebSocket takes its token from a cookie.
+    credentials.values().forEach(token -> headers.put("cookie", "token=" + token));
     String[] lines =
         headers.entrySet().stream()
             .map(header -> header.getKey() + ": " + header.getValue())

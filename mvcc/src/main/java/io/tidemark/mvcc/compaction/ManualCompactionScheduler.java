@@ -51,7 +51,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
    * The column families in which a rewrite kept deleted rows, for a view from before {@link
    * #heldSequence}. Both are confined to the thread.
    */
-  private final Set<ColumnFamily> heldFamilies = EnumSet.noneOf(ColumnFamily.class);
+  private final EnumSet<ColumnFamily> heldFamilies = EnumSet.noneOf(ColumnFamily.class);
 
   private long heldSequence;
 
@@ -222,7 +222,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
   /** Repeats a rewrite when the views for which it kept rows in the last level are closed. */
   private void reclaimHeldRows() {
     if (!heldFamilies.isEmpty() && !backend.hasSnapshotBefore(heldSequence)) {
-      Set<ColumnFamily> families = EnumSet.copyOf(heldFamilies);
+      Set<ColumnFamily> families = heldFamilies.clone();
       heldFamilies.clear();
       rewrite(families, BottommostLevelCompaction.kForceOptimized);
     }

@@ -183,12 +183,14 @@ final class Http2BackpressureTest {
   }
 
   @Test
-  void responsesOfAClientThatDoesNotReadCostItsConnection() throws Exception {
+  void heldResponsesThatFillThePoolCostTheirConnection() throws Exception {
     try (Http2FrameClient client = Http2FrameClient.connect(server)) {
-      for (int stream = 1; stream <= 3; stream += 2) {
+      List<Responder> calls = new ArrayList<>();
+      for (int stream = 1; calls.size() * 1_000_000 <= POOL_BYTES; stream += 2) {
         callNever(client, stream);
-        server.pendingReplies.take().sendAndClose(bytes(1_000_000));
+        calls.add(server.pendingReplies.take());
       }
+      calls.forEach(call -> call.sendAndClose(bytes(1_000_000)));
       Conditions.await(() -> server.transport.connectionCount() == 0);
     }
   }
