@@ -75,6 +75,14 @@ record ServiceWiring(
             raft.diskSpace()::isLow,
             raft.statusReporter()::isReadReplica,
             raftConfig.memberId());
+    ReadHandler readHandler =
+        new ReadHandler(
+            store,
+            authorizer,
+            readExecutors.scans(),
+            readExecutors.oversizeReads(),
+            raftConfig.memory().heap(),
+            metrics);
     return new ServiceContext(
         store,
         quota,
@@ -82,14 +90,8 @@ record ServiceWiring(
         quota,
         new AdmissionValidator(new RequestLimits(limits.maxTxnOps(), limits.maxRequestBytes())),
         readExecutors,
-        new ReadHandler(
-            store,
-            authorizer,
-            readExecutors.scans(),
-            readExecutors.oversizeReads(),
-            raftConfig.memory().heap(),
-            metrics),
-        new WriteHandler(quota, raft.admin(), store, authorizer, headers),
+        readHandler,
+        new WriteHandler(quota, raft.admin(), store, authorizer, readHandler, headers),
         headers);
   }
 

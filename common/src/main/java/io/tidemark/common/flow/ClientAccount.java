@@ -30,8 +30,6 @@ public final class ClientAccount {
     HEAP_BYTES,
     /** The bytes in network buffers, most of which are unsent responses. */
     BUFFER_BYTES,
-    /** The recent responses of connections that leave much unread. Further writes wait for them. */
-    WAITING_RESPONSES,
     /** The lease renewals that are in progress. */
     PENDING_RENEWALS;
 

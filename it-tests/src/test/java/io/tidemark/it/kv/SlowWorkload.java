@@ -56,7 +56,7 @@ import java.util.function.Consumer;
  * a member with 256 MiB, whose read threads, catch-up tasks and ring each hold 1.5 MiB.
  *
  * <p>Health's Watch has no row, because it sends a few bytes in all. LeaseLeases is sent like
- * LeaseTimeToLive, and the lists of users, roles and members like the response of a write.
+ * LeaseTimeToLive, and the lists of users, roles and members are held whole.
  */
 enum SlowWorkload {
   // This row is first, so that the ring of recent revisions is the same whenever it runs.
@@ -74,11 +74,11 @@ enum SlowWorkload {
   WATCH_LARGE_REVISION(run -> run.watchDeletion("whole", false), GRPC, HTTP),
   WATCH_FRAGMENTS(run -> run.watchDeletion("fragments", true), GRPC, HTTP),
   OBSERVE(Run::observe, GRPC),
-  // The remaining rows hold up to one message, because that cannot be read again.
   WATCH_COALESCED(Run::watchCoalesced, GRPC),
   PUT(Run::put, GRPC),
   TXN_THAT_WRITES(Run::writingTxn, GRPC, HTTP),
   PUT_WITH_PREV_KV(Run::overwrite, GRPC),
+  TXN_WITH_FAILED_COMPARE(Run::failedCompare, GRPC, HTTP),
   DELETE_RANGE_WITH_PREV_KV(Run::delete, GRPC);
 
   private static final int MB = 1_000_000;
@@ -109,9 +109,12 @@ enum SlowWorkload {
     return compareTo(WATCH_LARGE_VALUES) >= 0 && compareTo(WATCH_COALESCED) <= 0;
   }
 
-  /** Returns the heap that a frozen client may hold besides its connection and its call. */
+  /**
+   * Returns the heap that a frozen client may hold besides its connection and its call: a request
+   * that is still arriving, or a message that cannot be read again.
+   */
   long heldBytes() {
-    return compareTo(WATCH_COALESCED) < 0 ? 0 : 3 * MB / 2;
+    return this == WATCH_COALESCED || this == PUT || this == TXN_THAT_WRITES ? 3 * MB / 2 : 0;
   }
 
   static void createKeys(StoreModel store) {
@@ -277,6 +280,16 @@ enum SlowWorkload {
       PutRequest put = PutRequest.newBuilder().setKey(previous.getKey()).setPrevKv(true).build();
       assertEqual(
           List.of(previous), List.of(call(KVGrpc.getPutMethod(), "", put).next().getPrevKv()));
+    }
+
+    /** Kubernetes gets the current object in this way when an update conflicts. */
+    private void failedCompare() throws Exception {
+      List<KeyValue> expected = store.kvs("single");
+      TxnRequest.Builder txn = store.puts("single", 0, 1, 1).toBuilder();
+      txn.addCompareBuilder().setKey(expected.get(0).getKey()).setVersion(0);
+      txn.addFailureBuilder().setRequestRange(prefix("single"));
+      TxnResponse response = call(KVGrpc.getTxnMethod(), "kv/txn", txn.build()).next();
+      assertRange(expected, response.getResponses(0).getResponseRange());
     }
 
     private void delete() throws Exception {

@@ -34,11 +34,6 @@ final class ProposalDeadlines {
     }
   }
 
-  /** Restarts the timeout of a proposal that is waiting for its own client. */
-  void restart(PendingProposal proposal, long nowNanos) {
-    proposal.deadlineNanos = nowNanos + timeoutNanos;
-  }
-
   /** Restarts the timeout of a proposal from the last advance of its queue, if it is queued. */
   void extend(PendingProposal proposal) {
     long advancedNanos = proposal.bypassesThrottle ? lastAppliedNanos : lastAppliedInTurnNanos;

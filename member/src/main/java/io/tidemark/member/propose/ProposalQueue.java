@@ -1,15 +1,11 @@
 package io.tidemark.member.propose;
 
-import com.google.protobuf.ByteString;
-import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.FairQueue;
 import io.tidemark.statemachine.command.CommandResult;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,9 +21,6 @@ final class ProposalQueue {
   private final Deque<PendingProposal> bypassing = new ArrayDeque<>();
 
   private long bypassingBytes;
-
-  /** The proposals whose turn came while their clients had yet to read earlier responses. */
-  private final Set<PendingProposal> parked = new LinkedHashSet<>();
 
   void add(PendingProposal proposal) {
     add(proposal, /* first= */ false);
@@ -53,21 +46,6 @@ final class ProposalQueue {
     for (int i = proposals.size() - 1; i >= 0; i--) {
       add(proposals.get(i), /* first= */ true);
     }
-  }
-
-  /**
-   * Requeues the parked proposals whose clients have caught up, and returns all that were parked.
-   */
-  List<PendingProposal> unpark() {
-    List<PendingProposal> all = List.copyOf(parked);
-    List<PendingProposal> ready = all.stream().filter(proposal -> !mustPark(proposal)).toList();
-    ready.forEach(parked::remove);
-    requeue(ready);
-    return all;
-  }
-
-  private static boolean mustPark(PendingProposal proposal) {
-    return !proposal.bypassesThrottle && proposal.flow.client().get(Usage.WAITING_RESPONSES) > 0;
   }
 
   /** Records the responses of an entry; {@code results} has one for each proposal, or is empty. */
@@ -104,7 +82,6 @@ final class ProposalQueue {
   void remove(PendingProposal proposal) {
     if (proposal.position != null) {
       fair.remove(proposal.position);
-      parked.remove(proposal);
     } else {
       bypassing.remove(proposal);
       bypassingBytes -= proposal.size;
@@ -115,7 +92,7 @@ final class ProposalQueue {
    * Removes the next proposal and as many of the following ones as fit into one batch.
    *
    * @param cancelled receives the proposals that were removed because their callers stopped waiting
-   * @return the batch, which is empty if only such or parked proposals were left
+   * @return the batch, which is empty if only such proposals were left
    */
   List<PendingProposal> take(
       long maxBytes, long maxApplyNanos, boolean throttled, List<PendingProposal> cancelled) {
@@ -124,12 +101,6 @@ final class ProposalQueue {
     long applyNanos = 0;
     int maxCommands = Integer.MAX_VALUE;
     for (PendingProposal head = peek(); head != null; head = peek()) {
-      if (mustPark(head)) {
-        remove(head);
-        head.encoded = ByteString.EMPTY;
-        parked.add(head);
-        continue;
-      }
       long headNanos = estimator.estimateNanos(head);
       boolean fits =
           bytes + head.size <= maxBytes

@@ -378,7 +378,6 @@ public final class Proposer implements Proposals {
     long now = System.nanoTime();
     lock.lock();
     try {
-      queue.unpark().forEach(parked -> deadlines.restart(parked, now));
       for (PendingProposal expired : deadlines.expired(now)) {
         boolean timedOut = expired.deadlineNanos - now <= 0;
         failed.put(expired, expire(expired, timedOut ? EtcdError.TIMEOUT : EtcdError.CANCELED));

@@ -135,24 +135,6 @@ class ProposerTest {
   }
 
   @Test
-  void writesWaitUntilTheirClientHasReadItsResponses() throws Exception {
-    Proposer proposer = start(Duration.ofSeconds(30));
-    Flow slow = new Flow(new ClientAccount("slow"), Priority.NORMAL);
-    slow.client().add(ClientAccount.Usage.WAITING_RESPONSES, 1);
-    var parked = proposer.propose(put("a"), slow, Runnable::run, new CallScope());
-    var other = proposer.propose(put("other"));
-    fakeLeader.next().applyAndRespond(proposer);
-    assertDone(other);
-    assertFalse(parked.isDone());
-    slow.client().add(ClientAccount.Usage.WAITING_RESPONSES, -1);
-    proposer.tick();
-    SentEntry entry = fakeLeader.next();
-    assertEquals(List.of(put("a")), entry.commandBatch.commands());
-    entry.applyAndRespond(proposer);
-    assertDone(parked);
-  }
-
-  @Test
   void dropsQueuedCommandsWhoseCallersHaveCancelled() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
     var unused = proposer.propose(put("first"));

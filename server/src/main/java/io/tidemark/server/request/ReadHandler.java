@@ -434,8 +434,8 @@ public final class ReadHandler {
   }
 
   /**
-   * Pins a view, so that a response can be read again. The call fails with "compacted" if the pin
-   * has expired by then.
+   * Pins a view, so that a response can be read again. The call fails with {@link
+   * RepeatableRead#expiredError} if the pin has expired by then.
    *
    * @param builtBytes the most that {@code read} builds on the heap
    */
@@ -448,6 +448,7 @@ public final class ReadHandler {
         submitPinned(
             pin,
             builtBytes > maxResponseBytes,
+            read.expiredError(),
             responder,
             again -> onRead.accept(read.readAgain(again, remainingBytes)));
       }
@@ -466,11 +467,20 @@ public final class ReadHandler {
    */
   public void submitPinned(
       PinnedView pin, boolean oversize, Responder responder, Consumer<ReadView> read) {
+    submitPinned(pin, oversize, EtcdError.COMPACTED, responder, read);
+  }
+
+  private void submitPinned(
+      PinnedView pin,
+      boolean oversize,
+      EtcdError ifExpired,
+      Responder responder,
+      Consumer<ReadView> read) {
     LongConsumer limited =
         maxBytes -> {
           try (ReadView view = pin.open()) {
             if (view == null) {
-              responder.fail(EtcdError.COMPACTED);
+              responder.fail(ifExpired);
             } else {
               view.limitResponseBytes(maxBytes);
               read.accept(view);

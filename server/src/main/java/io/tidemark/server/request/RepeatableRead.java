@@ -2,6 +2,7 @@ package io.tidemark.server.request;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.tidemark.api.errors.EtcdError;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.rpc.CompositeMessage;
 import java.util.Objects;
@@ -16,6 +17,11 @@ import org.jspecify.annotations.Nullable;
 public interface RepeatableRead extends Function<ReadView, @Nullable CompositeMessage> {
   /** The least that is kept of a response that has been read again. */
   int CHUNK_BYTES = 512 * 1024;
+
+  /** Returns the error with which the call fails if its view has expired. */
+  default EtcdError expiredError() {
+    return EtcdError.COMPACTED;
+  }
 
   /**
    * Returns the next bytes of the response, at least one. Calls follow each other, and never go

@@ -7,9 +7,14 @@ import io.tidemark.member.membership.ClusterAdmin;
 import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.member.propose.Proposals;
 import io.tidemark.member.store.LocalStore;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.server.flow.Charge;
+import io.tidemark.server.flow.MessageCursor;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallStage;
+import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
+import io.tidemark.statemachine.RepeatableResponse;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import java.util.concurrent.CompletableFuture;
@@ -26,11 +31,12 @@ public record WriteHandler(
     ClusterAdmin admin,
     LocalStore store,
     Authorizer authorizer,
+    ReadHandler readHandler,
     ResponseHeaders responseHeaders) {
 
   /** Authorizes and proposes a command, and sends its response. Does not block. */
   public void propose(Command command, Responder responder) {
-    propose(command, responder, UnaryOperator.identity());
+    authorizeAndPropose(command, responder, result -> send(command, result, responder));
   }
 
   /**
@@ -41,8 +47,45 @@ public record WriteHandler(
     authorizeAndPropose(
         command,
         responder,
-        response ->
-            responder.sendAndClose(responseHeaders.withHeader(mapResponse.apply(response))));
+        result ->
+            responder.sendAndClose(
+                responseHeaders.withHeader(mapResponse.apply(result.response()))));
+  }
+
+  /**
+   * Sends a response. The key-values of a large one are only cached, and are read again from the
+   * history for a slow client. Nothing refers to the command afterwards.
+   */
+  private void send(Command command, CommandResult.Success result, Responder responder) {
+    CompositeMessage message = responseHeaders.withHeader(result.response());
+    if (responder.isSmall(message)) {
+      responder.sendAndClose(message);
+      return;
+    }
+    MessageCursor.Source source = null;
+    try (ReadView view = store.view()) {
+      RepeatableResponse response = RepeatableResponse.of(command, result, view.compactRevision());
+      if (response != null) {
+        Charge kept = CallAttributes.memory(responder.attributes()).newCharge();
+        kept.set(response.heapBytes());
+        responder.setOnDoneHandler(kept::release);
+        source = readHandler.newSource(view, new ResponseRead(response), message.size(), responder);
+      }
+    }
+    responder.sendInParts(message.toByteString(), message.size(), source, responder::complete);
+  }
+
+  private record ResponseRead(RepeatableResponse response) implements RepeatableRead {
+    @Override
+    public CompositeMessage apply(ReadView view) {
+      return CompositeMessage.of(response.read(view));
+    }
+
+    /** "Compacted" would tell the client that its write has had no effect. */
+    @Override
+    public EtcdError expiredError() {
+      return EtcdError.TIMEOUT;
+    }
   }
 
   /**
@@ -54,17 +97,17 @@ public record WriteHandler(
     authorizeAndPropose(
         new Command.Compact(request),
         responder,
-        response ->
+        result ->
             responder.after(
                 request.getPhysical()
                     ? CompletableFuture.allOf(
                         admin.awaitOtherVoters(), store.physicalCompaction(request.getRevision()))
                     : admin.awaitOtherVoters(),
-                done -> responder.sendAndClose(responseHeaders.withHeader(response))));
+                done -> responder.sendAndClose(responseHeaders.withHeader(result.response()))));
   }
 
   private void authorizeAndPropose(
-      Command command, Responder responder, Consumer<ByteString> onSuccess) {
+      Command command, Responder responder, Consumer<CommandResult.Success> onSuccess) {
     authorizer.authorizeWriteThen(
         responder,
         RequiredPermission.forCommand(command),
@@ -96,14 +139,16 @@ public record WriteHandler(
     submit(
         command,
         responder,
-        response -> responder.sendAndClose(responseHeaders.withHeader(mapResponse.apply(response))),
+        result ->
+            responder.sendAndClose(
+                responseHeaders.withHeader(mapResponse.apply(result.response()))),
         onRejected);
   }
 
   private void submit(
       Command command,
       Responder responder,
-      Consumer<ByteString> onSuccess,
+      Consumer<CommandResult.Success> onSuccess,
       Consumer<EtcdError> onRejected) {
     if (responder.isDone()) {
       return;
@@ -119,7 +164,9 @@ public record WriteHandler(
   }
 
   private record ResultHandler(
-      Responder responder, Consumer<ByteString> onSuccess, Consumer<EtcdError> onRejected)
+      Responder responder,
+      Consumer<CommandResult.Success> onSuccess,
+      Consumer<EtcdError> onRejected)
       implements ProposalResult.Visitor<Void>, CommandResult.Visitor<Void> {
     @Override
     public Void applied(ProposalResult.Applied applied) {
@@ -139,7 +186,7 @@ public record WriteHandler(
 
     @Override
     public Void success(CommandResult.Success success) {
-      onSuccess.accept(success.response());
+      onSuccess.accept(success);
       return null;
     }
 

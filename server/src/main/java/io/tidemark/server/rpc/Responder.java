@@ -23,9 +23,7 @@ import io.tidemark.server.flow.MessageCursor;
 import io.tidemark.server.flow.ResponseWriter;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -46,9 +44,6 @@ public final class Responder extends CallStageTimer {
 
   /** The size of a response that the flat charge of its call covers. */
   private static final int INCLUDED_RESPONSE_BYTES = 256;
-
-  /** How long an unread response delays its client's writes, which may use other connections. */
-  private static final long MAX_WRITE_DELAY_SECONDS = 2;
 
   /** The limit of each method for {@link #startOperation}: 256 calls with small requests. */
   static final int MAX_OPERATION_BYTES = 256 * FairExecutor.TASK_OVERHEAD_BYTES;
@@ -91,9 +86,6 @@ public final class Responder extends CallStageTimer {
   /** What a stream may still have in network buffers while it is ready. */
   @GuardedBy("lock")
   private long readyBytes;
-
-  @GuardedBy("lock")
-  private boolean delaysWrites;
 
   // Set on the event loop before the request is handled. Until then, the flow is that of the
   // connection.
@@ -271,35 +263,9 @@ public final class Responder extends CallStageTimer {
           audit(Status.OK, message);
           return;
         }
-        if (memory.hasMuchUnsent()) {
-          delayWrites();
-        }
       }
       writeMessage(message);
       close(Status.OK);
-    }
-  }
-
-  /** Keeps a burst of writes with large responses from outrunning the client that reads them. */
-  @GuardedBy("lock")
-  private void delayWrites() {
-    delaysWrites = true;
-    flow.client().add(Usage.WAITING_RESPONSES, 1);
-    Runnable resume = this::resumeWrites;
-    ScheduledExecutorService eventLoop = CallAttributes.eventLoop(attributes());
-    CallAttributes.execute(
-        task -> {
-          var unused = eventLoop.schedule(task, MAX_WRITE_DELAY_SECONDS, TimeUnit.SECONDS);
-        },
-        resume);
-  }
-
-  private void resumeWrites() {
-    synchronized (lock) {
-      if (delaysWrites) {
-        delaysWrites = false;
-        flow.client().add(Usage.WAITING_RESPONSES, -1);
-      }
     }
   }
 
@@ -345,7 +311,6 @@ public final class Responder extends CallStageTimer {
             () -> {
               synchronized (lock) {
                 cursor = null;
-                resumeWrites();
               }
               onSent.run();
             });
@@ -364,9 +329,6 @@ public final class Responder extends CallStageTimer {
       recordCompletion(Status.OK);
       cursor = next;
       next.start(first, size);
-      if (source == null && memory.heapBytes() > memory.pool().freeBytes() / 2) {
-        delayWrites();
-      }
     }
   }
 
@@ -470,7 +432,6 @@ public final class Responder extends CallStageTimer {
     synchronized (lock) {
       closeCursor();
       unsent.release();
-      resumeWrites();
       audit(Status.CANCELLED, null);
       recordCompletion(Status.CANCELLED);
     }

@@ -34,6 +34,7 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
   public final Listener<RawRequest> listener;
 
   private volatile boolean ready = true;
+  private volatile CompletableFuture<Boolean> takesParts = CompletableFuture.completedFuture(true);
   private final AtomicReference<@Nullable Runnable> onWritten = new AtomicReference<>();
 
   private final ServerMethodDefinition<RawRequest, CompositeMessage> method;
@@ -102,6 +103,15 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
     listener.onReady();
   }
 
+  /** Makes the client stop reading after the next part of a message. */
+  public void pauseParts() {
+    takesParts = new CompletableFuture<>();
+  }
+
+  public void resumeParts() {
+    takesParts.complete(true);
+  }
+
   /** Takes the parts of a message at once, except for the last. */
   private final class Writer extends RecordingWriter {
     private @Nullable ByteString message;
@@ -114,7 +124,7 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
     @Override
     public void send(Runnable written) {
       if (message == null) {
-        written.run();
+        var unused = takesParts.thenRunAsync(written, CallAttributes.eventLoop(attributes));
       } else {
         onWritten.set(written);
         messages.add(CompositeMessage.of(message));

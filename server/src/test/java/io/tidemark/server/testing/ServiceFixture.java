@@ -131,6 +131,7 @@ public final class ServiceFixture implements AutoCloseable {
   }
 
   public ServiceContext newContext() {
+    ReadHandler readHandler = newReadHandler(readExecutors.scans());
     return new ServiceContext(
         store,
         proposals,
@@ -138,8 +139,8 @@ public final class ServiceFixture implements AutoCloseable {
         backendQuota,
         validator,
         readExecutors,
-        newReadHandler(readExecutors.scans()),
-        new WriteHandler(proposals, raft.admin(), store, authorizer, responseHeaders),
+        readHandler,
+        new WriteHandler(proposals, raft.admin(), store, authorizer, readHandler, responseHeaders),
         responseHeaders);
   }
 

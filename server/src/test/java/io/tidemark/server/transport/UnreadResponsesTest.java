@@ -4,22 +4,28 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
+import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.PutResponse;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeStreamResponse;
-import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.server.flow.MemoryPool;
-import io.tidemark.server.rpc.CallAttributes;
+import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.service.KvService;
 import io.tidemark.server.testing.Conditions;
 import io.tidemark.server.testing.FakeServerCall;
 import io.tidemark.server.testing.ServiceFixture;
 import io.tidemark.server.testing.SingleMemberCluster;
+import io.tidemark.statemachine.command.Command;
+import java.lang.ref.WeakReference;
 import java.nio.file.Path;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -29,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests that clients that do not read their responses do not block other clients. */
 @Timeout(60)
 final class UnreadResponsesTest {
-  private static final int LARGE_BYTES = 100 * 1024;
+  private static final int LARGE_BYTES = 400 * 1024;
   private static final int MIB = 1024 * 1024;
 
   @TempDir Path data;
@@ -49,27 +55,55 @@ final class UnreadResponsesTest {
   }
 
   @Test
-  void writeResponsesAreChargedAndDelayFurtherWrites() throws Exception {
-    MemoryPool pool = new MemoryPool(2 * LARGE_BYTES, MIB);
+  void unreadWriteResponseIsReadAgainAndRetainsNoRequest() throws Exception {
+    MemoryPool pool = new MemoryPool(64 * MIB, MIB);
     services.pool = pool;
-    serveKv(LARGE_BYTES);
-    ByteString key = ByteString.copyFromUtf8("k");
+    ServiceContext context = services.newContext();
+    BlockingQueue<WeakReference<byte[]>> requests = new LinkedBlockingQueue<>();
+    ByteString value = ByteString.copyFrom(new byte[LARGE_BYTES]);
+    services.methodRegistry.add(
+        KVGrpc.getPutMethod(),
+        (request, responder) -> {
+          // As in a parsed request, the key and the value share one array.
+          byte[] array = request.getKey().concat(value).toByteArray();
+          requests.add(new WeakReference<>(array));
+          ByteString both = UnsafeByteOperations.unsafeWrap(array);
+          PutRequest.Builder put = request.toBuilder().setKey(both.substring(0, 1));
+          context
+              .writeHandler()
+              .propose(new Command.Put(put.setValue(both.substring(1)).build()), responder);
+        });
     PutRequest put =
-        PutRequest.newBuilder()
-            .setKey(key)
-            .setValue(ByteString.copyFrom(new byte[LARGE_BYTES]))
-            .setPrevKv(true)
-            .build();
+        PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).setPrevKv(true).build();
     assertEquals(Status.OK, services.call(KVGrpc.getPutMethod(), put).closed.join());
-    FakeServerCall unread = services.call(KVGrpc.getPutMethod(), put);
-    int size = unread.messages.take().size();
-    assertTrue(size > LARGE_BYTES);
-    ClientAccount client = CallAttributes.connectionAccount(unread.getAttributes());
-    assertEquals(1, client.get(ClientAccount.Usage.WAITING_RESPONSES));
+    requests.clear();
+    long idleBytes = pool.usedBytes();
 
+    services.deferProposalResults = true;
+    FakeServerCall unread = services.call(KVGrpc.getPutMethod(), put);
+    unread.pauseParts();
+    services.deferredResults.take().run();
+    WeakReference<byte[]> request = requests.take();
+    Conditions.await(() -> pool.cacheEvictions() == 1);
+    assertTrue(pool.usedBytes() - idleBytes < LARGE_BYTES / 10);
+    Conditions.await(
+        () -> {
+          System.gc();
+          return request.get() == null;
+        });
+
+    long revision = services.store.revision();
+    var compacted =
+        KVGrpc.newBlockingStub(server.channel)
+            .compact(
+                CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
+    unread.resumeParts();
+    PutResponse response = PutResponse.parseFrom(unread.messages.take().toByteString());
+    assertEquals(compacted.getHeader().getRevision(), response.getHeader().getRevision());
+    assertEquals(revision - 1, response.getPrevKv().getModRevision());
+    assertEquals(value, response.getPrevKv().getValue());
     unread.listener.onComplete();
-    Conditions.await(() -> pool.usedBytes() == 0);
-    assertEquals(0, client.get(ClientAccount.Usage.WAITING_RESPONSES));
+    Conditions.await(() -> pool.usedBytes() == idleBytes && services.store.pinnedViews() == 0);
   }
 
   private void serveKv(int chunkBytes) {

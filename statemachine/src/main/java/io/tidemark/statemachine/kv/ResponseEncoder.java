@@ -75,7 +75,7 @@ public final class ResponseEncoder {
       }
     }
 
-    private ByteString toByteString() {
+    public ByteString toByteString() {
       return serialized.concat(ChunkedBytes.splitIfHumongous(chunk.build().toByteString()));
     }
   }
