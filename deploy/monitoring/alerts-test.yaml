@@ -177,6 +177,22 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'tidemark_pool_used_bytes{job="a", instance="1", kind="heap"}', values: '90x30'}
+      - {series: 'tidemark_pool_capacity_bytes{job="a", instance="1", kind="heap"}', values: '100x30'}
+      - {series: 'tidemark_pool_used_bytes{job="a", instance="1", kind="buffers"}', values: '19x5 2x25'}
+      - {series: 'tidemark_pool_capacity_bytes{job="a", instance="1", kind="buffers"}', values: '20x30'}
+    alert_rule_test:
+      - {alertname: TidemarkPoolAlmostFull, eval_time: 9m, exp_alerts: []}
+      - alertname: TidemarkPoolAlmostFull
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, instance: '1', kind: heap}
+            exp_annotations:
+              summary: Clients of member 1 hold 90% of its pool (heap).
+              runbook: docs/operations/monitoring.md#tidemarkpoolalmostfull
+
+  - interval: 1m
+    input_series:
       - {series: 'tidemark_rejections_total{job="a", instance="1", limit="client_memory"}', values: '0x4 1x40'}
       - {series: 'tidemark_rejections_total{job="a", instance="2", limit="client_memory"}', values: '_x20 1x25'}
     alert_rule_test:

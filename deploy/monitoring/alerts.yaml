@@ -107,6 +107,14 @@ groups:
           summary: Member {{ $labels.instance }} has had unsynced or blocked watchers for 15 minutes.
           runbook: docs/operations/monitoring.md#tidemarkwatcherslagging
 
+      - alert: TidemarkPoolAlmostFull
+        expr: tidemark_pool_used_bytes / tidemark_pool_capacity_bytes > 0.8
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Clients of member {{ $labels.instance }} hold {{ $value | humanizePercentage }} of its pool ({{ $labels.kind }}).
+          runbook: docs/operations/monitoring.md#tidemarkpoolalmostfull
+
       - alert: TidemarkRequestsRejected
         # The second term finds rejections before a member's first scrape, which increase() misses.
         expr: increase(tidemark_rejections_total[10m]) > 0 or (tidemark_rejections_total > 0 unless last_over_time(tidemark_rejections_total[1h] offset 10m))
