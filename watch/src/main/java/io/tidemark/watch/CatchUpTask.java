@@ -44,10 +44,8 @@ final class CatchUpTask {
   private static final int COALESCING_SCAN_FACTOR = 16;
 
   private final RevisionRing ring;
-  private final WatchHistory watchHistory;
   private final RetainedHistory retained;
   private final WatchLimits limits;
-  private final WatchCounters counters;
   private final long maxScanBytes;
   private final List<Watcher> watchers;
   private final long[] minRevs;
@@ -80,9 +78,7 @@ final class CatchUpTask {
     this.retained = retained;
     this.watchers = watchers;
     this.ring = dependencies.ring();
-    this.watchHistory = dependencies.watchHistory();
     this.limits = dependencies.limits();
-    this.counters = dependencies.counters();
     this.dependencies = dependencies;
     Watcher first = watchers.get(0);
     this.coalesce = first.coalesces() && first.nextChunk == null;
@@ -256,7 +252,8 @@ final class CatchUpTask {
    */
   private void readStore(long first) {
     try (WatchHistory.Snapshot snapshot =
-        Objects.requireNonNullElseGet(retained.open(first), watchHistory::openSnapshot)) {
+        Objects.requireNonNullElseGet(
+            retained.open(first), dependencies.watchHistory()::openSnapshot)) {
       // After a concurrent compaction, the watchers are either canceled or get another task.
       if (first < snapshot.compactRevision() || first > snapshot.revision()) {
         return;
@@ -282,7 +279,7 @@ final class CatchUpTask {
         if (batch == null) {
           lastRevision = Math.max(lastRevision, snapshot.revision());
         }
-        counters.revisionsReadFromDisk.add(lastRevision - first + 1);
+        dependencies.counters().revisionsReadFromDisk.add(lastRevision - first + 1);
       }
     }
   }
@@ -297,6 +294,7 @@ final class CatchUpTask {
     if (large.isMeasured()) {
       LargeRevision.Chunk read = large.chunk(snapshot, sub);
       chunk = read;
+      dependencies.counters().revisionsReadFromDisk.add(sub == 0 ? 1 : 0);
       scannedBytes += read.scannedBytes();
       eventBatches.get(0).add(List.of(read.events()), read.events().size());
     }

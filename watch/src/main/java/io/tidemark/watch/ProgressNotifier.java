@@ -37,8 +37,6 @@ final class ProgressNotifier {
   /** The number of responses that each stream gets as soon as all its watchers are synced. */
   private final Map<WatchStream, Integer> deferred = new LinkedHashMap<>();
 
-  private final WatchCounters counters;
-
   private final TreeSet<Tick> ticks =
       new TreeSet<>(
           // Compare by difference, because nanoTime values can overflow.
@@ -51,9 +49,7 @@ final class ProgressNotifier {
   private final SplittableRandom random;
   private long nextSequence;
 
-  ProgressNotifier(
-      WatcherRegistry registry, WatchCounters counters, long intervalNanos, long seed) {
-    this.counters = counters;
+  ProgressNotifier(WatcherRegistry registry, long intervalNanos, long seed) {
     this.registry = registry;
     this.intervalNanos = intervalNanos;
     this.random = new SplittableRandom(seed);
@@ -71,6 +67,7 @@ final class ProgressNotifier {
   /** Handles a progress request that has arrived while the store was at {@code revision}. */
   void request(WatchStream stream, long revision, long nowNanos) {
     boolean streamWide = stream.watchers.respondsToProgressRequest(revision);
+    WatchCounters counters = registry.counters;
     (streamWide ? counters.progressAllSent : counters.progressAllSkipped).increment();
     stream.pendingProgressRequests++;
     requests.add(new Request(stream, revision, streamWide));

@@ -12,6 +12,8 @@ import io.tidemark.watch.model.WatchLimits;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -25,6 +27,7 @@ import java.util.stream.Stream;
  * <p>Confined to the dispatcher thread.
  */
 final class UnsyncedWatcherSyncer {
+  private static final int MAX_TASKS = 2;
   private static final long MAX_INLINE_LAG_REVISIONS = 256;
 
   /**
@@ -75,7 +78,9 @@ final class UnsyncedWatcherSyncer {
   private final WatcherRegistry registry;
   private final WatchPermissionChecker permissionChecker;
   private final Dependencies dependencies;
-  private final CatchUpWorker catchUpWorker;
+  private final Runnable onSubmitted;
+  private final Queue<CatchUpTask> submitted = new ArrayBlockingQueue<>(MAX_TASKS);
+  private final Queue<CatchUpTask> completed = new ArrayBlockingQueue<>(MAX_TASKS);
 
   /** The completed tasks with undelivered results. They still count as in flight. */
   private final List<CatchUpTask> delivering = new ArrayList<>();
@@ -92,11 +97,11 @@ final class UnsyncedWatcherSyncer {
       WatcherRegistry registry,
       WatchPermissionChecker permissionChecker,
       Dependencies dependencies,
-      CatchUpWorker catchUpWorker) {
+      Runnable onSubmitted) {
     this.registry = registry;
     this.permissionChecker = permissionChecker;
     this.dependencies = dependencies;
-    this.catchUpWorker = catchUpWorker;
+    this.onSubmitted = onSubmitted;
   }
 
   /**
@@ -139,7 +144,7 @@ final class UnsyncedWatcherSyncer {
 
   private int submitBackgroundTasks(UnsyncedWatcherGroup unsynced) {
     int started = 0;
-    while (tasksInFlight < CatchUpWorker.MAX_TASKS) {
+    while (tasksInFlight < MAX_TASKS) {
       Watcher next = unsynced.peekReady();
       // Wait for the other watchers of a partly delivered task, which can share the next scan too.
       if (next == null
@@ -170,7 +175,19 @@ final class UnsyncedWatcherSyncer {
 
   private void submit(CatchUpTask task) {
     tasksInFlight++;
-    catchUpWorker.submit(task);
+    submitted.add(task);
+    onSubmitted.run();
+  }
+
+  /** Runs at most one submitted task, and returns their number. Thread-safe; blocks. */
+  int runSubmittedTask() {
+    CatchUpTask task = submitted.poll();
+    if (task == null) {
+      return 0;
+    }
+    task.run();
+    completed.add(task);
+    return 1;
   }
 
   /**
@@ -178,9 +195,7 @@ final class UnsyncedWatcherSyncer {
    * number of those tasks.
    */
   int processCompletedTasks() {
-    for (CatchUpTask task = catchUpWorker.pollCompleted();
-        task != null;
-        task = catchUpWorker.pollCompleted()) {
+    for (CatchUpTask task = completed.poll(); task != null; task = completed.poll()) {
       delivering.add(task);
     }
     int tasks = delivering.size();
@@ -218,7 +233,7 @@ final class UnsyncedWatcherSyncer {
     oversizedRevision = Math.max(oversizedRevision, task.oversizedRevision());
     List<Watcher> half =
         task.watchersToSplitOff().stream().filter(watcher -> watcher.catchUpTask == task).toList();
-    if (!half.isEmpty() && tasksInFlight < CatchUpWorker.MAX_TASKS) {
+    if (!half.isEmpty() && tasksInFlight < MAX_TASKS) {
       // Retry half of the watchers in their own task now. If they were requeued, they would be
       // grouped with the other half and exceed the limits again.
       submit(newTask(half));

@@ -47,7 +47,7 @@ final class WatchDispatcher {
   private final SyncedWatcherNotifier notifier;
   private final UnsyncedWatcherSyncer syncer;
   private final ProgressNotifier progressNotifier;
-  private final CatchUpWorker catchUpWorker;
+  private final Executor catchUpThreads;
   private final long resumeIntervalNanos;
   private final LongSupplier nanoClock;
   private final BooleanSupplier isRunning;
@@ -87,14 +87,7 @@ final class WatchDispatcher {
     this.ring = dependencies.ring();
     this.watchHistory = dependencies.watchHistory();
     this.nanoClock = nanoClock;
-    this.catchUpWorker =
-        new CatchUpWorker(
-            () -> {
-              if (isRunning.getAsBoolean()) {
-                catchUpThreads.execute(this::stepCatchUpWorker);
-              }
-            },
-            this::signal);
+    this.catchUpThreads = catchUpThreads;
     RetainedHistory retained = new RetainedHistory(watchHistory.compactRevision());
     this.registry =
         new WatcherRegistry(
@@ -102,17 +95,15 @@ final class WatchDispatcher {
     this.permissionChecker = new WatchPermissionChecker(registry);
     this.notifier = new SyncedWatcherNotifier(registry, permissionChecker, dependencies);
     this.syncer =
-        new UnsyncedWatcherSyncer(registry, permissionChecker, dependencies, catchUpWorker);
+        new UnsyncedWatcherSyncer(
+            registry, permissionChecker, dependencies, this::startCatchUpWorker);
     long seed = nanoClock.getAsLong();
     this.progressNotifier =
-        new ProgressNotifier(
-            registry,
-            dependencies.counters(),
-            dependencies.limits().progressInterval().toNanos(),
-            seed);
+        new ProgressNotifier(registry, dependencies.limits().progressInterval().toNanos(), seed);
   }
 
   void onStreamOpened() {
+    registry.counters.streams.incrementAndGet();
     if (streams.getAndIncrement() == 0) {
       // A shard without streams is not signaled for new revisions.
       registry.advanceNotifiedRevision(ring.newestRevision());
@@ -121,6 +112,7 @@ final class WatchDispatcher {
 
   /** Has the next iterations cancel the watchers of a closed stream. */
   void onStreamClosed(WatchStream stream) {
+    registry.counters.streams.decrementAndGet();
     progressNotifier.remove(stream);
     permissionChecker.remove(stream);
     List<Watcher> watchers = new ArrayList<>();
@@ -332,8 +324,16 @@ final class WatchDispatcher {
     return 1;
   }
 
+  private void startCatchUpWorker() {
+    if (isRunning.getAsBoolean()) {
+      catchUpThreads.execute(this::stepCatchUpWorker);
+    }
+  }
+
   /** Runs at most one catch-up task, and returns their number. Thread-safe. */
   int stepCatchUpWorker() {
-    return catchUpWorker.doWork();
+    int tasks = syncer.runSubmittedTask();
+    signal();
+    return tasks;
   }
 }

@@ -29,7 +29,6 @@ public final class WatchStream implements AutoCloseable {
       fields -> fields.stream().mapToLong(ByteString::size).sum();
 
   private final String owner;
-  private final WatchCounters counters;
   private final WatchDispatcher dispatcher;
 
   final StreamWatchers watchers;
@@ -56,19 +55,16 @@ public final class WatchStream implements AutoCloseable {
       String owner,
       WatchAuthorizer authorizer,
       ClientAccount defaultClient,
-      WatchCounters counters,
       long hashSeed,
       Runnable onOutbound,
       WatchDispatcher dispatcher) {
     this.owner = owner;
     this.authorizer = authorizer;
     this.watchers = new StreamWatchers(hashSeed);
-    this.counters = counters;
     this.flow = new Flow(defaultClient, Priority.NORMAL);
     this.dispatcher = dispatcher;
     this.cursor = new StreamCursor(this, dispatcher, onOutbound);
     dispatcher.onStreamOpened();
-    counters.streams.incrementAndGet();
     flow.client().add(Usage.WATCH_STREAMS, 1);
   }
 
@@ -197,7 +193,6 @@ public final class WatchStream implements AutoCloseable {
     }
     closed = true;
     cursor.close();
-    counters.streams.decrementAndGet();
     client().add(Usage.WATCH_STREAMS, -1);
     dispatcher.onStreamClosed(this);
   }

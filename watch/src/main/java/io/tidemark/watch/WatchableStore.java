@@ -155,10 +155,6 @@ public final class WatchableStore implements AutoCloseable {
   }
 
   private void runBlocking(Runnable task, Consumer<Throwable> onFatalError) {
-    if (!running) {
-      task.run();
-      return;
-    }
     catchUpThreads.execute(
         () -> {
           try {
@@ -252,7 +248,7 @@ public final class WatchableStore implements AutoCloseable {
       WatchAuthorizer authorizer,
       Runnable onOutbound) {
     return new WatchStream(
-        owner, authorizer, defaultClient, counters, hashSeed, onOutbound, dispatcher(eventLoop));
+        owner, authorizer, defaultClient, hashSeed, onOutbound, dispatcher(eventLoop));
   }
 
   /**

@@ -104,7 +104,7 @@
  *   </tr>
  *   <tr>
  *     <td>{@code syncWatchersLoop}</td>
- *     <td>{@code WatchDispatcher}, {@code CatchUpWorker}</td>
+ *     <td>{@code WatchDispatcher}</td>
  *     <td>etcd polls every 100 ms. Here the dispatcher calls {@code syncWatchers()} in every
  *         iteration and wakes the workers when it submits a task, so catching up starts as soon as
  *         a worker is free.</td>

@@ -90,6 +90,7 @@ final class LargeMessageTest {
     clients.forEach(client -> assertEquals(List.of("events 0 @2 x20"), harness.runAndRead(client)));
 
     assertEquals(KEY_COUNT / 2, harness.model.chunkReads);
+    assertEquals(3, harness.store.stats().revisionsReadFromDisk(), "one for each shard");
   }
 
   @Test

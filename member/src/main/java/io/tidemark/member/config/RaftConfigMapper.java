@@ -96,9 +96,10 @@ public final class RaftConfigMapper {
             .withCompactionBatches(
                 config.limits().compactionBatchLimit(), config.limits().compactionSleepInterval())
             .withOpenFiles(FileDescriptorLimits.ofProcess().storeFiles()),
-        WatchLimits.forHeap(memory.heap())
-            .withFragmentBytes(config.limits().maxMessageBytes())
-            .withProgressInterval(config.limits().watchProgressNotifyInterval()),
+        WatchLimits.forHeap(
+            memory.heap(),
+            config.limits().maxMessageBytes(),
+            config.limits().watchProgressNotifyInterval()),
         new BackgroundTasksConfig(
             config.compaction().retentionPeriod(),
             config.compaction().retentionRevisions(),

@@ -44,6 +44,12 @@ public record WatchLimits(
 
   /** Returns the default limits for a heap. */
   public static WatchLimits forHeap(MemoryBudget.Heap heap) {
+    return forHeap(heap, 2 * MIB, Duration.ofMinutes(10));
+  }
+
+  /** Returns the limits for a heap, with the two that flags set. */
+  public static WatchLimits forHeap(
+      MemoryBudget.Heap heap, long fragmentBytes, Duration progressInterval) {
     return new WatchLimits(
         heap.watchRingBytes(),
         1 << 15,
@@ -51,8 +57,8 @@ public record WatchLimits(
         heap.catchUpBytes(),
         MIB,
         1000,
-        2 * MIB,
-        Duration.ofMinutes(10),
+        fragmentBytes,
+        progressInterval,
         Duration.ofMillis(100));
   }
 
@@ -63,34 +69,6 @@ public record WatchLimits(
    */
   public long maxMatches() {
     return maxBatchBytes;
-  }
-
-  /** Returns a copy with the given progress notification interval. */
-  public WatchLimits withProgressInterval(Duration interval) {
-    return new WatchLimits(
-        maxRingBytes,
-        maxRingRevisions,
-        maxCachedBytes,
-        maxScanBytes,
-        maxBatchBytes,
-        maxBatchRevisions,
-        fragmentBytes,
-        interval,
-        resumeInterval);
-  }
-
-  /** Returns a copy with the given fragment size. */
-  public WatchLimits withFragmentBytes(long bytes) {
-    return new WatchLimits(
-        maxRingBytes,
-        maxRingRevisions,
-        maxCachedBytes,
-        maxScanBytes,
-        maxBatchBytes,
-        maxBatchRevisions,
-        bytes,
-        progressInterval,
-        resumeInterval);
   }
 
   private static void requirePositive(long value, String name) {
