@@ -1,19 +1,13 @@
 package io.tidemark.server.rpc;
 
-import com.google.common.collect.Lists;
-import com.google.protobuf.ByteOutput;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import com.google.protobuf.UnsafeByteOperations;
-import java.io.IOException;
-import java.io.OutputStream;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 
 /**
  * A serialized protobuf message made of parts that are written in sequence. Parts may be shared
- * with other messages and are not copied until they are written to the transport's buffer.
+ * with other messages.
  */
 public final class CompositeMessage {
 
@@ -45,11 +39,6 @@ public final class CompositeMessage {
     return new CompositeMessage(parts, Math.toIntExact(size));
   }
 
-  /** Returns a new message that consists of {@code part} followed by this message. */
-  public CompositeMessage prepend(ByteString part) {
-    return of(Lists.asList(part, parts));
-  }
-
   public int size() {
     return size;
   }
@@ -69,51 +58,5 @@ public final class CompositeMessage {
 
   public List<ByteString> parts() {
     return Arrays.asList(parts);
-  }
-
-  void writeTo(OutputStream out) throws IOException {
-    ByteOutput sink = new StreamOutput(out);
-    for (ByteString part : parts) {
-      UnsafeByteOperations.unsafeWriteTo(part, sink);
-    }
-  }
-
-  /**
-   * Lets a ByteString write its backing array directly. {@code ByteString.writeTo} would copy it
-   * first.
-   */
-  private static final class StreamOutput extends ByteOutput {
-    private final OutputStream out;
-
-    StreamOutput(OutputStream out) {
-      this.out = out;
-    }
-
-    @Override
-    public void write(byte value) throws IOException {
-      out.write(value);
-    }
-
-    @Override
-    public void write(byte[] value, int offset, int length) throws IOException {
-      out.write(value, offset, length);
-    }
-
-    @Override
-    public void writeLazy(byte[] value, int offset, int length) throws IOException {
-      out.write(value, offset, length);
-    }
-
-    @Override
-    public void write(ByteBuffer value) throws IOException {
-      byte[] copy = new byte[value.remaining()];
-      value.get(copy);
-      out.write(copy);
-    }
-
-    @Override
-    public void writeLazy(ByteBuffer value) throws IOException {
-      write(value);
-    }
   }
 }

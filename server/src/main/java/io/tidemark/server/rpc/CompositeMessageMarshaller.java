@@ -5,18 +5,16 @@ import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import org.jspecify.annotations.Nullable;
 
-/** Marshals a {@link CompositeMessage} with a single copy, into the transport's buffers. */
+/** Marshals the messages that gRPC sends whole. Large ones take a {@code ResponseWriter}. */
 final class CompositeMessageMarshaller implements MethodDescriptor.Marshaller<CompositeMessage> {
   @Override
   public InputStream stream(CompositeMessage message) {
-    return new MessageInputStream(message);
+    return new MessageInputStream(message.toByteString().toByteArray());
   }
 
   @Override
@@ -28,52 +26,16 @@ final class CompositeMessageMarshaller implements MethodDescriptor.Marshaller<Co
     }
   }
 
-  /**
-   * grpc-java normally calls {@code drainTo}. The {@code read} methods are used only with
-   * compression.
-   */
-  private static final class MessageInputStream extends InputStream
+  /** gRPC would copy a stream that is not {@link Drainable} through a new buffer of 8 KiB. */
+  private static final class MessageInputStream extends ByteArrayInputStream
       implements KnownLength, Drainable {
-    private @Nullable CompositeMessage message;
-    private @Nullable InputStream buffered;
-
-    MessageInputStream(CompositeMessage message) {
-      this.message = message;
-    }
-
-    @Override
-    public int available() throws IOException {
-      return message != null ? message.size() : buffered == null ? 0 : buffered.available();
+    MessageInputStream(byte[] message) {
+      super(message);
     }
 
     @Override
     public int drainTo(OutputStream target) throws IOException {
-      if (message == null) {
-        return buffered == null ? 0 : Math.toIntExact(buffered.transferTo(target));
-      }
-      int size = message.size();
-      message.writeTo(target);
-      message = null;
-      return size;
-    }
-
-    @Override
-    public int read() throws IOException {
-      return bufferedStream().read();
-    }
-
-    @Override
-    public int read(byte[] target, int offset, int length) throws IOException {
-      return bufferedStream().read(target, offset, length);
-    }
-
-    private InputStream bufferedStream() throws IOException {
-      if (buffered == null) {
-        ByteArrayOutputStream all = new ByteArrayOutputStream();
-        drainTo(all);
-        buffered = new ByteArrayInputStream(all.toByteArray());
-      }
-      return buffered;
+      return (int) transferTo(target);
     }
   }
 }
