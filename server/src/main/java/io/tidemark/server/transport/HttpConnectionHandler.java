@@ -37,7 +37,6 @@ import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.http.StreamingBody;
 import io.tidemark.server.http.WebSocket;
 import io.tidemark.server.rpc.CallAttributes;
-import io.tidemark.server.rpc.Responder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -78,11 +77,12 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
   private final ArrayDeque<PendingRequest> pending = new ArrayDeque<>();
   private final CallScope scope = new CallScope();
   private final boolean http1;
+
+  /** The memory of the queued requests, and of the one that is being handled. */
+  private final Charge requestBytes;
+
   private boolean busy;
   private boolean upgraded;
-
-  /** The memory of the request currently being handled. */
-  private @Nullable Charge currentCharge;
 
   /** The context of the request currently being handled. */
   private HttpRequestContext currentContext = HttpRequestContext.detached();
@@ -97,7 +97,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
    * A queued request.
    *
    * @param response runs the handler; called once
-   * @param charge the memory of the request; null if it was rejected
+   * @param bytes the memory of the request
    * @param keepAlive whether the connection stays open after the response
    * @param chunked whether the client supports chunked transfer encoding
    * @param rejected whether the request was rejected without reaching a handler
@@ -106,7 +106,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
   private record PendingRequest(
       Supplier<CompletionStage<ServerHttpResponse>> response,
       HttpRequestContext context,
-      @Nullable Charge charge,
+      long bytes,
       boolean keepAlive,
       boolean chunked,
       boolean rejected,
@@ -121,6 +121,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     this.accessPolicy = accessPolicy;
     this.http1 = http1;
     this.requestLimiter = requestLimiter;
+    this.requestBytes = requestLimiter.memory().newCharge();
   }
 
   @Override
@@ -130,6 +131,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
       if (!admitted.keepAlive()) {
         requestLimiter.discardInput(ctx.pipeline());
       }
+      requestBytes.add(admitted.bytes());
       pending.add(admitted);
       processNext(ctx);
     }
@@ -152,8 +154,6 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     if (!ConnectionLimiter.tryAdmitRequest(connection, request.method().equals(HttpMethod.GET))) {
       return rejected(HttpErrorResponses.tooManyRequests());
     }
-    Charge charge = client.memory().newCharge();
-    charge.set(bytes);
     try {
       HttpRequestContext context = new HttpRequestContext(CallAttributes.of(client).build());
       ServerHttpRequest serverRequest = toServerRequest(request, context);
@@ -166,10 +166,9 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
       if (!accessPolicy.isHostAllowed(host)) {
         var response =
             CompletableFuture.completedFuture(HttpErrorResponses.misdirectedRequest(host));
-        return new PendingRequest(() -> response, context, charge, keepAlive, chunked, false, null);
+        return new PendingRequest(() -> response, context, bytes, keepAlive, chunked, false, null);
       }
       if (!accessPolicy.isUpgradeAllowed(serverRequest.headers())) {
-        charge.release();
         return rejected(ServerHttpResponse.text(403, "origin is not allowed: add it to --cors\n"));
       }
       String origin = accessPolicy.allowedOrigin(serverRequest.headers().get("origin"));
@@ -178,13 +177,12 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
       return new PendingRequest(
           () -> dispatch(Objects.requireNonNull(once.get())),
           context,
-          charge,
+          bytes,
           keepAlive,
           chunked,
           false,
           origin);
     } catch (IllegalArgumentException malformedUri) {
-      charge.release();
       return rejected(HttpErrorResponses.badRequest());
     }
   }
@@ -193,7 +191,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     return new PendingRequest(
         () -> CompletableFuture.completedFuture(rejection),
         HttpRequestContext.detached(),
-        null,
+        0,
         false,
         true,
         true,
@@ -210,14 +208,8 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     return bytes;
   }
 
-  private static void release(@Nullable Charge charge) {
-    if (charge != null) {
-      charge.release();
-    }
-  }
-
   private void discardPending() {
-    pending.forEach(request -> release(request.charge()));
+    requestBytes.release();
     pending.clear();
   }
 
@@ -250,7 +242,6 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     outputShutdown = true;
     scope.close();
     discardPending();
-    release(currentCharge);
     currentContext.markDisconnected();
     currentContext.markDone();
     ctx.fireChannelInactive();
@@ -275,7 +266,6 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     busy = true;
     requestLimiter.onResponseStarted();
     currentContext = first.context();
-    currentCharge = first.charge();
     if (inputShutdown) {
       currentContext.markDisconnected();
     }
@@ -304,8 +294,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     StreamingBody streamingBody = response.streamingBody();
     boolean keepAlive = request.keepAlive() && (streamingBody == null || request.chunked());
     if (streamingBody == null) {
-      completeAfterWrite(
-          chargeAndWrite(ctx, request, response, keepAlive), ctx, request, keepAlive);
+      completeAfterWrite(write(ctx, request, response, keepAlive), ctx, request, keepAlive);
     } else if (response.status() == HttpResponseStatus.SWITCHING_PROTOCOLS.code()) {
       streamingBody.start(upgrade(ctx, request, response));
     } else {
@@ -349,11 +338,11 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
   private void completeRequest(
       ChannelHandlerContext ctx, PendingRequest request, boolean keepAlive) {
     busy = false;
-    release(request.charge());
     request.context().markDone();
     if (!ctx.channel().isActive()) {
       return;
     }
+    requestBytes.add(-request.bytes());
     if (keepAlive && !(inputShutdown && pending.isEmpty())) {
       processNext(ctx);
       return;
@@ -383,22 +372,8 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     var unused = ctx.executor().schedule(() -> ctx.close(), LINGER_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /** Charges a large body, such as the metrics, to the pool until it is written. */
-  private ChannelFuture chargeAndWrite(
-      ChannelHandlerContext ctx,
-      PendingRequest request,
-      ServerHttpResponse response,
-      boolean keepAlive) {
-    int bytes = response.body().size();
-    if (bytes <= Responder.UNTRACKED_RESPONSE_BYTES || request.rejected()) {
-      return write(ctx, request, response, keepAlive);
-    }
-    Charge unsent = CallAttributes.memory(request.context().attributes()).newBufferCharge();
-    unsent.set(bytes);
-    return write(ctx, request, response, keepAlive).addListener(done -> unsent.release());
-  }
-
-  private static ChannelFuture write(
+  /** Writes a whole response, and charges its body to the pool until it is written. */
+  private ChannelFuture write(
       ChannelHandlerContext ctx,
       PendingRequest request,
       ServerHttpResponse serverResponse,
@@ -409,7 +384,9 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
             HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(serverResponse.status()), body);
     setHeaders(response, request, serverResponse, keepAlive);
     HttpUtil.setContentLength(response, body.readableBytes());
-    return ctx.writeAndFlush(response);
+    Charge unsent = requestLimiter.memory().newBufferCharge();
+    unsent.set(body.readableBytes());
+    return ctx.writeAndFlush(response).addListener(done -> unsent.release());
   }
 
   private static void writeHead(

@@ -3,8 +3,10 @@ package io.tidemark.server.transport;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.TooLongHttpContentException;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
+import io.netty.handler.timeout.ReadTimeoutException;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.server.http.ServerHttpResponse;
 import java.util.List;
@@ -55,12 +57,11 @@ final class HttpErrorResponses {
       return null;
     }
     Throwable cause = request.decoderResult().cause();
-    if (cause instanceof HttpRequestLimiter.RequestRejectedException rejected) {
-      return switch (rejected.status()) {
-        case 408 -> ServerHttpResponse.text(408, "408 Request Timeout");
-        case 413 -> ServerHttpResponse.text(413, "413 Request Entity Too Large");
-        default -> tooManyRequests();
-      };
+    if (cause instanceof ReadTimeoutException) {
+      return ServerHttpResponse.text(408, "408 Request Timeout");
+    }
+    if (cause instanceof TooLongHttpContentException) {
+      return ServerHttpResponse.text(413, "413 Request Entity Too Large");
     }
     return cause instanceof TooLongHttpHeaderException || cause instanceof TooLongHttpLineException
         ? ServerHttpResponse.text(431, "431 Request Header Fields Too Large")

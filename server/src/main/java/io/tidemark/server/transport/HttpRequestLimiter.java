@@ -21,12 +21,15 @@ import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.handler.codec.http.TooLongHttpContentException;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
+import io.netty.handler.timeout.ReadTimeoutException;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import io.tidemark.server.flow.CallKind;
 import io.tidemark.server.flow.Charge;
 import io.tidemark.server.flow.ClientConnection;
+import io.tidemark.server.flow.ConnectionMemory;
 import io.tidemark.server.flow.Upload;
 import io.tidemark.server.http.WebSocket;
 import io.tidemark.server.rpc.ConnectionOwners;
@@ -90,24 +93,6 @@ final class HttpRequestLimiter extends ChannelDuplexHandler {
   private boolean rejected;
   private boolean paused;
 
-  /**
-   * The decoder failure of a request that was rejected before it was fully received. Carries the
-   * HTTP status.
-   */
-  static final class RequestRejectedException extends Exception {
-    private static final long serialVersionUID = 1;
-    private final int status;
-
-    private RequestRejectedException(int status) {
-      super("request rejected with status " + status, null, false, false);
-      this.status = status;
-    }
-
-    int status() {
-      return status;
-    }
-  }
-
   HttpRequestLimiter(
       ClientConnection connection,
       MethodRegistry methods,
@@ -141,6 +126,10 @@ final class HttpRequestLimiter extends ChannelDuplexHandler {
             throw new TooLongHttpHeaderException();
           }
         });
+  }
+
+  ConnectionMemory memory() {
+    return connection.memory();
   }
 
   /** Returns whether the codec may hold a large buffer, so that it must be discarded. */
@@ -252,10 +241,9 @@ final class HttpRequestLimiter extends ChannelDuplexHandler {
       ReferenceCountUtil.release(message);
       return;
     }
-    int rejection = rejectionStatus(message);
-    if (rejection != 0) {
+    if (!tryAccount(message)) {
       ReferenceCountUtil.release(message);
-      rejectWith(ctx, rejection);
+      rejectWith(ctx, new TooLongHttpContentException());
       return;
     }
     boolean last = message instanceof LastHttpContent;
@@ -279,27 +267,24 @@ final class HttpRequestLimiter extends ChannelDuplexHandler {
     return copy;
   }
 
-  /**
-   * Accounts for a message and returns the HTTP status to reject the request with, or 0 to accept
-   * it.
-   */
-  private int rejectionStatus(Object message) {
+  /** Accounts for a message, and returns false if the body is too large. */
+  private boolean tryAccount(Object message) {
     if (message instanceof HttpRequest request) {
       declaredBytes = declaredLength(request);
       bodyBytes = 0;
       longLived = CallKind.of(request.uri()).longLived();
       ConnectionOwners.onHttpRequest(methods, connection, request.headers()::get);
       if (declaredBytes > maxBodyBytes) {
-        return 413;
+        return false;
       }
     }
     if (!(message instanceof HttpContent content)) {
-      return 0;
+      return true;
     }
     int addedBytes = content.content().readableBytes();
     bodyBytes += addedBytes;
     if (bodyBytes > maxBodyBytes) {
-      return 413;
+      return false;
     }
     if (countsRawBytes) {
       codecBytes.set(Math.max(0, codecBytes.bytes() - addedBytes));
@@ -320,7 +305,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler {
       paused = true;
       setAutoRead(false);
     }
-    return 0;
+    return true;
   }
 
   private static long declaredLength(HttpRequest request) {
@@ -371,11 +356,11 @@ final class HttpRequestLimiter extends ChannelDuplexHandler {
     if (remainingNanos > 0) {
       scheduleTimer(remainingNanos, this::checkReadTimeout);
     } else if (ctx != null) {
-      rejectWith(ctx, 408);
+      rejectWith(ctx, ReadTimeoutException.INSTANCE);
     }
   }
 
-  private void rejectWith(ChannelHandlerContext ctx, int status) {
+  private void rejectWith(ChannelHandlerContext ctx, Exception cause) {
     rejected = true;
     cleanUp();
     // Removing the aggregator releases the partial body.
@@ -383,7 +368,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler {
     FullHttpRequest rejection =
         new DefaultFullHttpRequest(
             HttpVersion.HTTP_1_1, HttpMethod.GET, "/", Unpooled.EMPTY_BUFFER);
-    rejection.setDecoderResult(DecoderResult.failure(new RequestRejectedException(status)));
+    rejection.setDecoderResult(DecoderResult.failure(cause));
     ctx.fireChannelRead(rejection);
   }
 

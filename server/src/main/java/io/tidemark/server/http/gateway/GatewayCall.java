@@ -250,19 +250,13 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
     unaryResponse = null;
   }
 
-  /**
-   * Cancels the call. The listener then releases the charge for its messages, so it is not notified
-   * before a backlog of them has been written or dropped.
-   */
   private void cancel(Status status) {
     if (ended) {
       return;
     }
     cancelled = true;
     end(status);
-    if (!hasBacklog()) {
-      notifyListener(true);
-    }
+    notifyListener();
   }
 
   private boolean hasBacklog() {
@@ -275,7 +269,6 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
         responseWriter.abort();
       }
       cancel(Status.CANCELLED.withDescription("context canceled"));
-      notifyListener(true);
     }
   }
 
@@ -283,15 +276,15 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
   private void onRequestDone() {
     cancel(Status.CANCELLED.withDescription("context canceled"));
     responseWriter.abort();
-    notifyListener(cancelled);
+    notifyListener();
   }
 
-  private void notifyListener(boolean wasCancelled) {
+  private void notifyListener() {
     if (listenerNotified) {
       return;
     }
     listenerNotified = true;
-    if (wasCancelled) {
+    if (cancelled) {
       listener.onCancel();
     } else {
       listener.onComplete();
