@@ -121,7 +121,7 @@ public final class FootprintBench {
             backend,
             MvccLimits.defaults().compactionBatchRows(),
             CompactionListener.NONE,
-            bytes -> {});
+            (removed, bytes) -> {});
     CompactionState state = CompactionState.INITIAL.begin(filled.store.revision());
     long[] times = new long[1 << 20];
     int count = 0;

@@ -107,6 +107,7 @@ public final class MvccStore implements AutoCloseable {
     this.recentWrites = new RecentWriteCache(heap);
     this.flushScheduler =
         new FlushScheduler(backend, limits, memberName, this::onBackgroundFailure);
+    this.pins = new PinRegistry(memberName, openViews);
     // Native objects are created last, so that none leaks if a metadata row cannot be read.
     this.compactor =
         new HistoryCompactor(
@@ -116,9 +117,11 @@ public final class MvccStore implements AutoCloseable {
             this::logicalBytes,
             memberName,
             listener,
-            this::onBatchWritten,
+            (removed, bytes) -> {
+              pins.onRemoved(removed);
+              onBatchWritten(bytes);
+            },
             this::onBackgroundFailure);
-    this.pins = new PinRegistry(memberName, openViews, () -> compactor.state().removedBytes());
     this.resumedCompaction = compactor.state().finishedRevision() < state.compactRevision();
     this.applyReadOptions = new ReadOptions();
   }
@@ -288,15 +291,12 @@ public final class MvccStore implements AutoCloseable {
    * does not include. Does not block.
    */
   public long pinnedBytes() {
-    // Large values are deleted in bulk, so a pin can also hold those of earlier compactions.
-    return pins.count() == 0 ? 0 : Math.max(pins.compactedBytes(), compactor.heldGarbageBytes());
+    return pins.pinnedBytes();
   }
 
-  /**
-   * Visible for testing: sets how long a pin outlasts a compaction, in time and in bytes written.
-   */
-  public void setPinLimits(Duration maxAge, long maxWrittenBytes) {
-    pins.setLimits(maxAge, maxWrittenBytes);
+  /** Visible for testing: sets how long a pin outlasts a compaction, in time and in bytes. */
+  public void setPinLimits(Duration maxAge, long maxBytes) {
+    pins.setLimits(maxAge, maxBytes);
   }
 
   /**

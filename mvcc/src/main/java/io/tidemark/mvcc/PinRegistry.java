@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Set;
@@ -16,7 +17,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,29 +25,31 @@ import org.jspecify.annotations.Nullable;
  * <p>Until the next compaction, a pin needs no limit. The key-values that it keeps RocksDB from
  * dropping are copies of versions in the history, which the quota bounds.
  *
+ * <p>After it, a pin expires by size only if pins keep more than the limit, and as much has been
+ * written since. Without those writes, the files are no larger than before the compaction.
+ *
  * <p>Thread-safe; only {@link #close} blocks. Owns the thread {@code tidemark-<member>-pins}, which
  * exists only while it has work.
  */
 final class PinRegistry implements AutoCloseable {
   private static final Duration MAX_AGE = Duration.ofMinutes(5);
-  private static final long MAX_WRITTEN_BYTES = 64L << 20;
+  private static final long MAX_BYTES = 64L << 20;
 
-  /** The time since the store was opened, and its counters, at a compaction. */
-  record Mark(long nanos, long writtenBytes, long removedBytes) {}
+  /** The time since the store was opened, and the bytes written by then, at a compaction. */
+  record Mark(long nanos, long writtenBytes) {}
 
   private final long startNanos = System.nanoTime();
   private final AtomicLong openViews;
-  private final LongSupplier removedBytes;
   private final ScheduledThreadPoolExecutor executor;
   private final AtomicLong writtenBytes = new AtomicLong();
 
-  /** The value of {@link #writtenBytes} at which the next pin expires. */
+  /** The value of {@link #writtenBytes} at which the next pin may expire. */
   private volatile long nextExpiryBytes = Long.MAX_VALUE;
 
   @GuardedBy("this")
   private final Set<PinnedView> uncompacted = new HashSet<>();
 
-  /** The pins that hold compacted history, in the order in which they expire. */
+  /** The pins that hold compacted history, in the order of their compactions. */
   @GuardedBy("this")
   private final NavigableSet<PinnedView> compacted =
       new TreeSet<>(
@@ -55,10 +57,13 @@ final class PinRegistry implements AutoCloseable {
               .thenComparingLong(pin -> pin.id));
 
   @GuardedBy("this")
+  private final PinnedBytes pinnedBytes = new PinnedBytes();
+
+  @GuardedBy("this")
   private long maxAgeNanos = MAX_AGE.toNanos();
 
   @GuardedBy("this")
-  private long maxWrittenBytes = MAX_WRITTEN_BYTES;
+  private long maxBytes = MAX_BYTES;
 
   @GuardedBy("this")
   private long compactRevision = -1;
@@ -69,14 +74,8 @@ final class PinRegistry implements AutoCloseable {
   @GuardedBy("this")
   private @Nullable Future<?> timer;
 
-  /**
-   * Creates a registry without pins.
-   *
-   * @param removedBytes the total size of the rows that physical compaction has deleted
-   */
-  PinRegistry(String memberName, AtomicLong openViews, LongSupplier removedBytes) {
+  PinRegistry(String memberName, AtomicLong openViews) {
     this.openViews = openViews;
-    this.removedBytes = removedBytes;
     this.executor =
         new ScheduledThreadPoolExecutor(
             1, DaemonThreads.factory("tidemark-" + memberName + "-pins"));
@@ -88,7 +87,7 @@ final class PinRegistry implements AutoCloseable {
 
   synchronized void setLimits(Duration maxAge, long maxBytes) {
     maxAgeNanos = maxAge.toNanos();
-    maxWrittenBytes = maxBytes;
+    this.maxBytes = maxBytes;
     expireDue();
   }
 
@@ -104,7 +103,7 @@ final class PinRegistry implements AutoCloseable {
       pin.released = true;
       return pin;
     }
-    snapshot.share();
+    pinnedBytes.add(snapshot.share());
     if (pin.compactRevision() < compactRevision) {
       pin.compactedAt = compactedAt == null ? mark() : compactedAt;
       compacted.add(pin);
@@ -121,6 +120,7 @@ final class PinRegistry implements AutoCloseable {
     }
     pin.released = true;
     (pin.compactedAt == null ? uncompacted : compacted).remove(pin);
+    pinnedBytes.remove(pin.snapshot);
     if (!pin.snapshot.releaseUnlessLast()) {
       executor.execute(pin.snapshot::release);
     }
@@ -151,11 +151,14 @@ final class PinRegistry implements AutoCloseable {
     return uncompacted.size() + compacted.size();
   }
 
-  /** Returns the bytes that physical compaction has deleted since it affected the oldest pin. */
-  synchronized long compactedBytes() {
-    return compacted.isEmpty()
-        ? 0
-        : removedBytes.getAsLong() - markOf(compacted.first()).removedBytes;
+  /** Records a batch of physical compaction; see {@link PinnedBytes#onRemoved}. */
+  synchronized void onRemoved(NavigableMap<Long, Long> bytesByRevision) {
+    pinnedBytes.onRemoved(bytesByRevision);
+    expireDue();
+  }
+
+  synchronized long pinnedBytes() {
+    return pinnedBytes.total();
   }
 
   /** Releases the pins that have reached a limit, and arms the timer for the next one. */
@@ -166,24 +169,33 @@ final class PinRegistry implements AutoCloseable {
     }
     nextExpiryBytes = Long.MAX_VALUE;
     Mark now = mark();
+    long timerNanos = Long.MAX_VALUE;
     PinnedView pin = compacted.isEmpty() ? null : compacted.first();
     for (; pin != null; pin = compacted.higher(pin)) {
       if (!pin.expires) {
         continue;
       }
       long nanosLeft = markOf(pin).nanos + maxAgeNanos - now.nanos;
-      long expiryBytes = markOf(pin).writtenBytes + maxWrittenBytes;
-      if (nanosLeft > 0 && now.writtenBytes < expiryBytes) {
-        nextExpiryBytes = expiryBytes;
-        timer = executor.schedule(this::expireDue, nanosLeft, TimeUnit.NANOSECONDS);
-        return;
+      long expiryBytes = markOf(pin).writtenBytes + maxBytes;
+      boolean overLimit = pinnedBytes.total() > maxBytes;
+      boolean overdue = now.writtenBytes >= expiryBytes;
+      if (nanosLeft <= 0 || (overLimit && overdue && !pinnedBytes.keepsLittle(pin.snapshot))) {
+        release(pin);
+        continue;
       }
-      release(pin);
+      timerNanos = Math.min(timerNanos, nanosLeft);
+      if (!overLimit || !overdue) {
+        nextExpiryBytes = overLimit ? expiryBytes : Long.MAX_VALUE;
+        break;
+      }
+    }
+    if (timerNanos != Long.MAX_VALUE) {
+      timer = executor.schedule(this::expireDue, timerNanos, TimeUnit.NANOSECONDS);
     }
   }
 
   private Mark mark() {
-    return new Mark(System.nanoTime() - startNanos, writtenBytes.get(), removedBytes.getAsLong());
+    return new Mark(System.nanoTime() - startNanos, writtenBytes.get());
   }
 
   private static Mark markOf(PinnedView pin) {

@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
  * in disk space.
  *
  * <p>A pin does not expire before the store has compacted history that it can read. From then on,
- * it expires after five minutes or when 64 MiB more have been written, whichever is first. All pins
- * expire when the store is closed. If a Raft snapshot replaces it, that counts as a compaction.
+ * it expires after five minutes. It expires sooner if 64 MiB more have been written, pins together
+ * keep more than 64 MiB of compacted rows, and its own part of those is not small. All pins expire
+ * when the store is closed. If a Raft snapshot replaces it, that counts as a compaction.
  *
  * <p>Thread-safe; never blocks.
  */

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
@@ -73,24 +74,99 @@ class PinnedViewTest {
   @Test
   void countsTheBytesWrittenSinceTheFirstCompaction() {
     store.setPinLimits(LONG, MB);
+    overwrite(20, 100_000);
     PinnedView first = pin();
     overwrite(20, 100_000);
     compact();
-    overwrite(6, 100_000);
-    PinnedView second = pin();
+    assertPinnedMegabytes(2);
+    overwrite(9, 100_000);
     compact();
     PinnedView renewed;
     try (ReadView view = requireNonNull(first.open())) {
       renewed = view.pin();
     }
-    assertFalse(renewed.isExpired());
+    assertFalse(first.isExpired() || renewed.isExpired());
+    assertPinnedMegabytes(2);
 
-    overwrite(6, 100_000);
+    overwrite(2, 100_000);
     assertNull(first.open());
     assertTrue(renewed.isExpired());
-    assertFalse(second.isExpired());
-    overwrite(6, 100_000);
-    assertTrue(second.isExpired());
+    assertEquals(0, store.pinnedBytes());
+  }
+
+  @Test
+  void expiresWhenALaterCompactionExceedsTheLimit() {
+    store.setPinLimits(LONG, MB);
+    overwrite(20, 100_000);
+    PinnedView pin = pin();
+    StoreTestUtils.compact(store, ++index, 2);
+    overwrite(20, 100_000);
+    assertFalse(pin.isExpired());
+    compact();
+    assertTrue(pin.isExpired());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {500, 100_000})
+  void laterRowsNeitherCountNorStayOnDisk(int valueBytes) throws Exception {
+    store.setPinLimits(LONG, MB);
+    overwrite(1, 100_000);
+    PinnedView pin = pin();
+    for (int i = 0; i < 5; i++) {
+      overwrite(2 * MB / valueBytes, valueBytes);
+      store.flush();
+      compact();
+    }
+    awaitSstBytesBelow(3 * MB);
+    store.defragment().join();
+    awaitSstBytesBelow(MB);
+    assertPinnedMegabytes(0.1);
+    try (ReadView view = requireNonNull(pin.open())) {
+      assertEquals(100_000, requireNonNull(view.get(KEY, 0)).getValue().size());
+    }
+  }
+
+  /** Of three versions with 1, 2 and 4 units, the pins keep 1, 1 + 2, and 2 + 4. */
+  @ParameterizedTest
+  @CsvSource({"0, 7, 1, 6", "0, 7, 2, 3", "1, 7, 0, 6", "1, 7, 2, 1", "2, 3, 0, 3", "2, 3, 1, 1"})
+  void aSharedRowCountsOnceUntilItsLastPinIsClosed(
+      int closedFirst, int unitsLeft, int closedSecond, int unitsLeftThen) {
+    overwrite(1, 100_000);
+    PinnedView first = pin();
+    overwrite(1, 200_000);
+    PinnedView second = pin();
+    compact();
+    overwrite(1, 400_000);
+    List<PinnedView> pins = List.of(first, second, pin());
+    overwrite(1, 800_000);
+    compact();
+    assertPinnedMegabytes(0.7);
+
+    pins.get(closedFirst).close();
+    assertPinnedMegabytes(unitsLeft / 10.0);
+    pins.get(closedSecond).close();
+    assertPinnedMegabytes(unitsLeftThen / 10.0);
+    pins.forEach(PinnedView::close);
+    assertEquals(0, store.pinnedBytes());
+  }
+
+  /** A lagging watcher has a pin for each compaction, none of which reaches the limit. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1_000})
+  void aChainOfPinsIsBoundedAndSparesAPinThatKeepsLittle(int growthBytes) {
+    store.setPinLimits(LONG, MB);
+    List<PinnedView> chain = new ArrayList<>();
+    store.setCompactionHandler((uncompacted, revision) -> chain.add(uncompacted.pin()));
+    overwrite(1, 20_000);
+    PinnedView small = pin();
+    for (int i = 0; i < 30; i++) {
+      overwrite(4, 50_000 + i * growthBytes);
+      compact();
+      assertTrue(store.pinnedBytes() < 1.5 * MB, "pinned: " + store.pinnedBytes());
+    }
+    assertFalse(small.isExpired());
+    assertTrue(chain.subList(0, 24).stream().allMatch(PinnedView::isExpired));
+    assertTrue(chain.subList(27, 30).stream().noneMatch(PinnedView::isExpired));
   }
 
   @Test
@@ -124,7 +200,7 @@ class PinnedViewTest {
     store.flush();
     assertTrue(sstBytes() > 4 * MB);
     assertTrue(store.logicalBytes() < MB);
-    assertEquals(8 * MB, (double) store.pinnedBytes(), 2 * MB);
+    assertEquals(4.5 * MB, (double) store.pinnedBytes(), MB);
 
     store.setPinLimits(Duration.ofMillis(500), Integer.MAX_VALUE);
     awaitSstBytesBelow(MB);
@@ -157,7 +233,7 @@ class PinnedViewTest {
       store.flush();
       assertTrue(pin.isExpired());
       assertFalse(backup.isExpired());
-      assertEquals(4 * MB, (double) store.pinnedBytes(), MB);
+      assertPinnedMegabytes(2);
     }
     awaitSstBytesBelow(MB);
   }
@@ -192,6 +268,10 @@ class PinnedViewTest {
     try (ReadView view = store.view()) {
       return view.pin();
     }
+  }
+
+  private void assertPinnedMegabytes(double expected) {
+    assertEquals(expected * MB, (double) store.pinnedBytes(), 10_000);
   }
 
   private void overwrite(int times, int valueBytes) {

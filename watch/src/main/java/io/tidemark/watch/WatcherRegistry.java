@@ -49,9 +49,6 @@ final class WatcherRegistry {
 
   private volatile long notifiedRevision;
 
-  /** The lowest revision that a watcher may still read. */
-  private long oldestRevision;
-
   WatcherRegistry(
       UnsyncedWatcherSyncer.Dependencies dependencies,
       RetainedHistory retained,
@@ -63,7 +60,6 @@ final class WatcherRegistry {
     this.counters = dependencies.counters();
     this.ring = dependencies.ring();
     this.notifiedRevision = ring.newestRevision();
-    this.oldestRevision = retained.oldestRevision();
   }
 
   WatcherGroup<Watcher> synced() {
@@ -113,7 +109,7 @@ final class WatcherRegistry {
       long cached = cachedRevisions.isEmpty() ? Long.MAX_VALUE : cachedRevisions.firstKey();
       retained.release(Math.min(cached, Math.min(notifiedRevision + 1, unsynced.minRev())));
     }
-    oldestRevision = retained.oldestRevision();
+    long oldestRevision = retained.oldestRevision();
     if (unsynced.minRev() < oldestRevision) {
       unsynced.watchersBelow(oldestRevision).forEach(this::cancelCompacted);
     }
@@ -128,7 +124,7 @@ final class WatcherRegistry {
     checkState(minRev >= watcher.minRev(), "minRev decreased: %s < %s", minRev, watcher.minRev());
     if (minRev > notifiedRevision) {
       transition(watcher, WatcherState.SYNCED, minRev);
-    } else if (minRev < oldestRevision) {
+    } else if (retained.isCompacted(minRev)) {
       cancelCompacted(watcher);
     } else {
       transition(watcher, WatcherState.UNSYNCED, minRev);
@@ -142,7 +138,7 @@ final class WatcherRegistry {
    * @param chunk the chunk of that revision at which to resume, or null for its start
    */
   void markVictim(Watcher watcher, long minRev, LargeRevision.@Nullable Position chunk) {
-    if (minRev < oldestRevision) {
+    if (retained.isCompacted(minRev)) {
       cancelCompacted(watcher);
       return;
     }

@@ -76,6 +76,28 @@ final class PromptWatcherTest {
     assertEquals(3_000, client.watcher(0).compactRevision);
   }
 
+  @Test
+  void watcherIsCanceledAtAGapInTheRetainedHistory() {
+    VerifyingWatchClient frozen = harness.newClient();
+    frozen.create(WatchTestHarness.watch(KEYS, 0));
+    client.create(WatchTestHarness.watch(KEYS, 0));
+    harness.runAndRead();
+    for (Duration lifetime : List.of(Duration.ofHours(1), Duration.ZERO, Duration.ofHours(1))) {
+      harness.putRepeatedly("a", 3_000);
+      harness.runUntilIdle();
+      harness.compact(harness.model.revision(), lifetime);
+    }
+    harness.advanceClock(Duration.ofSeconds(2));
+    harness.runUntilIdle();
+
+    List<String> responses = harness.runAndRead(client);
+
+    assertEquals(9_001, client.watcher(0).compactRevision, responses::toString);
+    assertEquals(3_001, client.responseRevisions.get(client.responseRevisions.size() - 1));
+    assertEquals(1, harness.store.stats().watchers());
+    harness.checkComplete();
+  }
+
   /** The others have stopped before an event, or in the middle of it. */
   @ParameterizedTest
   @CsvSource({"0, 100000", "2, 100000", "2, 10"})

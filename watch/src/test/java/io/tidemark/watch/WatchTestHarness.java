@@ -113,9 +113,13 @@ final class WatchTestHarness {
   }
 
   void compact(long revision) {
+    compact(revision, PIN_LIFETIME);
+  }
+
+  void compact(long revision, Duration pinLifetime) {
     long previous = model.compactRevision();
     model.compact(revision);
-    long deadline = now + PIN_LIFETIME.toNanos();
+    long deadline = now + pinLifetime.toNanos();
     store.retain(() -> model.pin(previous, () -> now - deadline >= 0), revision);
   }
 

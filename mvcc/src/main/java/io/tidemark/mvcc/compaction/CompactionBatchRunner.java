@@ -18,9 +18,10 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongConsumer;
+import java.util.function.ObjLongConsumer;
 
 /**
  * Runs one batch of physical compaction: scans a bounded number of {@code events} rows and deletes
@@ -42,20 +43,21 @@ public final class CompactionBatchRunner {
   private final RocksDbBackend backend;
   private final int maxRows;
   private final CompactionListener listener;
-  private final LongConsumer onBatchWritten;
+  private final ObjLongConsumer<NavigableMap<Long, Long>> onBatchWritten;
   private long freedBytes;
   private final AtomicLong removedVersions = new AtomicLong();
 
   /**
    * Creates a runner.
    *
-   * @param onBatchWritten receives the size in bytes of each batch; may block to apply backpressure
+   * @param onBatchWritten receives the bytes that a batch removes, by the revision that wrote them,
+   *     and the size of the batch in bytes; may block to apply backpressure
    */
   public CompactionBatchRunner(
       RocksDbBackend backend,
       int maxRows,
       CompactionListener listener,
-      LongConsumer onBatchWritten) {
+      ObjLongConsumer<NavigableMap<Long, Long>> onBatchWritten) {
     this.onBatchWritten = onBatchWritten;
     this.backend = backend;
     this.maxRows = maxRows;
@@ -73,6 +75,7 @@ public final class CompactionBatchRunner {
     RetainedVersionsWriter retained = new RetainedVersionsWriter(batch, state.nextMain());
     Map<ByteString, List<Long>> superseded = new TreeMap<>(KeyComparator::compare);
     List<byte[]> garbage = new ArrayList<>();
+    NavigableMap<Long, Long> removedByRevision = new TreeMap<>();
     long garbageBytes = 0;
     long removed = 0;
     long versions = 0;
@@ -95,7 +98,9 @@ public final class CompactionBatchRunner {
         if (row.supersedes()) {
           superseded.computeIfAbsent(key, first -> new ArrayList<>(1)).add(row.prevRevision());
           removed += row.prevRowBytes();
+          removedByRevision.merge(row.prevRevision(), (long) row.prevRowBytes(), Long::sum);
         }
+        removedByRevision.merge(row.version().modRevision(), (long) row.bytes(), Long::sum);
         // Count the versions removed: the one that this change replaced, and the change itself if
         // it is a tombstone. A later put does not count that tombstone again.
         versions += (row.hasPrevKv() ? 1 : 0) + (row.version().tombstone() ? 1 : 0);
@@ -131,7 +136,7 @@ public final class CompactionBatchRunner {
     listener.beforeBatch(!next.isInProgress());
     backend.longKeys().write(batch, -weight(superseded));
     listener.afterBatch(!next.isInProgress());
-    onBatchWritten.accept(batch.sizeBytes());
+    onBatchWritten.accept(removedByRevision, batch.sizeBytes());
     return next;
   }
 

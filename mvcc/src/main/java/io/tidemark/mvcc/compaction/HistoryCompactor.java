@@ -15,8 +15,8 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,7 +55,7 @@ public final class HistoryCompactor implements AutoCloseable {
       LongSupplier logicalBytes,
       String memberName,
       CompactionListener listener,
-      LongConsumer onBatchWritten,
+      ObjLongConsumer<NavigableMap<Long, Long>> onBatchWritten,
       Consumer<Throwable> failureHandler) {
     this.manualCompactions =
         new ManualCompactionScheduler(
@@ -76,11 +76,6 @@ public final class HistoryCompactor implements AutoCloseable {
 
   public long getAndResetRemovedVersions() {
     return batchRunner.getAndResetRemovedVersions();
-  }
-
-  /** Returns the size of the deleted large values whose files wait for an older view to close. */
-  public long heldGarbageBytes() {
-    return manualCompactions.heldGarbageBytes();
   }
 
   public CompactionState state() {

@@ -42,8 +42,6 @@ final class ManualCompactionScheduler implements AutoCloseable {
   /** The bytes that physical compaction has deleted since their space was last reclaimed. */
   private final AtomicLong freedBytes = new AtomicLong();
 
-  private volatile long heldGarbageBytes;
-
   /** RocksDB's sequence number at the end of the last physical compaction. */
   private volatile long compactedSequence;
 
@@ -92,10 +90,6 @@ final class ManualCompactionScheduler implements AutoCloseable {
       requested = true;
       lock.notifyAll();
     }
-  }
-
-  long heldGarbageBytes() {
-    return heldGarbageBytes;
   }
 
   /** Returns a future that completes when the garbage that is now listed has been collected. */
@@ -166,25 +160,16 @@ final class ManualCompactionScheduler implements AutoCloseable {
 
   /** Returns false if a collection was due and did not finish. */
   private boolean collectGarbageIfDue(boolean force) {
-    // The garbage that was listed while a view delayed a collection may be due as well.
-    boolean collected = (force || reclaimGarbage()) && deleteAndReclaimIfDue(force);
-    heldGarbageBytes = garbage.isPending() ? ValueGarbageCollector.garbageBytes(backend) : 0;
-    return collected;
-  }
-
-  private boolean deleteAndReclaimIfDue(boolean force) {
     // Collecting rewrites the live values. Waiting until the garbage is as large bounds both the
     // bytes rewritten per written byte and the wasted space.
     long minGarbageBytes = force ? 1 : Math.max(thresholdBytes, logicalBytes.getAsLong());
-    if ((force || !garbage.isPending())
-        && ValueGarbageCollector.garbageBytes(backend) >= minGarbageBytes) {
+    boolean due = garbage.undeletedBytes() >= minGarbageBytes;
+    // Most views close at once. One that stays open must not keep what was written after it.
+    boolean despiteViews = due && (force || garbage.isPending());
+    if (due) {
       garbage.delete();
     }
-    return reclaimGarbage();
-  }
-
-  private boolean reclaimGarbage() {
-    return garbage.reclaim(options, logicalBytes, this::awaitSpace);
+    return garbage.reclaim(despiteViews, options, logicalBytes, this::awaitSpace);
   }
 
   /** Waits until {@code bytes} can be written and half of the free disk space remains. */

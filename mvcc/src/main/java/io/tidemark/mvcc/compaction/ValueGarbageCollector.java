@@ -34,6 +34,9 @@ final class ValueGarbageCollector {
   /** The keys of the list's rows whose values are deleted, but still in the files. */
   private final List<byte[]> pendingRows = new ArrayList<>();
 
+  /** The approximate size of the values in {@link #pendingRows}. */
+  private long pendingBytes;
+
   private long deletedSequence;
   private long oldestRevision;
   private long newestRevision;
@@ -56,9 +59,9 @@ final class ValueGarbageCollector {
     batch.put(ColumnFamily.META, key, row.array());
   }
 
-  /** Returns the approximate size of the listed values. */
-  static long garbageBytes(RocksDbBackend backend) {
-    long bytes = 0;
+  /** Returns the approximate size of the listed values that have not been deleted. */
+  long undeletedBytes() {
+    long bytes = isPending() ? -pendingBytes : 0;
     byte[] header = new byte[Long.BYTES];
     try (RowIterator rows = openList(backend)) {
       for (; rows.isValid(); rows.next()) {
@@ -84,9 +87,11 @@ final class ValueGarbageCollector {
   private void writeTombstones() {
     oldestRevision = Long.MAX_VALUE;
     newestRevision = 0;
+    pendingBytes = 0;
     try (RowBatch tombstones = backend.newBatch()) {
       for (byte[] rowKey : pendingRows) {
         byte[] row = Objects.requireNonNull(backend.get(ColumnFamily.META, rowKey));
+        pendingBytes += BigEndian.getLong(row, 0);
         tombstones.clear();
         for (int at = Long.BYTES; at < row.length; at += KEY_BYTES) {
           byte[] key = Arrays.copyOfRange(row, at, at + KEY_BYTES);
@@ -109,14 +114,20 @@ final class ValueGarbageCollector {
    * RocksDB would copy them. They stay listed if the rewrite fails or is cancelled, so that it is
    * repeated.
    *
+   * @param despiteViews whether to rewrite even then, which frees the values that no view can read.
+   *     The others remain pending.
    * @param logicalBytes the size of the store without its garbage
    * @param awaitSpace waits for the supplied bytes of free disk space, and returns false if it
    *     gives up
    * @return false if the rewrite failed
    */
   boolean reclaim(
-      CompactRangeOptions options, LongSupplier logicalBytes, Predicate<LongSupplier> awaitSpace) {
-    if (!isPending() || backend.hasSnapshotBefore(deletedSequence)) {
+      boolean despiteViews,
+      CompactRangeOptions options,
+      LongSupplier logicalBytes,
+      Predicate<LongSupplier> awaitSpace) {
+    boolean held = backend.hasSnapshotBefore(deletedSequence);
+    if (!isPending() || (held && !despiteViews)) {
       return true;
     }
 
@@ -126,9 +137,13 @@ final class ValueGarbageCollector {
     backend.flush();
     // Files that are mostly garbage can be rewritten on an almost full disk.
     LongPredicate awaitSpaceToRewrite =
-        fileBytes -> awaitSpace.test(() -> Math.min(fileBytes, logicalBytes.getAsLong()));
+        fileBytes ->
+            awaitSpace.test(() -> held ? fileBytes : Math.min(fileBytes, logicalBytes.getAsLong()));
     boolean rewritten =
         rewrite(backend, oldestRevision, newestRevision + 1, options, awaitSpaceToRewrite);
+    if (rewritten && held) {
+      return true;
+    }
     if (rewritten) {
       try (RowBatch unlisting = backend.newBatch()) {
         pendingRows.forEach(key -> unlisting.delete(ColumnFamily.META, key));

@@ -14,6 +14,7 @@ import org.rocksdb.Snapshot;
 public final class SharedSnapshot {
   private final RocksDbBackend backend;
   private final Snapshot snapshot;
+  private final long sequence;
   private final ReadOptions options;
   private final StoreReader reader;
   private final AtomicInteger refCount = new AtomicInteger(1);
@@ -22,6 +23,7 @@ public final class SharedSnapshot {
       RocksDbBackend backend, Snapshot snapshot, ReadOptions options, StoreState state) {
     this.backend = backend;
     this.snapshot = snapshot;
+    this.sequence = snapshot.getSequenceNumber();
     this.options = options;
     this.reader = new StoreReader(backend, snapshot, options, state);
   }
@@ -65,6 +67,11 @@ public final class SharedSnapshot {
     backend.releaseSnapshot(snapshot);
     snapshot.close();
     backend.release();
+  }
+
+  /** Returns RocksDB's sequence number, which orders snapshots. */
+  public long sequence() {
+    return sequence;
   }
 
   public StoreReader reader() {

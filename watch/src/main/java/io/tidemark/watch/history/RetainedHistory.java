@@ -65,6 +65,22 @@ public final class RetainedHistory {
         : compactions.element().uncompacted.compactRevision();
   }
 
+  /**
+   * Returns whether the events of a revision are gone. The store spares a pin that keeps little, so
+   * there may be gaps above {@link #oldestRevision}.
+   */
+  public synchronized boolean isCompacted(long revision) {
+    if (revision >= compactRevision) {
+      return false;
+    }
+    for (Compaction compaction : compactions) {
+      if (revision <= compaction.revision && !compaction.uncompacted.isExpired()) {
+        return revision < compaction.uncompacted.compactRevision();
+      }
+    }
+    return true;
+  }
+
   /** Opens the snapshot from which to read a revision, or returns null if that is the store's. */
   public synchronized WatchHistory.@Nullable Snapshot open(long revision) {
     for (Compaction compaction : compactions) {
