@@ -24,7 +24,6 @@ import org.slf4j.LoggerFactory;
 public record TlsConfig(
     TlsInfo files, List<String> protocols, List<String> cipherSuites, long maxHandshakeBytes) {
   private static final Logger LOG = LoggerFactory.getLogger(TlsConfig.class);
-  private static final long DEFAULT_HANDSHAKE_BYTES = 48 << 20;
   private static final List<String> VERSIONS = List.of("TLSv1.3", "TLSv1.2");
   private static final List<String> TLS_1_3_CIPHER_SUITES =
       List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
@@ -62,11 +61,6 @@ public record TlsConfig(
   public TlsConfig {
     protocols = List.copyOf(protocols);
     cipherSuites = List.copyOf(cipherSuites);
-  }
-
-  /** Creates a configuration with TLS 1.2 and 1.3 and Go's default cipher suites. */
-  public TlsConfig(TlsInfo files) {
-    this(files, VERSIONS, List.of(), DEFAULT_HANDSHAKE_BYTES);
   }
 
   /**

@@ -109,10 +109,6 @@ public final class PeerMetrics {
     public void recordSendFailure() {
       sendFailures.inc();
     }
-
-    public long receivedBytes() {
-      return received.getCount();
-    }
   }
 
   /**

@@ -93,8 +93,6 @@ import org.apache.ratis.server.storage.RaftStorageDirectory;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Wraps the Ratis server of one member: submits entries, reports the Raft state and purges the log.
@@ -106,8 +104,6 @@ import org.slf4j.LoggerFactory;
 public final class RatisNode {
   /** The injection point at which a test delays the fsync of a term or vote. */
   public static final String FSYNC_VOTE = "RatisNode.fsyncVote";
-
-  private static final Logger LOG = LoggerFactory.getLogger(RatisNode.class);
 
   private final RaftNodeConfig config;
   private final String id;
@@ -298,8 +294,7 @@ public final class RatisNode {
     List<ServerServiceDefinition> others = new ArrayList<>(services.publicServices());
     groupServices.forEach(service -> others.add(ServerInterceptors.intercept(service, timeline)));
     RaftService service =
-        new RaftService(
-            validator, appendEntries, votes, snapshotChunks, peerServer.blockingExecutor());
+        new RaftService(appendEntries, votes, snapshotChunks, peerServer.blockingExecutor());
     peerServer.setServices(service, others);
     AppendResponseExecutor.install(division, service.responseExecutor(peerServer.eventLoop()));
 

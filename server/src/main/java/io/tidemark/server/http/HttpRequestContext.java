@@ -1,7 +1,8 @@
 package io.tidemark.server.http;
 
 import io.grpc.Attributes;
-import org.jspecify.annotations.Nullable;
+import io.tidemark.common.concurrent.Futures;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * The connection attributes and lifecycle callbacks of one HTTP request. Confined to the
@@ -9,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HttpRequestContext {
   private final Attributes attributes;
-  private final OneShotEvent disconnected = new OneShotEvent();
-  private final OneShotEvent done = new OneShotEvent();
+  private final CompletableFuture<Boolean> disconnected = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> done = new CompletableFuture<>();
 
   /**
    * Creates a context.
@@ -31,50 +32,27 @@ public final class HttpRequestContext {
   }
 
   /**
-   * Sets the callback that runs once when the client half-closes or closes the connection. It runs
-   * immediately if that has already happened. A request has at most one such callback.
+   * Adds a callback that runs once when the client half-closes or closes the connection. It runs
+   * immediately if that has already happened.
    */
   public void onDisconnect(Runnable action) {
-    disconnected.subscribe(action);
+    Futures.logFailure(disconnected.thenRun(action));
   }
 
   /**
-   * Sets the callback that runs once when the response has been written or can no longer be
-   * written. A request has at most one such callback.
+   * Adds a callback that runs once when the response has been written or can no longer be written.
    */
   public void onDone(Runnable action) {
-    done.subscribe(action);
+    Futures.logFailure(done.thenRun(action));
   }
 
   /** Runs the {@link #onDisconnect} callback. Called by the transport. */
   public void markDisconnected() {
-    disconnected.fire();
+    disconnected.complete(true);
   }
 
   /** Runs the {@link #onDone} callback. Called by the transport. */
   public void markDone() {
-    done.fire();
-  }
-
-  private static final class OneShotEvent {
-    private boolean fired;
-    private @Nullable Runnable action;
-
-    void subscribe(Runnable callback) {
-      if (fired) {
-        callback.run();
-      } else {
-        action = callback;
-      }
-    }
-
-    void fire() {
-      fired = true;
-      Runnable callback = action;
-      action = null;
-      if (callback != null) {
-        callback.run();
-      }
-    }
+    done.complete(true);
   }
 }

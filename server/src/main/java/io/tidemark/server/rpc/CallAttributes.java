@@ -72,17 +72,8 @@ public final class CallAttributes {
     return Objects.requireNonNull(attributes.get(RESPONSE_WRITER)).apply(headers);
   }
 
-  /**
-   * Returns the call's event loop.
-   *
-   * @throws IllegalStateException if the transport did not set {@link #EVENT_LOOP}
-   */
   public static ScheduledExecutorService eventLoop(Attributes attributes) {
-    ScheduledExecutorService eventLoop = attributes.get(EVENT_LOOP);
-    if (eventLoop == null) {
-      throw new IllegalStateException("the transport did not set the call's event loop attribute");
-    }
-    return eventLoop;
+    return Objects.requireNonNull(attributes.get(EVENT_LOOP));
   }
 
   /** Runs a task on an event loop, or drops it if the loop has shut down. */

@@ -25,7 +25,11 @@ final class TestTlsFiles {
   }
 
   static TlsConfig server() {
-    return new TlsConfig(files("rsa.crt", "rsa-pkcs1.key", null));
+    return config(files("rsa.crt", "rsa-pkcs1.key", null));
+  }
+
+  static TlsConfig config(TlsInfo files) {
+    return new TlsConfig(files, List.of("TLSv1.3", "TLSv1.2"), List.of(), 48 << 20);
   }
 
   /**

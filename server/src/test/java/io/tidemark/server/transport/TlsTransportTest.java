@@ -39,7 +39,7 @@ final class TlsTransportTest {
   @CsvSource({"rsa.crt,rsa-pkcs1.key", "rsa.crt,rsa-pkcs8.key", "ec.crt,ec-sec1.key"})
   void grpcHttp1AndHttp2ShareTheTlsPort(String certificate, String key) throws Exception {
     try (TestTransportServer server =
-        TestTransportServer.tls(new TlsConfig(TestTlsFiles.files(certificate, key, null)))) {
+        TestTransportServer.tls(TestTlsFiles.config(TestTlsFiles.files(certificate, key, null)))) {
       ManagedChannel channel = channel(server, null);
       assertEquals(MESSAGE, echo(channel));
       TestTransportServer.stop(channel);
@@ -62,7 +62,8 @@ final class TlsTransportTest {
 
   @Test
   void requiresClientCertificate() throws Exception {
-    TlsConfig mutualTls = new TlsConfig(TestTlsFiles.files("rsa.crt", "rsa-pkcs1.key", "ca.crt"));
+    TlsConfig mutualTls =
+        TestTlsFiles.config(TestTlsFiles.files("rsa.crt", "rsa-pkcs1.key", "ca.crt"));
     try (TestTransportServer server = TestTransportServer.tls(mutualTls)) {
       ManagedChannel authenticated = channel(server, "client");
       assertEquals(MESSAGE, echo(authenticated));

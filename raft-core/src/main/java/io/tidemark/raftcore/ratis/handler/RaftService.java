@@ -32,7 +32,6 @@ import org.jspecify.annotations.Nullable;
  * critical path of writes and reads run on the event loop unless they may block. Thread-safe.
  */
 public final class RaftService {
-  private final RaftRequestValidator validator;
   private final AppendEntriesHandler appendEntries;
   private final VoteHandler votes;
   private final SnapshotHandler snapshots;
@@ -53,12 +52,10 @@ public final class RaftService {
    * @param blockingExecutor runs the calls that may block
    */
   public RaftService(
-      RaftRequestValidator validator,
       AppendEntriesHandler appendEntries,
       VoteHandler votes,
       SnapshotHandler snapshots,
       Executor blockingExecutor) {
-    this.validator = validator;
     this.appendEntries = appendEntries;
     this.votes = votes;
     this.snapshots = snapshots;
