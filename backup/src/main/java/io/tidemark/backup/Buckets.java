@@ -50,8 +50,14 @@ final class Buckets {
 
   private Buckets() {}
 
-  /** Receives the entries of a bucket. Throws the errors of its output unchecked. */
-  interface EntrySink extends BiConsumer<ByteString, ByteString> {}
+  /** Receives the entries of a bucket. Throws unchecked to end the export. */
+  interface EntrySink extends BiConsumer<ByteString, ByteString> {
+    /**
+     * Returns the last key that an earlier export has delivered, or an empty one. The sink ignores
+     * the entries up to it, so only a bucket that can be large needs to seek there.
+     */
+    ByteString lastKey();
+  }
 
   /** Writes a bucket's entries in ascending key order, and the same ones on each call. */
   interface Exporter {
@@ -177,14 +183,16 @@ final class Buckets {
    * exported, so a restored lease starts with its full TTL, as in etcd.
    */
   private static void exportLeases(ReadView view, EntrySink sink) {
-    view.tableScan(
+    view.tableScanFrom(
         SystemTable.LEASE,
+        sink.lastKey(),
         (key, row) -> {
           long id = LeaseSchema.decodeId(key);
           long ttl = LeaseSchema.decodeLease(row).ttlSeconds();
           sink.accept(
               key,
               LeaseCheckpoint.newBuilder().setID(id).setRemainingTTL(ttl).build().toByteString());
+          return true;
         });
   }
 
@@ -229,7 +237,7 @@ final class Buckets {
   private static void exportStamps(ReadView view, EntrySink sink) {
     StampTable.forEach(
         view,
-        0,
+        sink.lastKey().isEmpty() ? 0 : sink.lastKey().asReadOnlyByteBuffer().getLong(),
         stamp -> {
           sink.accept(stamp.key(), stamp.value());
           return true;

@@ -28,8 +28,11 @@ final class KeyBucket {
   private KeyBucket() {}
 
   static void export(ReadView view, EntrySink entrySink, Runnable throttle) {
-    long newest = 0;
-    try (BackupCursor records = view.backupCursor(throttle)) {
+    ByteString last = entrySink.lastKey();
+    ByteBuffer from = (last.isEmpty() ? revisionKey(0, 0, false) : last).asReadOnlyByteBuffer();
+    long newest = from.getLong();
+    int sub = (int) from.getLong(from.position() + 1);
+    try (BackupCursor records = view.backupCursor(newest, sub, throttle)) {
       for (StoredRecord next = records.next(); next != null; next = records.next()) {
         newest = next.main();
         entrySink.accept(revisionKey(next.main(), next.sub(), next.tombstone()), encodeValue(next));

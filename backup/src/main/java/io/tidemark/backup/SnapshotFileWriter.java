@@ -10,8 +10,11 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Objects;
+import java.util.Queue;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a view of the store as an etcd snapshot file: a bbolt database with etcd's buckets,
@@ -20,65 +23,52 @@ import java.util.Objects;
  *
  * <p>The meta pages at the start of the file refer to the last pages, so the view is scanned twice:
  * once to compute the layout and once to write. Only the layout is kept between passes, so a
- * backup's memory and disk usage do not grow with the store. Not thread-safe.
+ * backup's memory and disk usage do not grow with the store. The second pass runs in steps, between
+ * which the writer holds no view. Not thread-safe.
  */
 public final class SnapshotFileWriter {
-  private final BboltWriter.Source source;
+  /** Large enough that the seek at the start of a step costs little. */
+  public static final int STEP_BYTES = 256 * 1024;
+
+  private final ByteString.Output output = ByteString.newOutput();
+  private final MessageDigest digest = sha256();
   private final BboltWriter.Layout layout;
+  private final Pass pass;
 
-  private SnapshotFileWriter(BboltWriter.Source source, BboltWriter.Layout layout) {
-    this.source = source;
-    this.layout = layout;
-  }
-
-  /**
-   * Runs the first pass, which computes the file's layout.
-   *
-   * @param view remains owned by the caller, which must keep it open until the file is written
-   * @param throttle called frequently during both passes; may sleep to limit the rate or throw to
-   *     abort
-   */
-  public static SnapshotFileWriter measure(ReadView view, Runnable throttle) throws IOException {
-    return measure(view, throttle, false);
-  }
-
-  /**
-   * Like {@link #measure(ReadView, Runnable)}, for a file from which the Raft log can be replayed;
-   * see {@link SnapshotRestore#loadForReplay}.
-   */
-  public static SnapshotFileWriter measureForReplay(ReadView view, Runnable throttle)
-      throws IOException {
-    return measure(view, throttle, true);
-  }
-
-  private static SnapshotFileWriter measure(ReadView view, Runnable throttle, boolean forReplay)
+  private SnapshotFileWriter(ReadView view, Runnable throttle, boolean forReplay)
       throws IOException {
     List<Bucket> buckets =
         Buckets.of(throttle, forReplay).stream()
             .filter(bucket -> bucket.isWritten().test(view))
             .toList();
-    BboltWriter.Source source =
-        out -> {
-          for (Bucket bucket : buckets) {
-            out.beginBucket();
-            try {
-              bucket.exporter().export(view, (key, value) -> put(out, key, value));
-            } catch (UncheckedIOException e) {
-              throw Objects.requireNonNull(e.getCause());
-            }
-            out.endBucket(bucket.name());
-          }
+    Pass dryRun = new Pass(buckets, new BboltWriter(null, (bytes, length) -> throttle.run()));
+    this.layout = Objects.requireNonNull(dryRun.advance(view, Long.MAX_VALUE));
+    PageSink sink =
+        (bytes, length) -> {
+          throttle.run();
+          digest.update(bytes, 0, length);
+          output.write(bytes, 0, length);
         };
-    return new SnapshotFileWriter(
-        source, BboltWriter.measure(source, (bytes, length) -> throttle.run()));
+    this.pass = new Pass(buckets, new BboltWriter(layout, sink));
   }
 
-  private static void put(BboltWriter out, ByteString key, ByteString value) {
-    try {
-      out.put(key, value);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+  /**
+   * Runs the first pass, which computes the file's layout.
+   *
+   * @param throttle called frequently during both passes; may sleep to limit the rate or throw to
+   *     abort
+   */
+  public static SnapshotFileWriter measure(ReadView view, Runnable throttle) throws IOException {
+    return new SnapshotFileWriter(view, throttle, false);
+  }
+
+  /**
+   * Like {@link #measure}, for a file from which the Raft log can be replayed; see {@link
+   * SnapshotRestore#loadForReplay}.
+   */
+  public static SnapshotFileWriter measureForReplay(ReadView view, Runnable throttle)
+      throws IOException {
+    return new SnapshotFileWriter(view, throttle, true);
   }
 
   /** Returns the size of the file, excluding the checksum. */
@@ -86,27 +76,107 @@ public final class SnapshotFileWriter {
     return layout.sizeBytes();
   }
 
+  public boolean hasNext() {
+    return !pass.buckets.isEmpty();
+  }
+
   /**
-   * Runs the second pass, which writes the file.
+   * Returns the pages, if any, that the next entries complete.
    *
-   * @param sink receives the file without the checksum; may throw to abort
-   * @return the SHA-256 checksum, which the caller appends to the file
+   * @param view has the state that was measured
+   * @param entryBytes the size of the entries after which to stop
    */
-  public byte[] writeTo(PageSink sink) throws IOException {
-    MessageDigest digest = sha256();
-    BboltWriter.write(
-        source,
-        layout,
-        (bytes, length) -> {
-          digest.update(bytes, 0, length);
-          sink.accept(bytes, length);
-        });
+  public ByteString next(ReadView view, long entryBytes) throws IOException {
+    pass.advance(view, entryBytes);
+    ByteString pages = output.toByteString();
+    output.reset();
+    return pages;
+  }
+
+  /** Returns the size of the last value, which stays in memory until the next step. */
+  public int heldBytes() {
+    return pass.lastValueBytes;
+  }
+
+  /** Returns the SHA-256 checksum that follows the last page. May be called once. */
+  public byte[] checksum() {
     return digest.digest();
   }
 
-  /** Runs the second pass, and writes the file with its checksum. */
-  public void writeWithChecksum(OutputStream out) throws IOException {
-    out.write(writeTo((bytes, length) -> out.write(bytes, 0, length)));
+  /** Writes the whole file with its checksum, from a view of the state that was measured. */
+  public void writeWithChecksum(ReadView view, OutputStream out) throws IOException {
+    while (hasNext()) {
+      next(view, 4 * STEP_BYTES).writeTo(out);
+    }
+    out.write(checksum());
+  }
+
+  /** A position in the buckets, which refers to no view. */
+  private static final class Pass implements Buckets.EntrySink {
+    private final Queue<Bucket> buckets;
+    private final BboltWriter out;
+    private ByteString lastKey = ByteString.EMPTY;
+    private ByteString resumedKey = ByteString.EMPTY;
+    private int lastValueBytes;
+    private long remainingBytes;
+
+    Pass(List<Bucket> buckets, BboltWriter out) {
+      this.buckets = new ArrayDeque<>(buckets);
+      this.out = out;
+    }
+
+    /** Returns the layout if the file is complete. */
+    BboltWriter.@Nullable Layout advance(ReadView view, long entryBytes) throws IOException {
+      remainingBytes = entryBytes;
+      try {
+        while (!buckets.isEmpty()) {
+          if (lastKey.isEmpty()) {
+            out.beginBucket();
+          }
+          resumedKey = lastKey;
+          buckets.element().exporter().export(view, this);
+          out.endBucket(buckets.remove().name());
+          lastKey = ByteString.EMPTY;
+        }
+        return out.finish();
+      } catch (StepEndedException e) {
+        return null;
+      } catch (UncheckedIOException e) {
+        throw Objects.requireNonNull(e.getCause());
+      }
+    }
+
+    @Override
+    public ByteString lastKey() {
+      return lastKey;
+    }
+
+    @Override
+    public void accept(ByteString key, ByteString value) {
+      if (ByteString.unsignedLexicographicalComparator().compare(key, resumedKey) <= 0) {
+        return;
+      }
+      try {
+        out.put(key, value);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      lastKey = key;
+      lastValueBytes = value.size();
+      remainingBytes -= key.size() + value.size();
+      if (remainingBytes <= 0) {
+        throw new StepEndedException();
+      }
+    }
+  }
+
+  /** Unwinds an export, which closes its iterators. */
+  private static final class StepEndedException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    StepEndedException() {
+      super(null, null, false, false);
+    }
   }
 
   /** Returns a new digest for the checksum at the end of a file. */

@@ -96,7 +96,7 @@ public final class SnapshotRestore {
           OfflineBackup.write(
               dataDirectory,
               scratchParent,
-              view -> SnapshotFileWriter.measure(view, () -> {}).writeWithChecksum(out));
+              view -> SnapshotFileWriter.measure(view, () -> {}).writeWithChecksum(view, out));
       return "revision %d, last log entry: term %d, index %d"
           .formatted(saved.revision(), saved.term(), saved.index());
     } catch (UncheckedIOException | StorageException e) {

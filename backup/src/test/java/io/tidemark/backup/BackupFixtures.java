@@ -73,8 +73,11 @@ final class BackupFixtures {
     try (ReadView view = store.view();
         OutputStream out = Files.newOutputStream(file)) {
       SnapshotFileWriter backup = SnapshotFileWriter.measure(view, () -> {});
-      byte[] checksum = backup.writeTo((bytes, length) -> out.write(bytes, 0, length));
-      out.write(checksum);
+      // The smallest step resumes the writer after every entry.
+      while (backup.hasNext()) {
+        backup.next(view, 1).writeTo(out);
+      }
+      out.write(backup.checksum());
       return backup;
     }
   }

@@ -97,8 +97,8 @@ final class PinRegistry implements AutoCloseable {
    * @param compactedAt that of the pin from which the snapshot was opened, if any
    */
   synchronized PinnedView pin(
-      SharedSnapshot snapshot, @Nullable Mark compactedAt, boolean expires) {
-    PinnedView pin = new PinnedView(this, snapshot, openViews, nextId++, expires);
+      SharedSnapshot snapshot, @Nullable Mark compactedAt, boolean forBackup) {
+    PinnedView pin = new PinnedView(this, snapshot, openViews, nextId++, forBackup);
     if (executor.isShutdown()) {
       pin.released = true;
       return pin;
@@ -172,19 +172,19 @@ final class PinRegistry implements AutoCloseable {
     long timerNanos = Long.MAX_VALUE;
     PinnedView pin = compacted.isEmpty() ? null : compacted.first();
     for (; pin != null; pin = compacted.higher(pin)) {
-      if (!pin.expires) {
-        continue;
-      }
-      long nanosLeft = markOf(pin).nanos + maxAgeNanos - now.nanos;
+      long renewed = pin.forBackup ? pin.renewedNanos - startNanos : 0;
+      long since = Math.max(markOf(pin).nanos, renewed);
+      long nanosLeft = since + maxAgeNanos - now.nanos;
       long expiryBytes = markOf(pin).writtenBytes + maxBytes;
       boolean overLimit = pinnedBytes.total() > maxBytes;
       boolean overdue = now.writtenBytes >= expiryBytes;
-      if (nanosLeft <= 0 || (overLimit && overdue && !pinnedBytes.keepsLittle(pin.snapshot))) {
+      boolean spared = pin.forBackup || pinnedBytes.keepsLittle(pin.snapshot);
+      if (nanosLeft <= 0 || (overLimit && overdue && !spared)) {
         release(pin);
         continue;
       }
       timerNanos = Math.min(timerNanos, nanosLeft);
-      if (!overLimit || !overdue) {
+      if (!pin.forBackup && !(overLimit && overdue)) {
         nextExpiryBytes = overLimit ? expiryBytes : Long.MAX_VALUE;
         break;
       }

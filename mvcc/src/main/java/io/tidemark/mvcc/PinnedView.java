@@ -20,7 +20,8 @@ public final class PinnedView implements AutoCloseable {
   private final AtomicLong openViews;
   final SharedSnapshot snapshot;
   final long id;
-  final boolean expires;
+  final boolean forBackup;
+  volatile long renewedNanos = System.nanoTime();
 
   // These are written under the lock of the registry.
   volatile PinRegistry.@Nullable Mark compactedAt;
@@ -31,12 +32,12 @@ public final class PinnedView implements AutoCloseable {
       SharedSnapshot snapshot,
       AtomicLong openViews,
       long id,
-      boolean expires) {
+      boolean forBackup) {
     this.registry = registry;
     this.snapshot = snapshot;
     this.openViews = openViews;
     this.id = id;
-    this.expires = expires;
+    this.forBackup = forBackup;
   }
 
   /**
@@ -47,6 +48,11 @@ public final class PinnedView implements AutoCloseable {
     return !released && snapshot.retain()
         ? new ReadView(snapshot, openViews, registry, compactedAt)
         : null;
+  }
+
+  /** Restarts the five minutes of a {@linkplain ReadView#pinForBackup backup's pin}. */
+  public void renew() {
+    renewedNanos = System.nanoTime();
   }
 
   /** Returns whether the pin has expired or is closed. */

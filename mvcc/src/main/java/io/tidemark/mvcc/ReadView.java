@@ -89,15 +89,15 @@ public final class ReadView implements AutoCloseable {
    * the caller closes it. Does not block.
    */
   public PinnedView pin() {
-    return pins.pin(snapshot, compactedAt, true);
+    return pins.pin(snapshot, compactedAt, false);
   }
 
   /**
-   * Like {@link #pin}, for a backup, which no compaction may fail. The pin is reported, but expires
-   * only when the store is closed.
+   * Like {@link #pin}, for a backup, which must succeed however busy the store is. The pin has no
+   * limit in bytes, and lasts for as long as it is {@linkplain PinnedView#renew renewed}.
    */
-  public PinnedView pinWithoutLimit() {
-    return pins.pin(snapshot, compactedAt, false);
+  public PinnedView pinForBackup() {
+    return pins.pin(snapshot, compactedAt, true);
   }
 
   public AppliedPosition applied() {
@@ -191,7 +191,15 @@ public final class ReadView implements AutoCloseable {
    *     revision; may block, or throw to abort the backup
    */
   public BackupCursor backupCursor(Runnable throttle) {
-    return new BackupCursor(snapshot, checkedReader(), throttle);
+    return backupCursor(0, 0, throttle);
+  }
+
+  /**
+   * Like {@link #backupCursor(Runnable)}, from a sub-revision on. Below the compact revision, the
+   * cursor starts with the first record of {@code main}.
+   */
+  public BackupCursor backupCursor(long main, int sub, Runnable throttle) {
+    return new BackupCursor(snapshot, checkedReader(), main, sub, throttle);
   }
 
   public @Nullable ByteString tableGet(SystemTable table, ByteString key) {

@@ -220,11 +220,11 @@ class PinnedViewTest {
   }
 
   @Test
-  void aPinWithoutLimitIsReportedAndDelaysOnlyItsOwnSpace() throws Exception {
-    store.setPinLimits(Duration.ZERO, 0);
+  void aBackupIsReportedAndExpiresOnlyWithTime() throws Exception {
+    store.setPinLimits(LONG, 0);
     overwrite(20, 100_000);
     try (ReadView view = store.view();
-        PinnedView backup = view.pinWithoutLimit()) {
+        PinnedView backup = view.pinForBackup()) {
       PinnedView pin = pin();
       compact();
       store.defragment().join();
@@ -234,6 +234,18 @@ class PinnedViewTest {
       assertTrue(pin.isExpired());
       assertFalse(backup.isExpired());
       assertPinnedMegabytes(2);
+
+      backup.renew();
+      store.setPinLimits(Duration.ofSeconds(1), 0);
+      long renewedNanos;
+      long startNanos = System.nanoTime();
+      do {
+        backup.renew();
+        renewedNanos = System.nanoTime();
+      } while (renewedNanos - startNanos < 1_200_000_000);
+      assertFalse(backup.isExpired());
+      store.setPinLimits(Duration.ZERO, 0);
+      assertTrue(backup.isExpired());
     }
     awaitSstBytesBelow(MB);
   }

@@ -106,7 +106,7 @@ public final class ArchiveRestorer implements Closeable {
       Files.deleteIfExists(scratch.resolve("object"));
       try (ReadView view = store.view();
           OutputStream out = new BufferedOutputStream(Files.newOutputStream(file))) {
-        SnapshotFileWriter.measure(view, () -> {}).writeWithChecksum(out);
+        SnapshotFileWriter.measure(view, () -> {}).writeWithChecksum(view, out);
         revision = view.revision();
       }
     }

@@ -327,7 +327,7 @@ public final class ContinuousBackup implements AutoCloseable {
           };
       ArchiveObject snapshot = writer.snapshotOf(view);
       SnapshotFileWriter file = SnapshotFileWriter.measureForReplay(view, pause);
-      archive.upload(snapshot, file::writeWithChecksum);
+      archive.upload(snapshot, out -> file.writeWithChecksum(view, out));
       LOG.atInfo()
           .addKeyValue("object", snapshot.name())
           .addKeyValue("total-bytes", file.sizeBytes())

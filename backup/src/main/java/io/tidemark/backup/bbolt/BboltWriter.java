@@ -7,29 +7,32 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes a bbolt file sequentially, without seeking.
  *
- * <p>The meta pages at the start refer to the last pages, so the content is generated twice: {@link
- * #measure} computes the layout and {@link #write} writes the file. The source must produce the
- * same content both times. Holds one page per tree level and the largest element in memory. Not
- * thread-safe.
+ * <p>The meta pages at the start refer to the last pages, so the same content must be written
+ * twice: a dry run computes the layout. Buckets must be added in ascending name order. Holds one
+ * page per tree level and the largest element in memory. Not thread-safe.
  */
 public final class BboltWriter {
   private static final int META_PAGES = 2;
   private static final long FREELIST_PAGE = 2;
 
+  private final @Nullable Layout measured;
   private final PageWriter pages;
   private final TreeWriter root;
   private @Nullable TreeWriter bucket;
 
-  private BboltWriter(PageWriter pages) {
-    this.pages = pages;
+  /**
+   * Starts a file.
+   *
+   * @param layout what {@link #finish} returned in the dry run, or null for the dry run
+   */
+  public BboltWriter(@Nullable Layout layout, PageSink sink) throws IOException {
+    this.measured = layout;
+    this.pages = new PageWriter(sink);
     this.root = new TreeWriter(pages);
-  }
-
-  /** Produces the content of a file, with buckets in ascending name order. */
-  @FunctionalInterface
-  public interface Source {
-    /** Writes all buckets. Must produce the same content on every call. */
-    void writeTo(BboltWriter out) throws IOException;
+    for (int i = 0; i < META_PAGES; i++) {
+      writeMeta(i, layout == null ? new Layout(0, 0) : layout);
+    }
+    writeEmptyFreelist();
   }
 
   /**
@@ -45,40 +48,19 @@ public final class BboltWriter {
   }
 
   /**
-   * Computes the layout with a dry run.
-   *
-   * @param sink receives the dry run's pages, in which the meta pages are not valid yet; may throw
-   *     to abort
-   */
-  public static Layout measure(Source source, PageSink sink) throws IOException {
-    return run(source, new Layout(0, 0), sink);
-  }
-
-  /**
-   * Writes the file.
+   * Writes the last pages.
    *
    * @throws IllegalStateException if the content does not match the measured layout
    */
-  public static void write(Source source, Layout layout, PageSink sink) throws IOException {
-    Layout written = run(source, layout, sink);
-    if (!written.equals(layout)) {
-      throw new IllegalStateException("measured " + layout + ", written " + written);
-    }
-  }
-
-  private static Layout run(Source source, Layout layout, PageSink sink) throws IOException {
-    PageWriter pages = new PageWriter(sink);
-    BboltWriter writer = new BboltWriter(pages);
-    for (int i = 0; i < META_PAGES; i++) {
-      writer.writeMeta(i, layout);
-    }
-    writer.writeEmptyFreelist();
-    source.writeTo(writer);
-    if (writer.bucket != null) {
+  public Layout finish() throws IOException {
+    if (bucket != null) {
       throw new IllegalStateException("a bucket is still open");
     }
-    long root = writer.root.finishPages();
-    return new Layout(root, pages.nextPageId());
+    Layout written = new Layout(root.finishPages(), pages.nextPageId());
+    if (measured != null && !written.equals(measured)) {
+      throw new IllegalStateException("measured " + measured + ", written " + written);
+    }
+    return written;
   }
 
   public void beginBucket() {

@@ -14,6 +14,7 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -122,32 +123,40 @@ class BboltFormatTest {
   @Test
   void detectsContentChangeBetweenPasses() throws IOException {
     int[] pass = {0};
-    BboltWriter.Source source =
+    Source source =
         out -> {
           out.beginBucket();
           out.put(ByteString.copyFromUtf8("k"), ByteString.copyFrom(new byte[5_000 * pass[0]++]));
           out.endBucket("b");
         };
-    BboltWriter.Layout layout = BboltWriter.measure(source, (bytes, length) -> {});
-    assertThrows(
-        IllegalStateException.class,
-        () -> BboltWriter.write(source, layout, (bytes, length) -> {}));
+    BboltWriter.Layout layout = run(source, null, (bytes, length) -> {});
+    assertThrows(IllegalStateException.class, () -> run(source, layout, (bytes, length) -> {}));
   }
 
   @Test
   void keysMustAscend() {
-    BboltWriter.Source source =
+    Source source =
         out -> {
           out.beginBucket();
           out.put(ByteString.copyFromUtf8("b"), ByteString.EMPTY);
           out.put(ByteString.copyFromUtf8("a"), ByteString.EMPTY);
         };
-    assertThrows(
-        IllegalArgumentException.class, () -> BboltWriter.measure(source, (bytes, length) -> {}));
+    assertThrows(IllegalArgumentException.class, () -> run(source, null, (bytes, length) -> {}));
+  }
+
+  private interface Source {
+    void writeTo(BboltWriter out) throws IOException;
+  }
+
+  private static BboltWriter.Layout run(
+      Source source, BboltWriter.@Nullable Layout layout, PageSink sink) throws IOException {
+    BboltWriter out = new BboltWriter(layout, sink);
+    source.writeTo(out);
+    return out.finish();
   }
 
   private static byte[] write(Map<String, Map<String, String>> buckets) throws IOException {
-    BboltWriter.Source source =
+    Source source =
         out -> {
           for (Map.Entry<String, Map<String, String>> bucket : new TreeMap<>(buckets).entrySet()) {
             out.beginBucket();
@@ -160,8 +169,8 @@ class BboltFormatTest {
           }
         };
     ByteArrayOutputStream file = new ByteArrayOutputStream();
-    BboltWriter.Layout layout = BboltWriter.measure(source, (bytes, length) -> {});
-    BboltWriter.write(source, layout, (bytes, length) -> file.write(bytes, 0, length));
+    BboltWriter.Layout layout = run(source, null, (bytes, length) -> {});
+    run(source, layout, (bytes, length) -> file.write(bytes, 0, length));
     assertEquals(layout.sizeBytes(), file.size());
     return file.toByteArray();
   }

@@ -37,11 +37,13 @@ public final class BackupCursor implements AutoCloseable {
   private boolean closed;
 
   /** Opens a cursor. The caller must hold a reference to {@code snapshot}. */
-  public BackupCursor(SharedSnapshot snapshot, StoreReader reader, Runnable throttle) {
+  public BackupCursor(
+      SharedSnapshot snapshot, StoreReader reader, long main, int sub, Runnable throttle) {
     this.reader = reader;
     this.values = new ValueScanner(reader);
-    this.retained = new RetainedVersionsCursor(reader, values, throttle);
-    this.from = KeyCodec.eventKey(Math.max(0, reader.state().compactRevision()), 0);
+    this.retained = new RetainedVersionsCursor(reader, values, main, throttle);
+    long compacted = reader.state().compactRevision();
+    this.from = main < compacted ? KeyCodec.eventKey(compacted, 0) : KeyCodec.eventKey(main, sub);
     this.snapshot = snapshot.share(); // last, so that a failed read leaks no reference
   }
 

@@ -63,11 +63,12 @@ final class RetainedVersionsCursor {
 
   private long fetches;
 
-  RetainedVersionsCursor(StoreReader reader, ValueScanner values, Runnable throttle) {
+  RetainedVersionsCursor(StoreReader reader, ValueScanner values, long from, Runnable throttle) {
     byte[] compaction = reader.get(ColumnFamily.META, CompactionState.key());
     long compactionPosition = CompactionState.decode(compaction).nextMain();
     this.reader = reader;
     this.values = values;
+    this.from = from;
     this.end = Math.max(0, reader.state().compactRevision());
     this.firstUncompactedRevision = Math.min(end, compactionPosition);
     this.throttle = throttle;
