@@ -20,9 +20,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. Lanes and tickets are confined to their connection's event loop.
  */
 public final class AdmissionQueue {
-  /** What the requests of one connection may have in progress, unless there is only one. */
-  static final long LANE_BYTES = 4 << 20;
-
   /** How often an admitted request is asked whether it is still active. */
   static final long CHECK_MILLIS = 100;
 
@@ -30,6 +27,7 @@ public final class AdmissionQueue {
   private static final long RANK_BYTES = 256 * 1024;
 
   private final LongSupplier limit;
+  private final long laneBytes;
 
   /** At most one ticket of each lane, oldest first. */
   @GuardedBy("this")
@@ -38,8 +36,14 @@ public final class AdmissionQueue {
   @GuardedBy("this")
   private long activeBytes;
 
-  AdmissionQueue(LongSupplier limit) {
+  /**
+   * Creates an empty queue.
+   *
+   * @param laneBytes what one connection may have in progress, unless that is a single request
+   */
+  AdmissionQueue(LongSupplier limit, long laneBytes) {
     this.limit = limit;
+    this.laneBytes = laneBytes;
   }
 
   Lane newLane(ConnectionMemory connection) {
@@ -67,6 +71,7 @@ public final class AdmissionQueue {
 
   private synchronized void count(Ticket ticket, long bytes) {
     activeBytes += bytes - ticket.countedBytes;
+    ticket.lane.countedBytes += bytes - ticket.countedBytes;
     ticket.countedBytes = bytes;
   }
 
@@ -91,7 +96,8 @@ public final class AdmissionQueue {
     Ticket next = null;
     long least = Long.MAX_VALUE;
     for (Ticket ticket : waiting) {
-      long rank = ticket.lane.connection.client().get(Usage.HEAP_BYTES) / RANK_BYTES;
+      long held = ticket.lane.connection.client().get(Usage.HEAP_BYTES);
+      long rank = (ticket.rank << Integer.SIZE) + held / RANK_BYTES;
       if (rank < least || (newest && rank == least)) {
         next = ticket;
         least = rank;
@@ -112,6 +118,9 @@ public final class AdmissionQueue {
 
     private long admittedBytes;
 
+    /** Guarded by the queue's monitor. */
+    private long countedBytes;
+
     private Lane(ConnectionMemory connection) {
       this.connection = connection;
     }
@@ -123,7 +132,12 @@ public final class AdmissionQueue {
      * @param onAdmitted runs later on the event loop, unless the ticket is admitted on return
      */
     public Ticket enter(long bytes, BooleanSupplier isActive, Runnable onAdmitted) {
-      Ticket ticket = new Ticket(this, bytes, isActive, onAdmitted);
+      return enter(bytes, 0, isActive, onAdmitted);
+    }
+
+    /** Queues a request behind those of other lanes that have a lower rank. */
+    Ticket enter(long bytes, long rank, BooleanSupplier isActive, Runnable onAdmitted) {
+      Ticket ticket = new Ticket(this, bytes, rank, isActive, onAdmitted);
       if (queued == null && mayOffer(ticket)) {
         offerToQueue(ticket);
       } else {
@@ -133,8 +147,15 @@ public final class AdmissionQueue {
       return ticket;
     }
 
+    /** Returns the size of the requests that are admitted and active. Thread-safe. */
+    long activeBytes() {
+      synchronized (AdmissionQueue.this) {
+        return countedBytes;
+      }
+    }
+
     private boolean mayOffer(Ticket ticket) {
-      return offered == null && (admittedBytes == 0 || admittedBytes + ticket.bytes <= LANE_BYTES);
+      return offered == null && (admittedBytes == 0 || admittedBytes + ticket.bytes <= laneBytes);
     }
 
     private void offerToQueue(Ticket ticket) {
@@ -167,6 +188,7 @@ public final class AdmissionQueue {
   public final class Ticket {
     private final Lane lane;
     private final long bytes;
+    private final long rank;
     private BooleanSupplier isActive;
     private Runnable onAdmitted;
 
@@ -177,24 +199,18 @@ public final class AdmissionQueue {
     private boolean stalled;
     private boolean ended;
 
-    private Ticket(Lane lane, long bytes, BooleanSupplier isActive, Runnable onAdmitted) {
+    private Ticket(
+        Lane lane, long bytes, long rank, BooleanSupplier isActive, Runnable onAdmitted) {
       this.lane = lane;
       this.bytes = bytes;
+      this.rank = rank;
       this.isActive = isActive;
       this.onAdmitted = onAdmitted;
     }
 
+    /** Returns whether the request has its turn, and has not stalled since. */
     public boolean isAdmitted() {
-      return admitted;
-    }
-
-    /** Counts a request again that has been slow, and now waits for the member. */
-    public void reactivate() {
-      if (stalled && !ended) {
-        stalled = false;
-        count(this, bytes);
-        lane.connection.schedule(this::check, CHECK_MILLIS);
-      }
+      return admitted && !stalled && !ended;
     }
 
     /** Stops waiting, or passes the turn on. */

@@ -32,6 +32,7 @@ public final class ConnectionMemory {
   private final Runnable disconnect;
   private final AdmissionQueue.Lane uploads;
   private final AdmissionQueue.Lane expansions;
+  private volatile AdmissionQueue.@Nullable Lane express;
   private AdmissionQueue.@Nullable Lane reads;
   private volatile ClientAccount client;
   private volatile State state = State.OPEN;
@@ -80,6 +81,14 @@ public final class ConnectionMemory {
     return Math.min(partBytes(), MAX_SMALL_BYTES);
   }
 
+  /** Returns the queue of the requests that may pass slow uploads. Confined to the event loop. */
+  AdmissionQueue.Lane express() {
+    if (express == null) {
+      express = pool.express.newLane(this);
+    }
+    return express;
+  }
+
   /** Returns the queue of the responses that are read again. Confined to the event loop. */
   AdmissionQueue.Lane reads() {
     if (reads == null) {
@@ -88,9 +97,9 @@ public final class ConnectionMemory {
     return reads;
   }
 
-  /** Returns whether this connection alone holds a quarter of the network buffers. */
+  /** Returns whether the client is so far behind that even small responses should wait for room. */
   public boolean hasMuchUnsent() {
-    return bufferBytes > pool.buffers.capacity() / 4;
+    return bufferBytes > Math.max(MemoryPool.MIN_PART_BYTES, pool.spareBufferBytes() / 16);
   }
 
   /** Returns the queue of the requests that exceed their flow-control window. */
@@ -167,6 +176,12 @@ public final class ConnectionMemory {
     client.add(Usage.CONNECTIONS, sign);
     client.add(Usage.HEAP_BYTES, sign * heapBytes);
     client.add(Usage.BUFFER_BYTES, sign * bufferBytes);
+  }
+
+  /** Returns the size of the uploads whose turn it is. */
+  long admittedBytes() {
+    AdmissionQueue.Lane lane = express;
+    return uploads.activeBytes() + (lane == null ? 0 : lane.activeBytes());
   }
 
   long bytes(Region region) {

@@ -26,6 +26,9 @@ public final class MemoryPool {
    */
   private static final long SMALL_HOLDER_BYTES = 64 * 1024;
 
+  /** The large requests that one connection may have in progress. */
+  private static final long LANE_BYTES = 4 << 20;
+
   /** One kind of memory. {@code used} leaves out the connections that are being closed. */
   record Region(long capacity, Usage usage, AtomicLong used) {
     long free() {
@@ -43,11 +46,12 @@ public final class MemoryPool {
 
   // A request may wait for its expansion while it holds its turn to upload, so one queue for both
   // could deadlock. Expansions get less, because they also take the time of the event loops.
-  final AdmissionQueue uploads = new AdmissionQueue(() -> freeBytes() / 8);
-  final AdmissionQueue expansions = new AdmissionQueue(() -> freeBytes() / 32);
+  final AdmissionQueue uploads = new AdmissionQueue(() -> freeBytes() / 2, LANE_BYTES);
+  final AdmissionQueue express = new AdmissionQueue(() -> freeBytes() / 8, LANE_BYTES);
+  final AdmissionQueue expansions = new AdmissionQueue(() -> freeBytes() / 32, LANE_BYTES);
 
   // Only the lanes limit these reads.
-  final AdmissionQueue reads = new AdmissionQueue(() -> Long.MAX_VALUE);
+  final AdmissionQueue reads = new AdmissionQueue(() -> Long.MAX_VALUE, 2 * MAX_PART_BYTES);
 
   final ResponseCache cache = new ResponseCache(this::cacheCapacity);
 
@@ -95,11 +99,6 @@ public final class MemoryPool {
     return buffers.used.get();
   }
 
-  /** Returns the responses that are cached in the free part of the heap. */
-  public long cachedBytes() {
-    return cache.bytes();
-  }
-
   /** Returns how often cached bytes of a response were dropped, and had to be read again. */
   public long cacheEvictions() {
     return cache.evictions();
@@ -136,22 +135,30 @@ public final class MemoryPool {
 
   /** Parts shrink so that all connections can leave one unread in half of the buffers. */
   int partBytes() {
-    long share = (buffers.free() - buffers.capacity / 2) / Math.max(64, connections.size());
+    long share = spareBufferBytes() / Math.max(64, connections.size());
     return (int) Math.max(MIN_PART_BYTES, Math.min(share, MAX_PART_BYTES));
+  }
+
+  long spareBufferBytes() {
+    return buffers.free() - buffers.capacity / 2;
   }
 
   synchronized void evictWhileFull(Region region) {
     Comparator<ConnectionMemory> order =
-        Comparator.<ConnectionMemory>comparingLong(c -> rank(region, c.client().get(region.usage)))
-            .thenComparingLong(c -> rank(region, c.bytes(region)))
+        Comparator.<ConnectionMemory>comparingLong(
+                c -> rank(region, c, c.client().get(region.usage)))
+            .thenComparingLong(c -> rank(region, c, c.bytes(region)))
             .thenComparingLong(c -> -c.sequence);
     while (region.free() < 0 && !connections.isEmpty()) {
       connections.stream().max(order).ifPresent(ConnectionMemory::evict);
     }
   }
 
-  private long rank(Region region, long bytes) {
-    return region.equals(heap) ? Math.max(bytes, SMALL_HOLDER_BYTES) : bytes;
+  /** Leaves out the requests whose turn it is, because they are about to free their memory. */
+  private long rank(Region region, ConnectionMemory connection, long bytes) {
+    return region.equals(heap)
+        ? Math.max(bytes - connection.admittedBytes(), SMALL_HOLDER_BYTES)
+        : bytes;
   }
 
   /** Evicts the oldest connection of a client, at {@link Limit#CLIENT_MEMORY}. */

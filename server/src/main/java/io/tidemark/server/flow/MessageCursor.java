@@ -112,16 +112,22 @@ public final class MessageCursor {
       onSent.run();
       return;
     }
+    int room = writer.room(this::sendNext);
+    if (room == 0) {
+      return;
+    }
+    boolean blocked = room == ResponseWriter.BLOCKED_BYTES;
     List<ByteString> part = new ArrayList<>(2);
     if (head != null) {
       writer.startMessage(sizeOnWire);
       part.add(head);
+      room -= head.size();
       remainingBytes -= head.size();
       head = null;
     }
     ByteString bytes = cached == null ? held : memory.pool().cache.get(cached);
     if (bytes != null && offset < bytes.size()) {
-      int size = Math.min(writer.room(), bytes.size() - offset);
+      int size = Math.min(room, bytes.size() - offset);
       part.add(bytes.substring(offset, offset + size));
       offset += size;
       remainingBytes -= size;
@@ -135,6 +141,8 @@ public final class MessageCursor {
     writer.send(() -> memory.schedule(this::sendNext, 0));
     if (remainingBytes == 0) {
       release();
+    } else if (blocked) {
+      endTurn(); // the connection can serve others meanwhile
     }
     writer.flush();
   }
@@ -147,7 +155,7 @@ public final class MessageCursor {
     dropCached();
     endTurn();
     reading = true;
-    long bytes = Math.min(remainingBytes, AdmissionQueue.LANE_BYTES / 4);
+    long bytes = Math.min(remainingBytes, MemoryPool.MAX_PART_BYTES);
     turn = memory.reads().enter(bytes, () -> false, this::startRead);
     if (turn.isAdmitted()) {
       startRead();

@@ -16,8 +16,16 @@ import java.util.function.ToLongFunction;
  * <p>Confined to the connection's event loop, except for {@link #sizer}.
  */
 public interface ResponseWriter {
-  /** Returns how many bytes to add now; at least {@link ConnectionMemory#smallBytes}. */
-  int room();
+  /** The room of a call whose own flow-control window is exhausted. */
+  int BLOCKED_BYTES = 1024;
+
+  /**
+   * Returns how many bytes to add now: at least {@link #BLOCKED_BYTES}, or 0 while other calls have
+   * filled the connection.
+   *
+   * @param onRoom runs when the caller should ask again after 0; never if the call ends first
+   */
+  int room(Runnable onRoom);
 
   /**
    * Returns the thread-safe function that gives the size of whole fields of a message for {@link

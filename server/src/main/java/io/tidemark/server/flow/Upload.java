@@ -3,13 +3,20 @@ package io.tidemark.server.flow;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import io.tidemark.server.flow.AdmissionQueue.Ticket;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The requests that arrive on one HTTP/2 stream or HTTP/1.1 connection. Their bytes are charged as
- * they arrive. One that exceeds its flow-control window waits for its turn in the {@link
- * AdmissionQueue}, and keeps that until it has a response.
+ * they arrive. One that exceeds its flow-control window waits in an {@link AdmissionQueue} for a
+ * turn, which it keeps until it has a response or its client freezes. The pool has room for all
+ * requests that have a turn, so they finish however slow they are.
+ *
+ * <p>So that slow requests delay no fast one, a request that waits also queues for an express turn.
+ * That ends as soon as the request proves slow.
  *
  * <p>Confined to the connection's event loop.
  */
@@ -26,19 +33,28 @@ public final class Upload {
   /** What the flat charge of a call covers: a keep-alive or a login, in two chunks. */
   public static final int INCLUDED_BYTES = 2 * CHUNK_OVERHEAD_BYTES + 256;
 
-  /** A request that gains less from one check of the queue to the next lets others pass. */
-  private static final int ACTIVE_BYTES = 32 * 1024;
+  /** A fast request arrives within this many checks of the queue, at an even pace. */
+  private static final int FAST_CHECKS = 4;
+
+  /** The checks that it may lose besides, to round trips and pauses. */
+  private static final int GRACE_CHECKS = 2;
+
+  /** A request is frozen when nothing has arrived for this many checks. */
+  private static final int FROZEN_CHECKS = 20;
+
+  /** Requests that began faster get their express turns first, in steps of this size. */
+  private static final long RANK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final ConnectionMemory memory;
   private final Charge charge;
   private final Runnable onAdmitted;
-  private AdmissionQueue.@Nullable Ticket turn;
-
-  /** Null unless a request has a turn and has arrived. */
-  private @Nullable BooleanSupplier awaitsMember;
-
   private long heldBytes;
-  private long bytesSinceCheck;
+
+  /** When the first bytes of a large request arrived, until it is queued; otherwise 0. */
+  private long startNanos;
+
+  /** Null unless the current request is a large one. */
+  private @Nullable Request request;
 
   /**
    * Creates an upload that has received nothing.
@@ -57,7 +73,6 @@ public final class Upload {
   }
 
   public void onChunk(int bytes) {
-    bytesSinceCheck += bytes;
     hold(heldBytes + bytes + CHUNK_OVERHEAD_BYTES);
   }
 
@@ -73,28 +88,38 @@ public final class Upload {
 
   /** Queues the current request if it needs more than one window, and has used half of that. */
   public void onProgress(long receivedBytes, long declaredBytes, int window) {
-    // Shortly before half a window, at which Netty would send a WINDOW_UPDATE.
-    if (declaredBytes > window && receivedBytes >= window / 2 - 16 && !isArriving()) {
-      endTurn();
-      bytesSinceCheck = 0;
-      turn = memory.uploads().enter(declaredBytes, this::isActive, onAdmitted);
+    if (declaredBytes > window && !isArriving()) {
+      startNanos = startNanos == 0 ? System.nanoTime() : startNanos;
+      // Shortly before half a window, at which Netty would send a WINDOW_UPDATE.
+      if (receivedBytes >= window / 2 - 16) {
+        endTurn();
+        request = new Request(declaredBytes, (System.nanoTime() - startNanos) / RANK_NANOS);
+        startNanos = 0;
+      }
     }
-  }
-
-  private boolean isActive() {
-    boolean fast = bytesSinceCheck >= ACTIVE_BYTES;
-    bytesSinceCheck = 0;
-    return awaitsMember == null ? fast : awaitsMember.getAsBoolean();
+    if (request != null && isArriving()) {
+      request.onProgress(receivedBytes);
+    }
   }
 
   /** Returns whether a large request has been queued, and has yet to arrive. */
   public boolean isArriving() {
-    return turn != null && awaitsMember == null;
+    return request != null && request.awaitsMember == null;
   }
 
-  /** Returns whether the client must not send more. */
+  /** Returns whether the client must get no further window. */
   public boolean isWaiting() {
-    return turn != null && !turn.isAdmitted();
+    return request != null && isArriving() && !request.isAdmitted();
+  }
+
+  /**
+   * Returns how much the client may send ahead of a large request that does not wait. If memory is
+   * scarce, it doubles with each round trip, because a frozen client can use it at any later time.
+   */
+  public int windowBytes() {
+    Request large = Objects.requireNonNull(request);
+    long bytes = Math.max(large.receivedBytes, memory.pool().spareBytesPerConnection());
+    return (int) Math.min(Math.max(bytes, WINDOW_BYTES), large.declaredBytes);
   }
 
   /**
@@ -103,19 +128,22 @@ public final class Upload {
    * @param inProgress whether the member is working on it, and needs nothing from its client
    */
   public void onComplete(BooleanSupplier inProgress) {
-    if (turn != null && turn.isAdmitted()) {
-      awaitsMember = inProgress;
-      turn.reactivate();
-    } else {
-      endTurn();
+    if (request != null) {
+      request.awaitsMember = inProgress;
+      if (!request.turn.isAdmitted()) {
+        request.turn.end();
+      }
+      if (request.express != null && !request.express.isAdmitted()) {
+        request.express.end();
+      }
     }
   }
 
   public void endTurn() {
-    if (turn != null) {
-      turn.end();
-      turn = null;
-      awaitsMember = null;
+    if (request != null) {
+      request.turn.end();
+      request.endExpress();
+      request = null;
     }
   }
 
@@ -123,5 +151,65 @@ public final class Upload {
   public void release() {
     endTurn();
     hold(0);
+  }
+
+  /** The turns of one large request. */
+  private final class Request {
+    private final long declaredBytes;
+    private Ticket turn;
+    private final @Nullable Ticket express;
+
+    /** Null until the request has arrived. */
+    private @Nullable BooleanSupplier awaitsMember;
+
+    private long receivedBytes;
+    private int idleChecks;
+    private int expressChecks;
+
+    Request(long declaredBytes, long rank) {
+      this.declaredBytes = declaredBytes;
+      this.turn = memory.uploads().enter(declaredBytes, this::isMoving, this::onTurn);
+      this.express =
+          turn.isAdmitted()
+              ? null
+              : memory.express().enter(declaredBytes, rank, this::isFast, onAdmitted);
+    }
+
+    boolean isAdmitted() {
+      return turn.isAdmitted() || (express != null && express.isAdmitted());
+    }
+
+    void onProgress(long bytes) {
+      if (bytes > receivedBytes) {
+        if (idleChecks >= FROZEN_CHECKS) {
+          turn.end();
+          turn = memory.uploads().enter(declaredBytes, this::isMoving, this::onTurn);
+        }
+        receivedBytes = bytes;
+        idleChecks = 0;
+      }
+    }
+
+    private void onTurn() {
+      endExpress();
+      onAdmitted.run();
+    }
+
+    private boolean isMoving() {
+      return awaitsMember == null ? ++idleChecks < FROZEN_CHECKS : awaitsMember.getAsBoolean();
+    }
+
+    private boolean isFast() {
+      if (awaitsMember != null) {
+        return awaitsMember.getAsBoolean();
+      }
+      return receivedBytes >= declaredBytes * (++expressChecks - GRACE_CHECKS) / FAST_CHECKS;
+    }
+
+    private void endExpress() {
+      if (express != null) {
+        express.end();
+      }
+    }
   }
 }

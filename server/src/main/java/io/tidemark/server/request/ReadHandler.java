@@ -349,7 +349,7 @@ public final class ReadHandler {
     if (response == null) {
       return;
     }
-    if (response.size() > Responder.UNTRACKED_RESPONSE_BYTES) {
+    if (response.size() > Responder.UNTRACKED_RESPONSE_BYTES || !responder.isSmall(response)) {
       send(view, read.reader, response, responder); // charges or caches it at once
     } else {
       sends.add(() -> runOrFail(responder, () -> responder.sendAndClose(response)));
@@ -442,6 +442,8 @@ public final class ReadHandler {
   public MessageCursor.Source newSource(
       ReadView view, RepeatableRead read, long builtBytes, Responder responder) {
     PinnedView pin = view.pin();
+    Charge kept = CallAttributes.memory(responder.attributes()).newCharge();
+    kept.set(read.heapBytes(responder.requestHeapBytes()));
     return new MessageCursor.Source() {
       @Override
       public void read(long remainingBytes, Consumer<ByteString> onRead) {
@@ -456,6 +458,7 @@ public final class ReadHandler {
       @Override
       public void close() {
         pin.close();
+        kept.release();
       }
     };
   }

@@ -18,6 +18,11 @@ public interface RepeatableRead extends Function<ReadView, @Nullable CompositeMe
   /** The least that is kept of a response that has been read again. */
   int CHUNK_BYTES = 512 * 1024;
 
+  /** Returns the heap that this object keeps; by default, the call's request. */
+  default long heapBytes(long requestBytes) {
+    return requestBytes;
+  }
+
   /** Returns the error with which the call fails if its view has expired. */
   default EtcdError expiredError() {
     return EtcdError.COMPACTED;

@@ -8,7 +8,6 @@ import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.member.propose.Proposals;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.server.flow.Charge;
 import io.tidemark.server.flow.MessageCursor;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallStage;
@@ -66,9 +65,6 @@ public record WriteHandler(
     try (ReadView view = store.view()) {
       RepeatableResponse response = RepeatableResponse.of(command, result, view.compactRevision());
       if (response != null) {
-        Charge kept = CallAttributes.memory(responder.attributes()).newCharge();
-        kept.set(response.heapBytes());
-        responder.setOnDoneHandler(kept::release);
         source = readHandler.newSource(view, new ResponseRead(response), message.size(), responder);
       }
     }
@@ -79,6 +75,11 @@ public record WriteHandler(
     @Override
     public CompositeMessage apply(ReadView view) {
       return CompositeMessage.of(response.read(view));
+    }
+
+    @Override
+    public long heapBytes(long requestBytes) {
+      return response.heapBytes();
     }
 
     /** "Compacted" would tell the client that its write has had no effect. */

@@ -311,13 +311,21 @@ public final class MethodRegistry {
         return;
       }
       rawRequest = null;
-      work.set(CallKind.WORK_BYTES);
-      responder.setOnCloseHandler(work::release);
+      work.set(CallKind.WORK_BYTES + received.bytes().size());
+      responder.setOnCloseHandler(this::onResponse);
       try {
         Flow flow = classify(responder.headers(), responder.attributes()).flow();
         grow(parser.decompressionBytes(received), () -> measure(received, flow));
       } catch (InvalidMessageException e) {
         responder.fail(e.status());
+      }
+    }
+
+    /** A stream may use its request again. A response that does so charges it itself. */
+    private void onResponse() {
+      if (timed) {
+        work.release();
+        growth.release();
       }
     }
 
@@ -344,7 +352,7 @@ public final class MethodRegistry {
       Executor eventLoop = CallAttributes.eventLoop(responder.attributes());
       responder.setOnCloseHandler(
           () -> {
-            work.release();
+            onResponse();
             CallAttributes.execute(eventLoop, this::endTurn);
           });
       Ticket next = memory.expansions().enter(bytes, () -> !responder.hasResponded(), charged);

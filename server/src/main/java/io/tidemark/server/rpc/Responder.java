@@ -18,7 +18,6 @@ import io.tidemark.common.flow.Limit;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.server.flow.Charge;
 import io.tidemark.server.flow.ConnectionMemory;
-import io.tidemark.server.flow.MemoryPool;
 import io.tidemark.server.flow.MessageCursor;
 import io.tidemark.server.flow.ResponseWriter;
 import java.util.concurrent.CompletableFuture;
@@ -160,6 +159,11 @@ public final class Responder extends CallStageTimer {
     }
   }
 
+  /** Returns the heap that the parsed request takes. */
+  public long requestHeapBytes() {
+    return requestHeapBytes;
+  }
+
   /** Returns the client and the priority of the call. */
   public Flow flow() {
     return flow;
@@ -288,7 +292,8 @@ public final class Responder extends CallStageTimer {
 
   /** Returns whether a message is sent whole, however slowly the client reads. */
   public boolean isSmall(CompositeMessage message) {
-    return message.size() <= MemoryPool.MIN_PART_BYTES || message.size() <= memory.smallBytes();
+    return message.size() <= ResponseWriter.BLOCKED_BYTES
+        || (message.size() <= memory.smallBytes() && !memory.hasMuchUnsent());
   }
 
   /**

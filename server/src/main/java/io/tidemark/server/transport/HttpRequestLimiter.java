@@ -190,8 +190,9 @@ final class HttpRequestLimiter extends ChannelDuplexHandler {
   }
 
   private void resume() {
+    boolean wasPaused = paused;
     paused = false;
-    if (!responding) {
+    if (wasPaused && !responding) {
       setAutoRead(true);
       onIdle();
     }

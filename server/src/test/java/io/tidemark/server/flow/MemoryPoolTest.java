@@ -12,6 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the rule of eviction and the order of admission, on a simulated clock. */
 final class MemoryPoolTest {
@@ -38,7 +40,7 @@ final class MemoryPoolTest {
   }
 
   private Ticket upload(ConnectionMemory connection, String name, int mebibytes, boolean active) {
-    return connection.uploads().enter(mebibytes * MIB, () -> active, () -> admitted.add(name));
+    return connection.express().enter(mebibytes * MIB, () -> active, () -> admitted.add(name));
   }
 
   private void advance() {
@@ -126,7 +128,7 @@ final class MemoryPoolTest {
     upload(open("older", 0), "older", 6, true);
     upload(open("newer", 0), "newer", 6, true);
     advance();
-    assertEquals(3, pool.waitingRequests());
+    assertEquals(3, pool.express.size());
 
     active.end();
     advance();
@@ -142,5 +144,76 @@ final class MemoryPoolTest {
     advance();
     assertEquals(List.of("fast"), admitted);
     assertEquals(List.of(), closed);
+  }
+
+  @Test
+  void uploadWhoseTurnItIsOutlastsSmallerFrozenOnes() {
+    for (int i = 0; i < 78; i++) {
+      open("frozen" + i, MIB);
+    }
+    ConnectionMemory fast = open("fast", 0);
+    upload(fast, "fast", 3, true);
+    fast.charge(3 * MIB);
+    loop.runPendingTasks();
+    assertEquals(List.of("frozen0"), closed);
+  }
+
+  /** The uploads are three times as large as the pool. */
+  @ParameterizedTest
+  @CsvSource({"2000, 0", "6000, 0", "40000, 0", "150000, 0", "6000, 100", "1000000, 300"})
+  void slowUploadsAllFinishAndLetAFastOnePass(int bytesPerCheck, int frozenChecks) {
+    List<Sender> slow = new ArrayList<>();
+    for (int i = 0; i < 240; i++) {
+      slow.add(new Sender("slow"));
+    }
+    slow.forEach(sender -> sender.send(Upload.WINDOW_BYTES));
+    for (int check = 0; !slow.isEmpty(); check++) {
+      assertTrue(check < 20_000, slow.size() + " uploads do not finish");
+      if (check % 100 == 10) {
+        Sender fast = new Sender("fast");
+        for (int waited = 0; !fast.send(MIB); waited++) {
+          assertTrue(waited < 10, "the fast upload waits");
+          advance();
+        }
+      }
+      int bytes = check < frozenChecks ? 0 : bytesPerCheck;
+      slow.removeIf(sender -> sender.send(bytes));
+      advance();
+      assertEquals(List.of(), closed);
+    }
+  }
+
+  /** A client that uploads 1 MiB, as far as its window allows. */
+  private final class Sender {
+    private final ConnectionMemory connection;
+    private final Upload upload;
+    private int sent;
+    private int allowed = Upload.WINDOW_BYTES;
+
+    Sender(String name) {
+      connection = open(name, ClientConnection.HEAP_BYTES);
+      upload = new Upload(connection, this::openWindow);
+    }
+
+    private void openWindow() {
+      if (upload.isArriving() && !upload.isWaiting()) {
+        allowed = Math.max(allowed, sent + upload.windowBytes());
+      }
+    }
+
+    /** Returns whether the request is complete. */
+    boolean send(int bytes) {
+      for (int end = Math.min(MIB, sent + bytes); sent < Math.min(end, allowed); openWindow()) {
+        int frame = Math.min(16_384, Math.min(end, allowed) - sent);
+        sent += frame;
+        upload.onChunk(frame);
+        upload.onProgress(sent, MIB, Upload.WINDOW_BYTES);
+      }
+      if (sent == MIB) {
+        upload.release();
+        connection.close();
+      }
+      return sent == MIB;
+    }
   }
 }

@@ -17,7 +17,7 @@ public abstract class RecordingWriter implements ResponseWriter {
   protected abstract void onMessage(ByteString whole);
 
   @Override
-  public int room() {
+  public int room(Runnable onRoom) {
     return MemoryPool.MAX_PART_BYTES;
   }
 

@@ -1,6 +1,7 @@
 package io.tidemark.server.transport;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.BytesValue;
@@ -17,12 +18,12 @@ import io.tidemark.server.flow.TransportLimits;
 import io.tidemark.server.flow.Upload;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.rpc.CompositeMessage;
-import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.testing.Conditions;
 import java.io.ByteArrayInputStream;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -63,19 +64,21 @@ final class BackpressureTest {
 
   @Test
   void largeCallsWaitAndSmallOnesPass() throws Exception {
-    Future<BytesValue> first = call(TestTransportServer.NEVER, LARGE);
-    Responder pendingReply = server.pendingReplies.take();
-    List<Future<BytesValue>> waiting =
-        List.of(call(TestTransportServer.ECHO, LARGE), call(TestTransportServer.ECHO, LARGE));
-    Conditions.await(() -> pool.waitingRequests() == 1); // the other waits in its connection's lane
+    List<Future<BytesValue>> large = new ArrayList<>();
+    for (int i = 0; i < 20; i++) {
+      large.add(call(TestTransportServer.NEVER, LARGE));
+    }
+    Conditions.await(() -> server.pendingReplies.size() >= 4);
 
     BytesValue small = BytesValue.of(ByteString.copyFrom(new byte[60_000]));
     assertEquals(small, call(TestTransportServer.ECHO, small).get());
+    assertTrue(server.pendingReplies.size() <= 5, "four have a turn, and one an express turn");
 
-    pendingReply.sendAndClose(CompositeMessage.of(small.toByteString()));
-    assertEquals(small, first.get());
-    for (Future<BytesValue> call : waiting) {
-      assertEquals(LARGE, call.get());
+    for (int i = 0; i < large.size(); i++) {
+      server.pendingReplies.take().sendAndClose(CompositeMessage.of(small.toByteString()));
+    }
+    for (Future<BytesValue> call : large) {
+      assertEquals(small, call.get());
     }
   }
 
@@ -135,8 +138,8 @@ final class BackpressureTest {
       int credit = 0;
       for (int left = 3 * LARGE_BYTES - WINDOW_BYTES; left > 0; ) {
         Http2FrameClient.Frame update = client.read(Http2FrameClient.WINDOW_UPDATE);
-        if (update.stream() != 0) {
-          assertEquals(1, update.stream());
+        assertTrue(update.stream() <= 3, "only the second one has an express turn");
+        if (update.stream() == 1) {
           credit += update.payload().asReadOnlyByteBuffer().getInt();
         }
         int part = Math.min(left, credit);
@@ -160,17 +163,18 @@ final class BackpressureTest {
         HttpRequest.newBuilder(server.uri("/slow"))
             .POST(BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(body)))
             .build();
-    var first = http.sendAsync(sized, BodyHandlers.ofString());
-    var pendingReply = server.pendingHttpResponses.take();
-    var second = http.sendAsync(sized, BodyHandlers.ofString());
-    var third = http.sendAsync(chunked, BodyHandlers.ofString());
-    Conditions.await(() -> pool.waitingRequests() == 2);
-    assertEquals(0, server.pendingHttpResponses.size());
+    List<Future<HttpResponse<String>>> responses = new ArrayList<>();
+    for (int i = 0; i < 20; i++) {
+      responses.add(http.sendAsync(i % 10 == 9 ? chunked : sized, BodyHandlers.ofString()));
+    }
+    // Together, they are much larger than the pool.
+    Conditions.await(() -> pool.waitingRequests() >= 13);
+    assertTrue(server.pendingHttpResponses.size() <= 7);
 
-    pendingReply.complete(ServerHttpResponse.text(200, "done"));
-    server.pendingHttpResponses.take().complete(ServerHttpResponse.text(200, "done"));
-    server.pendingHttpResponses.take().complete(ServerHttpResponse.text(200, "done"));
-    for (var response : List.of(first, second, third)) {
+    for (int i = 0; i < responses.size(); i++) {
+      server.pendingHttpResponses.take().complete(ServerHttpResponse.text(200, "done"));
+    }
+    for (var response : responses) {
       assertEquals("done", response.get().body());
     }
   }

@@ -1,14 +1,20 @@
 package io.tidemark.server.transport;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Int64Value;
 import io.grpc.MethodDescriptor;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.tidemark.server.flow.MemoryPool;
 import io.tidemark.server.transport.Http2FrameClient.Frame;
+import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the frames that the server writes past gRPC, and the header that names their stream. */
 @Timeout(30)
@@ -33,6 +39,49 @@ final class Http2ResponseWriterTest {
       Frame trailers = nextOfAStream(client);
       assertEquals(3, trailers.stream());
       assertEquals("0", client.decodeHeaders(trailers).get("grpc-status").toString());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void streamsOfABlockedConnectionShareOnePart(boolean lowersInitialWindow) throws Exception {
+    int calls = 500;
+    int lastStream = 2 * calls - 1;
+    try (TestTransportServer server = TestTransportServer.open(TestTransportServer.Wire.PLAIN);
+        Http2FrameClient client = Http2FrameClient.connect(server)) {
+      ByteString request = Int64Value.of(30_000).toByteString();
+      byte[] message =
+          ByteBuffer.allocate(5 + request.size())
+              .put((byte) 0)
+              .putInt(request.size())
+              .put(request.toByteArray())
+              .array();
+      for (int stream = 1; stream <= lastStream; stream += 2) {
+        client.openStream(stream, headers(TestTransportServer.BIG));
+        client.write(Http2FrameClient.DATA, Http2FrameClient.END_STREAM, stream, message);
+      }
+      for (int started = 0; started < calls; ) {
+        started +=
+            client.decodeHeaders(client.read(Http2FrameClient.HEADERS)).contains(":status") ? 1 : 0;
+      }
+      client.ping(1);
+      assertTrue(client.read(Http2FrameClient.PING).isPingAck());
+      assertTrue(server.transport.pool().usedBufferBytes() <= 2 * MemoryPool.MAX_PART_BYTES);
+
+      // The buffers that are queued now wait for their own streams, and must not block the last.
+      if (lowersInitialWindow) {
+        client.write(Http2FrameClient.SETTINGS, 0, 0, new byte[] {0, 4, 0, 0, 0, 0});
+      }
+      byte[] increment = ByteBuffer.allocate(4).putInt(1 << 30).array();
+      client.write(Http2FrameClient.WINDOW_UPDATE, 0, 0, increment);
+      client.write(Http2FrameClient.WINDOW_UPDATE, 0, lastStream, increment);
+      int bytes = 0;
+      for (Frame frame = client.read();
+          frame.stream() != lastStream || frame.type() == Http2FrameClient.DATA;
+          frame = client.read()) {
+        bytes += frame.stream() == lastStream ? frame.payload().size() : 0;
+      }
+      assertEquals(5 + 4 + 30_000, bytes);
     }
   }
 

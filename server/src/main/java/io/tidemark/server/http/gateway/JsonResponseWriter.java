@@ -95,7 +95,7 @@ final class JsonResponseWriter implements StreamingBody, ResponseWriter {
 
   /** JSON is larger than its source, and the window of an HTTP response is not known here. */
   @Override
-  public int room() {
+  public int room(Runnable onRoom) {
     return Math.max(memory.smallBytes(), memory.partBytes() / 4);
   }
 

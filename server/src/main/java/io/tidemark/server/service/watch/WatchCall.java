@@ -71,6 +71,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private final Charge heldBytes;
   private final ResponseWriter writer;
   private final CallScope scope = new CallScope();
+  private final Runnable onRoom = this::onRoom;
 
   /** Returns the options for a new watcher. Replaced when the call starts. */
   private Supplier<ClientOptions> options = () -> ClientOptions.NONE;
@@ -82,7 +83,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   /** Whether the stream may have responses for which it will not signal. */
   private boolean mustPoll;
 
-  /** Whether the socket has yet to take the last write. */
+  /** Whether the socket has yet to take the last write, or the call waits for room. */
   private boolean writing;
 
   /** Whether a watcher was rejected for its credentials, on which jetcd opens another stream. */
@@ -224,8 +225,12 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
 
   private long writeBuffer() {
     long nowNanos = System.nanoTime();
-    int room = writer.room();
-    int smallBytes = memory.smallBytes();
+    int room = writer.room(onRoom);
+    if (room == 0) {
+      writing = true;
+      return 0;
+    }
+    int smallBytes = Math.min(room, memory.smallBytes());
     int bytes = 0;
     int responses = 0;
     mustPoll = false;
@@ -279,6 +284,12 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
       writer.addMessage(encoded.parts());
     }
     return encoded.size();
+  }
+
+  /** The connection serves its waiting calls in turn, and then flushes. */
+  private void onRoom() {
+    writing = false;
+    send();
   }
 
   private void onWritten() {

@@ -84,6 +84,8 @@ public final class GrpcConnection {
 
     // Each listener wraps the one before it, so a frame passes them from the last to the first.
     Http2ConnectionDecoder decoder = grpc.decoder();
+    Http2WriteScheduler writes = new Http2WriteScheduler(grpc, connection.memory());
+    decoder.frameListener(writes);
     decoder.frameListener(
         new GrpcFlowControl(
             grpc, backpressure, connection.memory(), methods, callKey, maxMessageBytes));
@@ -105,7 +107,7 @@ public final class GrpcConnection {
         CallAttributes.RESPONSE_WRITER,
         headers ->
             new Http2ResponseWriter(
-                grpcContext, grpc, StreamIdHeader.get(headers), connection.memory()));
+                grpcContext, grpc, StreamIdHeader.get(headers), writes));
     grpc.handleProtocolNegotiationCompleted(attributes.build(), null);
     backpressure.start(grpcContext);
   }

@@ -21,12 +21,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Charges gRPC requests to an {@link Upload}, and pauses large ones through HTTP/2 flow control
- * until it is their turn. A unary call retains its request, so its bytes stay charged until the
- * call ends. grpc-java keeps replenishing a stream's window while a message is incomplete, so by
- * itself it applies no backpressure to unary calls. This listener reads the length prefix of each
- * message (gRPC over HTTP/2, "Length-Prefixed-Message") and withholds WINDOW_UPDATE frames while
- * the message waits. The connection window is always replenished, so a waiting stream does not
- * block other streams.
+ * until it is their turn. A unary call charges its request itself, once that has arrived. grpc-java
+ * keeps replenishing a stream's window while a message is incomplete, so by itself it applies no
+ * backpressure to unary calls. This listener reads the length prefix of each message (gRPC over
+ * HTTP/2, "Length-Prefixed-Message") and withholds WINDOW_UPDATE frames while the message waits.
+ * The connection window is always replenished, so a waiting stream does not block other streams.
  *
  * <p>Confined to the connection's event loop.
  */
@@ -131,7 +130,10 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
       inboundStream.admit(bytes + padding);
     }
     boolean consumedAtOnce =
-        completed && endOfStream && !inboundStream.clientStreaming && methods.readiness().isOpen();
+        endOfStream && !inboundStream.clientStreaming && methods.readiness().isOpen();
+    if (consumedAtOnce) {
+      inboundStream.upload.retainAtMost(0);
+    }
     ByteBuf chunk = consumedAtOnce ? data : Upload.copyToHeap(data);
     int consumed = super.onDataRead(ctx, streamId, chunk, padding, endOfStream);
     if (inboundStream.clientStreaming && bytes > 0 && stream.getProperty(key) != null) {
@@ -246,9 +248,9 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
           && length <= maxMessageBytes
           && stream.state() == Http2Stream.State.OPEN
           && windows().unconsumedBytes(stream) <= frameBytes) {
-        boolean queued = upload.isArriving();
+        boolean admitted = upload.isArriving() && !upload.isWaiting();
         upload.onProgress(length - remaining, length, window);
-        if (!queued && upload.isArriving() && !upload.isWaiting()) {
+        if (!admitted && upload.isArriving() && !upload.isWaiting()) {
           onAdmitted();
         }
       }
@@ -263,10 +265,9 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
       }
     }
 
-    /** Lets the client send nothing, the rest of an admitted message at once, or one window. */
     private void updateWindow() {
       if (stream.state().remoteSideOpen()) {
-        int size = upload.isWaiting() ? 0 : window + (upload.isArriving() ? (int) remaining : 0);
+        int size = upload.isWaiting() ? 0 : upload.isArriving() ? upload.windowBytes() : window;
         Http2Backpressure.setWindow(ctx, http2, stream, size);
       }
     }

@@ -22,9 +22,6 @@ final class Http2ResponseWriter implements ResponseWriter {
   /** gRPC over HTTP/2, "Length-Prefixed-Message": the compression flag, and the length. */
   private static final int PREFIX_BYTES = 5;
 
-  /** The heap of a buffer that waits in the transport, however small it is. */
-  private static final int BUFFER_OVERHEAD_BYTES = 300;
-
   private static final int NO_PREFIX = -1;
 
   private record Item(int prefixedSize, List<ByteString> bytes) {}
@@ -32,8 +29,7 @@ final class Http2ResponseWriter implements ResponseWriter {
   private final ChannelHandlerContext ctx;
   private final Http2ConnectionHandler http2;
   private final int streamId;
-  private final ConnectionMemory memory;
-  private final Charge unsent;
+  private final Http2WriteScheduler scheduler;
   private @Nullable List<Item> items;
 
   /** The size of the buffer that is being filled, or that the socket has yet to take. */
@@ -43,12 +39,11 @@ final class Http2ResponseWriter implements ResponseWriter {
       ChannelHandlerContext ctx,
       Http2ConnectionHandler http2,
       int streamId,
-      ConnectionMemory memory) {
+      Http2WriteScheduler scheduler) {
     this.ctx = ctx;
     this.http2 = http2;
     this.streamId = streamId;
-    this.memory = memory;
-    this.unsent = memory.newBufferCharge();
+    this.scheduler = scheduler;
   }
 
   private static int size(List<ByteString> bytes) {
@@ -59,18 +54,18 @@ final class Http2ResponseWriter implements ResponseWriter {
     return size;
   }
 
-  /** Without a window, one small buffer waits for it, and its completion signals the next room. */
+  /** Without a window, a tiny buffer waits for it, and its completion signals the next room. */
   @Override
-  public int room() {
-    Http2RemoteFlowController windows = http2.encoder().flowController();
+  public int room(Runnable onRoom) {
     Http2Stream stream = http2.connection().stream(streamId);
-    int window =
-        stream == null || !windows.isWritable(stream)
-            ? 0
-            : Math.min(
-                windows.windowSize(stream),
-                windows.windowSize(http2.connection().connectionStream()));
-    return Math.max(memory.smallBytes(), Math.min(window, memory.partBytes()));
+    int window = window(stream) - PREFIX_BYTES;
+    return stream == null || window <= BLOCKED_BYTES
+        ? BLOCKED_BYTES
+        : Math.min(window, scheduler.room(ctx, stream, onRoom));
+  }
+
+  private int window(@Nullable Http2Stream stream) {
+    return stream == null ? 0 : http2.encoder().flowController().windowSize(stream);
   }
 
   @Override
@@ -116,19 +111,21 @@ final class Http2ResponseWriter implements ResponseWriter {
         item.bytes.get(i).copyTo(target);
       }
     }
-    write(data, onWritten);
+    boolean fits = bufferBytes <= window(http2.connection().stream(streamId));
+    write(data, scheduler.add(ctx, bufferBytes, fits), onWritten);
   }
 
-  private void write(ByteBuf data, Runnable onWritten) {
+  private void write(ByteBuf data, Runnable onCompleted, Runnable onWritten) {
     Http2Stream stream = http2.connection().stream(streamId);
     if (stream == null || stream.isResetSent() || stream.isTrailersSent()) {
       data.release();
-      onCompleted();
+      bufferBytes = 0;
+      onCompleted.run();
     } else if (!stream.isHeadersSent()) { // grpc-netty has queued the headers for a later task
       ctx.executor()
           .execute(
               () -> {
-                write(data, onWritten);
+                write(data, onCompleted, onWritten);
                 flush();
               });
     } else {
@@ -137,7 +134,8 @@ final class Http2ResponseWriter implements ResponseWriter {
           .writeData(ctx, streamId, data, 0, false, ctx.newPromise())
           .addListener(
               written -> {
-                onCompleted();
+                bufferBytes = 0;
+                onCompleted.run();
                 if (written.isSuccess()) {
                   onWritten.run();
                 }
@@ -145,20 +143,10 @@ final class Http2ResponseWriter implements ResponseWriter {
     }
   }
 
-  private void onCompleted() {
-    bufferBytes = 0;
-    if (unsent.bytes() > 0) {
-      unsent.release();
-    }
-  }
-
   @Override
   public void flush() {
     if (bufferBytes > 0) {
-      ctx.channel().flush();
-    }
-    if (bufferBytes > 0) { // most buffers are written at once, and never charged
-      unsent.set(bufferBytes + BUFFER_OVERHEAD_BYTES);
+      scheduler.flush(ctx);
     }
   }
 }
