@@ -15,7 +15,6 @@ import io.tidemark.api.etcdserverpb.MemberAddResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.common.io.JsonText;
-import io.tidemark.server.rpc.CompositeMessage;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -189,9 +188,9 @@ final class AuditLine {
    * Writes what a change did, from the first two fields of its response. The remainder may be
    * large, and is not parsed.
    */
-  static void writeResponse(JsonWriter json, Message request, CompositeMessage response)
+  static void writeResponse(JsonWriter json, Message request, ByteString response)
       throws IOException {
-    CodedInputStream in = response.toByteString().newCodedInput();
+    CodedInputStream in = response.newCodedInput();
     if (in.readTag() != ((1 << 3) | WireFormat.WIRETYPE_LENGTH_DELIMITED)) {
       return;
     }
@@ -207,7 +206,7 @@ final class AuditLine {
     } else if (request instanceof LeaseGrantRequest) {
       json.name("lease").value(Long.toHexString(second));
     } else if (request instanceof MemberAddRequest) {
-      long id = MemberAddResponse.parseFrom(response.toByteString()).getMember().getID();
+      long id = MemberAddResponse.parseFrom(response).getMember().getID();
       json.name("member").value(Long.toHexString(id));
     }
   }

@@ -1,6 +1,7 @@
 package io.tidemark.server.audit;
 
 import com.codahale.metrics.Counter;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.grpc.Grpc;
 import io.grpc.Status;
@@ -16,7 +17,6 @@ import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallAuditor;
-import io.tidemark.server.rpc.CompositeMessage;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -90,7 +90,7 @@ public final class AuditLog implements CallAuditor {
   }
 
   @Override
-  public void onOutcome(Call call, Status status, @Nullable CompositeMessage response) {
+  public void onOutcome(Call call, Status status, @Nullable ByteString response) {
     boolean read = isRead(call);
     if (read && !includeReads && status.isOk()) {
       return;

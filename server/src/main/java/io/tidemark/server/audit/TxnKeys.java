@@ -12,7 +12,6 @@ import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.common.io.JsonText;
-import io.tidemark.server.rpc.CompositeMessage;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -61,12 +60,12 @@ final class TxnKeys {
    * @param unknown whether it may have been applied; every write then counts as a change
    */
   static List<JsonText.Content> parts(
-      TxnRequest txn, @Nullable CompositeMessage response, boolean unknown) {
+      TxnRequest txn, @Nullable ByteString response, boolean unknown) {
     // By identity, because equal operations can have different effects.
     Set<RequestOp> changed = Collections.newSetFromMap(new IdentityHashMap<>());
     if (response != null) {
       try {
-        findChanges(txn, response.toByteString().newCodedInput(), changed);
+        findChanges(txn, response.newCodedInput(), changed);
       } catch (IOException e) {
         throw new IllegalStateException("failed to parse a locally generated response", e);
       }

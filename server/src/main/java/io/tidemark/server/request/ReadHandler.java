@@ -22,7 +22,6 @@ import io.tidemark.server.flow.ConnectionMemory;
 import io.tidemark.server.flow.MessageCursor;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallStage;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.statemachine.auth.AuthState;
@@ -82,6 +81,11 @@ public final class ReadHandler {
    * ones get a task each, which does not.
    */
   private static final int MAX_BATCHED_READS = 8192;
+
+  /**
+   * A larger response is charged or cached at once, and does not wait for the rest of its batch.
+   */
+  private static final int MAX_BATCHED_RESPONSE_BYTES = 8 * 1024;
 
   private final AtomicInteger batchedReads = new AtomicInteger();
   private final AtomicInteger queuedSharedTasks = new AtomicInteger();
@@ -145,7 +149,7 @@ public final class ReadHandler {
       Executor executor,
       RequiredPermission required,
       Responder responder,
-      Function<ReadView, @Nullable CompositeMessage> reader) {
+      Function<ReadView, @Nullable ByteString> reader) {
     afterReadBarrier(
         linearizable,
         executor,
@@ -162,7 +166,7 @@ public final class ReadHandler {
       Executor executor,
       RequiredPermission required,
       Responder responder,
-      Function<ReadView, @Nullable CompositeMessage> reader) {
+      Function<ReadView, @Nullable ByteString> reader) {
     PointRead read = new PointRead(executor, responder, required, reader);
     add(needsBarrier(linearizable, responder), read);
   }
@@ -188,7 +192,7 @@ public final class ReadHandler {
       Executor executor,
       Responder responder,
       RequiredPermission required,
-      Function<ReadView, @Nullable CompositeMessage> reader)
+      Function<ReadView, @Nullable ByteString> reader)
       implements PendingRead {}
 
   private record OtherRead(Executor executor, Responder responder, Runnable action)
@@ -344,13 +348,13 @@ public final class ReadHandler {
       responder.fail(authorization.rejection());
       return;
     }
-    CompositeMessage response =
+    ByteString response =
         readOrRetry(view, read.required, responder, read.reader, maxResponseBytes);
     if (response == null) {
       return;
     }
-    if (response.size() > Responder.UNTRACKED_RESPONSE_BYTES || !responder.isSmall(response)) {
-      send(view, read.reader, response, responder); // charges or caches it at once
+    if (response.size() > MAX_BATCHED_RESPONSE_BYTES || !responder.isSmall(response)) {
+      send(view, read.reader, response, responder);
     } else {
       sends.add(() -> runOrFail(responder, () -> responder.sendAndClose(response)));
     }
@@ -405,11 +409,11 @@ public final class ReadHandler {
   private void readAndSend(
       RequiredPermission required,
       Responder responder,
-      Function<ReadView, @Nullable CompositeMessage> reader,
+      Function<ReadView, @Nullable ByteString> reader,
       long maxBytes) {
     responder.enterStage(CallStage.READ);
     try (ReadView view = openViewOrFail(required, responder)) {
-      CompositeMessage response =
+      ByteString response =
           view == null ? null : readOrRetry(view, required, responder, reader, maxBytes);
       if (view != null && response != null) {
         send(view, reader, response, responder);
@@ -419,12 +423,12 @@ public final class ReadHandler {
 
   private void send(
       ReadView view,
-      Function<ReadView, @Nullable CompositeMessage> reader,
-      CompositeMessage response,
+      Function<ReadView, @Nullable ByteString> reader,
+      ByteString response,
       Responder responder) {
     if (reader instanceof RepeatableRead repeatable && !responder.isSmall(response)) {
       responder.sendInParts(
-          response.toByteString(),
+          response,
           response.size(),
           newSource(view, repeatable, response.size(), responder),
           responder::complete);
@@ -503,15 +507,15 @@ public final class ReadHandler {
   }
 
   /** Returns the response, or null if the read will be repeated with a larger limit. */
-  private @Nullable CompositeMessage readOrRetry(
+  private @Nullable ByteString readOrRetry(
       ReadView view,
       RequiredPermission required,
       Responder responder,
-      Function<ReadView, @Nullable CompositeMessage> reader,
+      Function<ReadView, @Nullable ByteString> reader,
       long maxBytes) {
     boolean oversize = maxBytes > maxResponseBytes;
     LongConsumer again = limit -> readAndSend(required, responder, reader, limit);
-    CompositeMessage response;
+    ByteString response;
     long startNanos = System.nanoTime();
     try {
       view.limitResponseBytes(maxBytes);

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.server.rpc.CompositeMessage;
 import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * one therefore need not stay in memory while its client is slow.
  */
 @FunctionalInterface
-public interface RepeatableRead extends Function<ReadView, @Nullable CompositeMessage> {
+public interface RepeatableRead extends Function<ReadView, @Nullable ByteString> {
   /** The least that is kept of a response that has been read again. */
   int CHUNK_BYTES = 512 * 1024;
 
@@ -35,7 +34,7 @@ public interface RepeatableRead extends Function<ReadView, @Nullable CompositeMe
    * @param remainingBytes the distance of the first byte from the end of the response
    */
   default ByteString readAgain(ReadView view, long remainingBytes) {
-    ByteString whole = Objects.requireNonNull(apply(view)).toByteString();
+    ByteString whole = Objects.requireNonNull(apply(view));
     int from = Math.toIntExact(whole.size() - remainingBytes);
     int size = (int) Math.min(remainingBytes, Math.max(CHUNK_BYTES, whole.size() / 8));
     return UnsafeByteOperations.unsafeWrap(whole.substring(from, from + size).toByteArray());

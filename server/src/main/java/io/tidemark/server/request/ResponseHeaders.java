@@ -5,7 +5,6 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.common.memory.MessageEncoder;
-import io.tidemark.server.rpc.CompositeMessage;
 import java.io.IOException;
 import java.util.function.LongSupplier;
 
@@ -57,15 +56,15 @@ public final class ResponseHeaders {
    * it must be the first field and contain only the revision. The remaining bytes are not parsed or
    * copied.
    */
-  public CompositeMessage withHeader(ByteString response) {
+  public ByteString withHeader(ByteString response) {
     if (response.isEmpty() || response.byteAt(0) != HEADER_TAG) {
-      return CompositeMessage.of(encodeField(0), response);
+      return encodeField(0).concat(response);
     }
     try {
       CodedInputStream in = response.newCodedInput();
       in.readTag();
       long revision = ResponseHeader.parseFrom(in.readBytes()).getRevision();
-      return CompositeMessage.of(encodeField(revision), response.substring(in.getTotalBytesRead()));
+      return encodeField(revision).concat(response.substring(in.getTotalBytesRead()));
     } catch (IOException e) {
       throw new IllegalStateException(
           "failed to parse the header of a locally generated response", e);

@@ -1,10 +1,10 @@
 package io.tidemark.server.request;
 
+import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.member.propose.Proposals;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.RequestHandler;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.request.AdmissionValidator;
@@ -32,7 +32,7 @@ public record ServiceContext(
       boolean linearizable,
       RequiredPermission required,
       Responder responder,
-      Function<ReadView, @Nullable CompositeMessage> reader) {
+      Function<ReadView, @Nullable ByteString> reader) {
     readHandler.read(linearizable, readExecutors.shortReads(), required, responder, reader);
   }
 
@@ -41,7 +41,7 @@ public record ServiceContext(
       boolean linearizable,
       RequiredPermission required,
       Responder responder,
-      Function<ReadView, @Nullable CompositeMessage> reader) {
+      Function<ReadView, @Nullable ByteString> reader) {
     readHandler.read(linearizable, readExecutors.scans(), required, responder, reader);
   }
 

@@ -11,7 +11,6 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.flow.MessageCursor;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallStage;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.RepeatableResponse;
 import io.tidemark.statemachine.command.Command;
@@ -56,7 +55,7 @@ public record WriteHandler(
    * history for a slow client. Nothing refers to the command afterwards.
    */
   private void send(Command command, CommandResult.Success result, Responder responder) {
-    CompositeMessage message = responseHeaders.withHeader(result.response());
+    ByteString message = responseHeaders.withHeader(result.response());
     if (responder.isSmall(message)) {
       responder.sendAndClose(message);
       return;
@@ -68,13 +67,13 @@ public record WriteHandler(
         source = readHandler.newSource(view, new ResponseRead(response), message.size(), responder);
       }
     }
-    responder.sendInParts(message.toByteString(), message.size(), source, responder::complete);
+    responder.sendInParts(message, message.size(), source, responder::complete);
   }
 
   private record ResponseRead(RepeatableResponse response) implements RepeatableRead {
     @Override
-    public CompositeMessage apply(ReadView view) {
-      return CompositeMessage.of(response.read(view));
+    public ByteString apply(ReadView view) {
+      return response.read(view);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.tidemark.server.rpc;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
@@ -15,7 +16,7 @@ public interface CallAuditor {
    *
    * @param response the first response, if there is one
    */
-  void onOutcome(Call call, Status status, @Nullable CompositeMessage response);
+  void onOutcome(Call call, Status status, @Nullable ByteString response);
 
   /**
    * A request and its origin.

@@ -1,5 +1,6 @@
 package io.tidemark.server.rpc;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
@@ -38,10 +39,10 @@ public final class MethodRegistry {
   /** The growth by decompression and parsing that the flat charge of a call covers. */
   private static final int INCLUDED_GROWTH_BYTES = 2 * 1024;
 
-  private final Map<String, ServerMethodDefinition<RawRequest, CompositeMessage>> byName =
+  private final Map<String, ServerMethodDefinition<RawRequest, ByteString>> byName =
       new HashMap<>();
   private final RequestParser parser;
-  private final CompositeMessageMarshaller responseMarshaller = new CompositeMessageMarshaller();
+  private final ResponseMarshaller responseMarshaller = new ResponseMarshaller();
   private final int maxMessageBytes;
   private final ClientRegistry clients;
   private final CallInterceptors interceptors;
@@ -109,7 +110,7 @@ public final class MethodRegistry {
 
   /** Registers a client-streaming or bidirectional method. Its handler must call {@link #audit}. */
   public MethodRegistry addClientStreaming(
-      MethodDescriptor<?, ?> method, ServerCallHandler<RawRequest, CompositeMessage> handler) {
+      MethodDescriptor<?, ?> method, ServerCallHandler<RawRequest, ByteString> handler) {
     String name = method.getFullMethodName();
     return addRaw(
         method,
@@ -138,8 +139,8 @@ public final class MethodRegistry {
   private MethodRegistry addRaw(
       MethodDescriptor<?, ?> method,
       MethodType grpcType,
-      ServerCallHandler<RawRequest, CompositeMessage> handler) {
-    MethodDescriptor<RawRequest, CompositeMessage> descriptor =
+      ServerCallHandler<RawRequest, ByteString> handler) {
+    MethodDescriptor<RawRequest, ByteString> descriptor =
         method.toBuilder(parser, responseMarshaller).setType(grpcType).build();
     interceptors.grpcMetrics().register(method);
     byName.put(
@@ -151,7 +152,7 @@ public final class MethodRegistry {
   }
 
   /** Returns a method by its full name, or null if it is not registered. */
-  public @Nullable ServerMethodDefinition<RawRequest, CompositeMessage> find(String methodName) {
+  public @Nullable ServerMethodDefinition<RawRequest, ByteString> find(String methodName) {
     return byName.get(methodName);
   }
 
@@ -280,7 +281,7 @@ public final class MethodRegistry {
         ReqT prototype,
         RequestHandler<ReqT> handler,
         boolean timed,
-        ServerCall<RawRequest, CompositeMessage> call,
+        ServerCall<RawRequest, ByteString> call,
         Responder responder) {
       this.prototype = prototype;
       this.handler = handler;
@@ -399,11 +400,6 @@ public final class MethodRegistry {
       } catch (RuntimeException e) {
         responder.failInternal(e);
       }
-    }
-
-    @Override
-    public void onReady() {
-      responder.notifyReady();
     }
 
     @Override

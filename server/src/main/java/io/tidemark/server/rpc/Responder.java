@@ -38,9 +38,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class Responder extends CallStageTimer {
 
-  /** The most that a stream of responses buffers before it is no longer ready. */
-  public static final int UNTRACKED_RESPONSE_BYTES = 8 * 1024;
-
   /** The size of a response that the flat charge of its call covers. */
   private static final int INCLUDED_RESPONSE_BYTES = 256;
 
@@ -49,7 +46,7 @@ public final class Responder extends CallStageTimer {
 
   private static final Logger LOG = LoggerFactory.getLogger(Responder.class);
 
-  private final ServerCall<RawRequest, CompositeMessage> call;
+  private final ServerCall<RawRequest, ByteString> call;
   private final Metadata headers;
   private final ConnectionMemory memory;
   private final Charge unsent;
@@ -82,10 +79,6 @@ public final class Responder extends CallStageTimer {
   @GuardedBy("lock")
   private long sentBytes;
 
-  /** What a stream may still have in network buffers while it is ready. */
-  @GuardedBy("lock")
-  private long readyBytes;
-
   // Set on the event loop before the request is handled. Until then, the flow is that of the
   // connection.
   private Flow flow;
@@ -97,11 +90,10 @@ public final class Responder extends CallStageTimer {
   /** The message that is being sent in parts, or null. Written under the lock. */
   private volatile @Nullable MessageCursor cursor;
 
-  private volatile @Nullable Runnable readyCallback;
   private final AtomicReference<@Nullable Runnable> doneCallback = new AtomicReference<>();
 
   Responder(
-      ServerCall<RawRequest, CompositeMessage> call,
+      ServerCall<RawRequest, ByteString> call,
       Metadata headers,
       CallInterceptors interceptors,
       Semaphore operationBytes) {
@@ -248,13 +240,13 @@ public final class Responder extends CallStageTimer {
   }
 
   public void sendAndClose(MessageLite message) {
-    sendAndClose(CompositeMessage.of(message));
+    sendAndClose(message.toByteString());
   }
 
   /** Sends the final or only response message and closes the call with OK. */
-  public void sendAndClose(CompositeMessage message) {
+  public void sendAndClose(ByteString message) {
     if (!isSmall(message)) {
-      sendInParts(message.toByteString(), message.size(), null, this::complete);
+      sendInParts(message, message.size(), null, this::complete);
       return;
     }
     synchronized (lock) {
@@ -273,25 +265,17 @@ public final class Responder extends CallStageTimer {
     }
   }
 
-  /** Sends one message of a server stream. */
-  public void sendMessage(CompositeMessage message) {
+  /** Sends a message of a server stream whose messages are so few and small that none waits. */
+  public void sendMessage(MessageLite message) {
     synchronized (lock) {
       if (isOpen()) {
-        int threshold = Math.min(memory.partBytes() / 16, message.readyThreshold());
-        call.setOnReadyThreshold(threshold);
-        unsent.add(message.size());
-        writeMessage(message);
-        readyBytes = Math.min(sentBytes, threshold);
-        // gRPC calls onReady, which releases the bytes, only if the call is not ready now.
-        if (call.isReady()) {
-          unsent.set(readyBytes);
-        }
+        writeMessage(message.toByteString());
       }
     }
   }
 
   /** Returns whether a message is sent whole, however slowly the client reads. */
-  public boolean isSmall(CompositeMessage message) {
+  public boolean isSmall(ByteString message) {
     return message.size() <= ResponseWriter.BLOCKED_BYTES
         || (message.size() <= memory.smallBytes() && !memory.hasMuchUnsent());
   }
@@ -324,7 +308,7 @@ public final class Responder extends CallStageTimer {
         next.close();
         return;
       }
-      sendHeadersOnce(CompositeMessage.of(first));
+      sendHeadersOnce(first);
       interceptors
           .grpcMetrics()
           .onMessagesWritten(call.getMethodDescriptor().getFullMethodName(), 1, size);
@@ -397,14 +381,9 @@ public final class Responder extends CallStageTimer {
     return done || call.isCancelled();
   }
 
-  /** Returns whether the transport can accept more messages without excessive buffering. */
+  /** Returns whether the socket has taken the last message that was sent in parts. */
   public boolean isReady() {
-    return cursor == null && call.isReady();
-  }
-
-  /** Sets the action to run on the event loop each time {@link #isReady} becomes true. */
-  public void setOnReadyHandler(Runnable action) {
-    readyCallback = action;
+    return cursor == null;
   }
 
   /**
@@ -416,18 +395,6 @@ public final class Responder extends CallStageTimer {
     doneCallback.set(action);
     if (done) {
       runDoneCallback();
-    }
-  }
-
-  void notifyReady() {
-    synchronized (lock) {
-      if (isOpen() && isReady()) {
-        unsent.set(readyBytes);
-      }
-    }
-    Runnable action = readyCallback;
-    if (action != null) {
-      action.run();
     }
   }
 
@@ -465,7 +432,7 @@ public final class Responder extends CallStageTimer {
   }
 
   @GuardedBy("lock")
-  private void sendHeadersOnce(CompositeMessage firstMessage) {
+  private void sendHeadersOnce(ByteString firstMessage) {
     if (!headersSent) {
       audit(Status.OK, firstMessage);
       headersSent = true;
@@ -474,7 +441,7 @@ public final class Responder extends CallStageTimer {
   }
 
   @GuardedBy("lock")
-  private void writeMessage(CompositeMessage message) {
+  private void writeMessage(ByteString message) {
     sendHeadersOnce(message);
     call.sendMessage(message);
     countSent(message.size());
@@ -497,7 +464,7 @@ public final class Responder extends CallStageTimer {
   }
 
   @GuardedBy("lock")
-  private void audit(Status status, @Nullable CompositeMessage response) {
+  private void audit(Status status, @Nullable ByteString response) {
     Message message = auditedRequest;
     if (auditor != null && message != null) {
       auditedRequest = null;

@@ -1,5 +1,6 @@
 package io.tidemark.server.service;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
@@ -13,7 +14,6 @@ import io.tidemark.clusterconfig.types.PeerUrls;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ServiceContext;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.OptionHeaders;
 import io.tidemark.server.rpc.Responder;
@@ -69,13 +69,12 @@ public record ClusterService(
         this::memberListResponse);
   }
 
-  private CompositeMessage memberListResponse(ReadView view) {
-    return CompositeMessage.of(
-        MemberListResponse.newBuilder()
-            .setHeader(context.header(0))
-            .addAllMembers(
-                context.writeHandler().admin().withPendingVoters(MemberTable.members(view)))
-            .build());
+  private ByteString memberListResponse(ReadView view) {
+    return MemberListResponse.newBuilder()
+        .setHeader(context.header(0))
+        .addAllMembers(context.writeHandler().admin().withPendingVoters(MemberTable.members(view)))
+        .build()
+        .toByteString();
   }
 
   private void memberAdd(MemberAddRequest request, Responder responder) {

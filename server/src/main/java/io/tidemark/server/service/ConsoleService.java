@@ -21,7 +21,6 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ServiceContext;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.stamp.RevisionSearch;
@@ -122,10 +121,10 @@ public record ConsoleService(
         permissionChecker -> permissionChecker.checkRead(first, range.rangeEnd()),
         responder,
         view ->
-            CompositeMessage.of(
-                KeyTreeLister.list(view, request)
-                    .setHeader(context.header(view.revision()))
-                    .build()));
+            KeyTreeLister.list(view, request)
+                .setHeader(context.header(view.revision()))
+                .build()
+                .toByteString());
   }
 
   private void history(HistoryRequest request, Responder responder) {
@@ -137,7 +136,7 @@ public record ConsoleService(
         request.getLinearizable(),
         permissionChecker -> permissionChecker.checkRead(request.getKey(), ByteString.EMPTY),
         responder,
-        view -> CompositeMessage.of(versions(view, request)));
+        view -> versions(view, request).toByteString());
   }
 
   private HistoryResponse versions(ReadView view, HistoryRequest request) {
@@ -186,7 +185,7 @@ public record ConsoleService(
           request.getLinearizable(),
           RequiredPermission.AUTHENTICATED,
           responder,
-          view -> CompositeMessage.of(describeRevision(view, request.getRevision(), now)));
+          view -> describeRevision(view, request.getRevision(), now).toByteString());
     }
   }
 
@@ -202,7 +201,7 @@ public record ConsoleService(
           } else if (result.ambiguity() != null) {
             responder.fail(Status.FAILED_PRECONDITION.withDescription(result.ambiguity()));
           } else {
-            return CompositeMessage.of(describeRevision(view, result.revision(), now));
+            return describeRevision(view, result.revision(), now).toByteString();
           }
           return null;
         });

@@ -6,7 +6,6 @@ import io.tidemark.api.healthpb.HealthCheckRequest;
 import io.tidemark.api.healthpb.HealthCheckResponse;
 import io.tidemark.api.healthpb.HealthCheckResponse.ServingStatus;
 import io.tidemark.api.healthpb.HealthGrpc;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
 import java.util.ArrayList;
@@ -79,7 +78,7 @@ public final class HealthService {
     return serving ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
   }
 
-  private static CompositeMessage response(ServingStatus status) {
-    return CompositeMessage.of(HealthCheckResponse.newBuilder().setStatus(status).build());
+  private static HealthCheckResponse response(ServingStatus status) {
+    return HealthCheckResponse.newBuilder().setStatus(status).build();
   }
 }

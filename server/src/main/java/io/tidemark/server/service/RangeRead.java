@@ -10,7 +10,6 @@ import io.tidemark.mvcc.model.ResponseTooLargeException;
 import io.tidemark.server.request.RepeatableRead;
 import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.CallStage;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.statemachine.kv.KvReader;
@@ -55,7 +54,7 @@ final class RangeRead implements RepeatableRead {
 
   /** Returns the response, or null if it is so large that it must be measured first. */
   @Override
-  public @Nullable CompositeMessage apply(ReadView view) {
+  public @Nullable ByteString apply(ReadView view) {
     RangeResult result;
     try {
       result = KvReader.range(view, request);
@@ -72,8 +71,7 @@ final class RangeRead implements RepeatableRead {
     context.store().counters().countRange();
     ByteString tail = ResponseEncoder.rangeTail(result.more(), result.count());
     bodyBytes = (long) result.kvs().size() + tail.size();
-    return CompositeMessage.of(
-        context.responseHeaders().encodeField(view.revision()), result.kvs(), tail);
+    return context.responseHeaders().encodeField(view.revision()).concat(result.kvs()).concat(tail);
   }
 
   private RangeChunkIterator newIterator(ReadView view) {

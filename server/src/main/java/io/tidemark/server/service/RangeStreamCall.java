@@ -11,7 +11,6 @@ import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.RepeatableRead;
 import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.CallStage;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.kv.KvReader;
 import io.tidemark.statemachine.kv.RangeChunkIterator;
@@ -70,26 +69,25 @@ final class RangeStreamCall {
       return;
     }
     RangeChunkIterator chunks = from.copy(view);
-    CompositeMessage message = nextMessage(chunks, view);
+    ByteString message = nextMessage(chunks, view);
     RepeatableRead again = same -> nextMessage(from.copy(same), same);
     responder.sendInParts(
-        message.toByteString(),
+        message,
         message.size(),
         context.readHandler().newSource(view, again, message.size(), responder),
         chunks.hasNext() ? () -> readNext(chunks) : responder::complete);
   }
 
   /** Returns a RangeStreamResponse. Only the last one has a header. */
-  private CompositeMessage nextMessage(RangeChunkIterator chunks, ReadView view) {
+  private ByteString nextMessage(RangeChunkIterator chunks, ReadView view) {
     ByteString fields = RangeRead.nextFields(chunks);
     ByteString header =
         chunks.hasNext()
             ? ByteString.EMPTY
             : context.responseHeaders().encodeField(view.revision());
-    return CompositeMessage.of(
-        MessageEncoder.fieldPrefix(
-            RangeStreamResponse.RANGE_RESPONSE_FIELD_NUMBER, header.size() + fields.size()),
-        header,
-        fields);
+    return MessageEncoder.fieldPrefix(
+            RangeStreamResponse.RANGE_RESPONSE_FIELD_NUMBER, header.size() + fields.size())
+        .concat(header)
+        .concat(fields);
   }
 }

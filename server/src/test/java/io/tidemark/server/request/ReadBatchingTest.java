@@ -12,7 +12,6 @@ import io.tidemark.common.flow.FairExecutor;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.server.rpc.CallClassifier;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.testing.FakeServerCall;
 import io.tidemark.server.testing.ServiceFixture;
 import io.tidemark.server.testing.SingleMemberCluster;
@@ -58,7 +57,7 @@ final class ReadBatchingTest {
 
       for (int i = 0; i < 3; i++) {
         assertEquals(Status.OK, calls.get(i).closed.get());
-        assertEquals("k" + i, calls.get(i).messages.remove().toByteString().toStringUtf8());
+        assertEquals("k" + i, calls.get(i).messages.remove().toStringUtf8());
       }
     }
   }
@@ -80,7 +79,7 @@ final class ReadBatchingTest {
               services,
               false,
               task -> tasks.add((FairExecutor.Task) task),
-              request -> CompositeMessage.of(request.getKey()));
+              request -> request.getKey());
       for (String client : List.of("a", "b")) {
         Metadata headers = new Metadata();
         headers.put(name, client);
@@ -119,12 +118,12 @@ final class ReadBatchingTest {
   }
 
   /** Takes longer than a thread works on one batch. */
-  private static CompositeMessage slowEcho(RangeRequest request) {
+  private static ByteString slowEcho(RangeRequest request) {
     long startNanos = System.nanoTime();
     while (System.nanoTime() - startNanos <= ReadHandler.MAX_BATCH_NANOS) {
       Thread.onSpinWait();
     }
-    return CompositeMessage.of(request.getKey());
+    return request.getKey();
   }
 
   /**
@@ -134,7 +133,7 @@ final class ReadBatchingTest {
       ServiceFixture services,
       boolean linearizable,
       Executor executor,
-      Function<RangeRequest, CompositeMessage> read) {
+      Function<RangeRequest, ByteString> read) {
     ReadHandler readHandler = services.newReadHandler(services.readExecutors.scans());
     List<Runnable> arrivals = new ArrayList<>();
     services.methodRegistry.add(

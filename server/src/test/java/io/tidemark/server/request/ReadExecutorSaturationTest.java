@@ -16,7 +16,6 @@ import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.v3lockpb.LockGrpc;
 import io.tidemark.api.v3lockpb.LockRequest;
 import io.tidemark.api.v3lockpb.LockResponse;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.service.maintenance.HashRpcHandler;
 import io.tidemark.server.testing.Conditions;
 import io.tidemark.server.testing.FakeServerCall;
@@ -67,9 +66,7 @@ public final class ReadExecutorSaturationTest {
           () -> server.member.raft().statusReporter().status().dispatchedRevision() >= deleted);
       unblock.countDown();
       assertEquals(Status.OK, waiter.closed.get());
-      assertEquals(
-          "q/2",
-          LockResponse.parseFrom(waiter.messages.remove().toByteString()).getKey().toStringUtf8());
+      assertEquals("q/2", LockResponse.parseFrom(waiter.messages.remove()).getKey().toStringUtf8());
     }
   }
 
@@ -105,7 +102,7 @@ public final class ReadExecutorSaturationTest {
                   executor,
                   RequiredPermission.NONE,
                   responder,
-                  view -> CompositeMessage.of(request)));
+                  view -> request.toByteString()));
       saturate(executor, unblock);
       List<FakeServerCall> calls = new ArrayList<>();
       for (int i = 0; i < 10_000; i++) {

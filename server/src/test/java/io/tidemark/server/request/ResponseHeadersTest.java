@@ -34,8 +34,7 @@ final class ResponseHeadersTest {
             .build();
     PutResponse expected = partial.toBuilder().setHeader(header(1L << 40)).build();
     // Compare the bytes, to verify that there is one header and that its fields are in order.
-    assertEquals(
-        expected.toByteString(), responseHeaders.withHeader(partial.toByteString()).toByteString());
+    assertEquals(expected.toByteString(), responseHeaders.withHeader(partial.toByteString()));
   }
 
   @Test
@@ -46,19 +45,17 @@ final class ResponseHeadersTest {
             .setSucceeded(true)
             .build();
     TxnResponse expected = partial.toBuilder().setHeader(header(0)).build();
-    assertEquals(
-        expected.toByteString(), responseHeaders.withHeader(partial.toByteString()).toByteString());
+    assertEquals(expected.toByteString(), responseHeaders.withHeader(partial.toByteString()));
   }
 
   @Test
   void responseWithoutHeaderGetsOne() {
     TxnResponse partial = TxnResponse.newBuilder().setSucceeded(true).build();
     TxnResponse expected = partial.toBuilder().setHeader(header(0)).build();
-    assertEquals(
-        expected.toByteString(), responseHeaders.withHeader(partial.toByteString()).toByteString());
+    assertEquals(expected.toByteString(), responseHeaders.withHeader(partial.toByteString()));
     assertEquals(
         PutResponse.newBuilder().setHeader(header(0)).build().toByteString(),
-        responseHeaders.withHeader(ByteString.EMPTY).toByteString());
+        responseHeaders.withHeader(ByteString.EMPTY));
   }
 
   @Test

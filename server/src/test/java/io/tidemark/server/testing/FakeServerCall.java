@@ -11,7 +11,6 @@ import io.grpc.Status;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.server.flow.MemoryPool;
 import io.tidemark.server.rpc.CallAttributes;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import java.util.Objects;
@@ -27,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * A server call without a transport. It accepts one message and is then not ready until the test
  * calls {@link #signalReady}. The test completes or cancels the call through {@link #listener}.
  */
-public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessage> {
-  public final BlockingQueue<CompositeMessage> messages = new LinkedBlockingQueue<>();
+public final class FakeServerCall extends ServerCall<RawRequest, ByteString> {
+  public final BlockingQueue<ByteString> messages = new LinkedBlockingQueue<>();
   public final CompletableFuture<Status> closed = new CompletableFuture<>();
   public final AtomicInteger requestedMessages = new AtomicInteger();
   public final Listener<RawRequest> listener;
@@ -37,11 +36,11 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
   private volatile CompletableFuture<Boolean> takesParts = CompletableFuture.completedFuture(true);
   private final AtomicReference<@Nullable Runnable> onWritten = new AtomicReference<>();
 
-  private final ServerMethodDefinition<RawRequest, CompositeMessage> method;
+  private final ServerMethodDefinition<RawRequest, ByteString> method;
   private final Attributes attributes;
 
   private FakeServerCall(
-      ServerMethodDefinition<RawRequest, CompositeMessage> method,
+      ServerMethodDefinition<RawRequest, ByteString> method,
       Metadata headers,
       ScheduledExecutorService loop,
       @Nullable MemoryPool pool) {
@@ -75,7 +74,7 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
 
   /** Starts a call with headers, delivers one request and half-closes. */
   public static FakeServerCall start(
-      ServerMethodDefinition<RawRequest, CompositeMessage> method,
+      ServerMethodDefinition<RawRequest, ByteString> method,
       Metadata headers,
       MessageLite request,
       ScheduledExecutorService loop,
@@ -127,7 +126,7 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
         var unused = takesParts.thenRunAsync(written, CallAttributes.eventLoop(attributes));
       } else {
         onWritten.set(written);
-        messages.add(CompositeMessage.of(message));
+        messages.add(message);
       }
     }
 
@@ -144,7 +143,7 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
   public void sendHeaders(Metadata headers) {}
 
   @Override
-  public void sendMessage(CompositeMessage message) {
+  public void sendMessage(ByteString message) {
     ready = false;
     messages.add(message);
   }
@@ -170,7 +169,7 @@ public final class FakeServerCall extends ServerCall<RawRequest, CompositeMessag
   }
 
   @Override
-  public MethodDescriptor<RawRequest, CompositeMessage> getMethodDescriptor() {
+  public MethodDescriptor<RawRequest, ByteString> getMethodDescriptor() {
     return method.getMethodDescriptor();
   }
 }

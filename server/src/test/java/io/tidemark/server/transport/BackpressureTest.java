@@ -17,7 +17,6 @@ import io.tidemark.server.flow.MemoryPool;
 import io.tidemark.server.flow.TransportLimits;
 import io.tidemark.server.flow.Upload;
 import io.tidemark.server.http.ServerHttpResponse;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.testing.Conditions;
 import java.io.ByteArrayInputStream;
 import java.net.http.HttpClient;
@@ -75,7 +74,7 @@ final class BackpressureTest {
     assertTrue(server.pendingReplies.size() <= 5, "four have a turn, and one an express turn");
 
     for (int i = 0; i < large.size(); i++) {
-      server.pendingReplies.take().sendAndClose(CompositeMessage.of(small.toByteString()));
+      server.pendingReplies.take().sendAndClose(small.toByteString());
     }
     for (Future<BytesValue> call : large) {
       assertEquals(small, call.get());

@@ -18,7 +18,6 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.netty.util.internal.PlatformDependent;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.transport.TestTransportServer.Wire;
 import java.lang.management.ManagementFactory;
@@ -207,7 +206,7 @@ final class GrpcTransportTest {
     call.halfClose();
     TestTransportServer.OpenStream stream = server.streams.take();
     stream.halfClosed.get(5, TimeUnit.SECONDS);
-    stream.call.sendMessage(CompositeMessage.of(bytes(7).toByteString()));
+    stream.call.sendMessage(bytes(7).toByteString());
     assertEquals(bytes(7), listener.messages.take());
     assertFalse(stream.cancelled.isDone());
     call.cancel("probe", null);

@@ -22,7 +22,6 @@ import io.tidemark.server.http.gateway.GatewayHandler;
 import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.server.rpc.CallFilter;
 import io.tidemark.server.rpc.CallInterceptors;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.ReadinessGate;
@@ -266,14 +265,14 @@ final class RequestRoutingTest {
     return mode == ListenerMode.HTTP ? httpPort : server.ports().get(0);
   }
 
-  private CompositeMessage readData() {
+  private ByteString readData() {
     handled.incrementAndGet();
-    return CompositeMessage.of(ByteString.EMPTY);
+    return ByteString.EMPTY;
   }
 
   private ServerCall.Listener<RawRequest> respondOnce(
-      ServerCall<RawRequest, CompositeMessage> call, Metadata headers) {
-    CompositeMessage response = readData();
+      ServerCall<RawRequest, ByteString> call, Metadata headers) {
+    ByteString response = readData();
     call.request(1);
     return new ServerCall.Listener<>() {
       @Override

@@ -26,7 +26,6 @@ import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.server.rpc.CallFilter;
 import io.tidemark.server.rpc.CallInterceptors;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.ReadinessGate;
@@ -106,17 +105,17 @@ final class TestTransportServer implements AutoCloseable {
 
   /** The server side of one ECHO_STREAM call. */
   static final class OpenStream extends ServerCall.Listener<RawRequest> {
-    final ServerCall<RawRequest, CompositeMessage> call;
+    final ServerCall<RawRequest, ByteString> call;
     final CompletableFuture<Void> halfClosed = new CompletableFuture<>();
     final CompletableFuture<Void> cancelled = new CompletableFuture<>();
 
-    OpenStream(ServerCall<RawRequest, CompositeMessage> call) {
+    OpenStream(ServerCall<RawRequest, ByteString> call) {
       this.call = call;
     }
 
     @Override
     public void onMessage(RawRequest message) {
-      call.sendMessage(CompositeMessage.of(message.bytes()));
+      call.sendMessage(message.bytes());
       call.request(1);
     }
 
@@ -153,17 +152,12 @@ final class TestTransportServer implements AutoCloseable {
                 clients,
                 CallInterceptors.unobserved(
                     ReadinessGate.alreadyOpen(), CallFilter.ALLOW_ALL, classifier))
-            .add(
-                ECHO,
-                (request, responder) ->
-                    responder.sendAndClose(CompositeMessage.of(request.toByteString())))
+            .add(ECHO, (request, responder) -> responder.sendAndClose(request.toByteString()))
             .add(
                 FAIL,
                 (request, responder) ->
                     responder.fail(Status.FAILED_PRECONDITION.withDescription(request.getValue())))
-            .add(
-                BIG,
-                (request, responder) -> responder.sendAndClose(CompositeMessage.of(zeros(request))))
+            .add(BIG, (request, responder) -> responder.sendAndClose(zeros(request)))
             .add(ECHO_IN_PARTS, TestTransportServer::echoInParts)
             .add(NEVER, (request, responder) -> pendingReplies.add(responder))
             .addClientStreaming(ECHO_STREAM, (call, headers) -> openStream(call))
@@ -293,8 +287,7 @@ final class TestTransportServer implements AutoCloseable {
     channel.shutdownNow();
   }
 
-  private ServerCall.Listener<RawRequest> openStream(
-      ServerCall<RawRequest, CompositeMessage> call) {
+  private ServerCall.Listener<RawRequest> openStream(ServerCall<RawRequest, ByteString> call) {
     OpenStream stream = new OpenStream(call);
     call.sendHeaders(new Metadata());
     call.request(1);
@@ -335,10 +328,10 @@ final class TestTransportServer implements AutoCloseable {
 
   /** Sends 16 KiB messages for as long as the call is ready. */
   private final class Flood extends ServerCall.Listener<RawRequest> {
-    private final ServerCall<RawRequest, CompositeMessage> call;
-    private final CompositeMessage message = CompositeMessage.of(zeros(Int64Value.of(16 * 1024)));
+    private final ServerCall<RawRequest, ByteString> call;
+    private final ByteString message = zeros(Int64Value.of(16 * 1024));
 
-    Flood(ServerCall<RawRequest, CompositeMessage> call) {
+    Flood(ServerCall<RawRequest, ByteString> call) {
       this.call = call;
       call.sendHeaders(new Metadata());
     }

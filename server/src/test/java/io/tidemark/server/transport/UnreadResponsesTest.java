@@ -15,7 +15,6 @@ import io.tidemark.api.etcdserverpb.RangeStreamResponse;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.server.flow.MemoryPool;
 import io.tidemark.server.request.ServiceContext;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.service.KvService;
 import io.tidemark.server.testing.Conditions;
 import io.tidemark.server.testing.FakeServerCall;
@@ -98,7 +97,7 @@ final class UnreadResponsesTest {
             .compact(
                 CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
     unread.resumeParts();
-    PutResponse response = PutResponse.parseFrom(unread.messages.take().toByteString());
+    PutResponse response = PutResponse.parseFrom(unread.messages.take());
     assertEquals(compacted.getHeader().getRevision(), response.getHeader().getRevision());
     assertEquals(revision - 1, response.getPrevKv().getModRevision());
     assertEquals(value, response.getPrevKv().getValue());
@@ -139,7 +138,7 @@ final class UnreadResponsesTest {
     Conditions.await(() -> store.pinnedViews() == 0);
   }
 
-  private static int keysOf(CompositeMessage message) throws Exception {
-    return RangeStreamResponse.parseFrom(message.toByteString()).getRangeResponse().getKvsCount();
+  private static int keysOf(ByteString message) throws Exception {
+    return RangeStreamResponse.parseFrom(message).getRangeResponse().getKvsCount();
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.server.http.gateway;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -9,16 +10,14 @@ import io.grpc.Status;
 import io.tidemark.server.http.HttpRequestContext;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.rpc.CallAttributes;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.GrpcServerMetrics;
 import io.tidemark.server.rpc.RawRequest;
-import io.tidemark.server.rpc.Responder;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,23 +27,19 @@ import org.slf4j.LoggerFactory;
  * unchanged. The response is one JSON document for a unary call, and one line of JSON per message
  * for a server-streaming call.
  *
- * <p>Backpressure works as in gRPC: handlers send only while {@link #isReady} is true, that is,
- * while the unsent bytes are below a threshold.
+ * <p>The call {@linkplain #isReady is ready} while the socket has taken all its messages.
  *
  * <p>Confined to the connection's event loop, except that any thread may send, close, request
  * messages and query the state of the call.
  */
-final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
+final class GatewayCall extends ServerCall<RawRequest, ByteString> {
   private static final Logger LOG = LoggerFactory.getLogger(GatewayCall.class);
-
-  /** The heap that a queued message takes, besides its bytes. */
-  private static final int MESSAGE_OVERHEAD_BYTES = 96;
 
   /** The requests after which a stream lets the event loop serve its other connections. */
   private static final int REQUESTS_PER_TURN = 32;
 
   private final GatewayRoute gatewayRoute;
-  private final MethodDescriptor<RawRequest, CompositeMessage> method;
+  private final MethodDescriptor<RawRequest, ByteString> method;
   private final HttpRequestContext context;
   private final ScheduledExecutorService eventLoop;
   private final JsonResponseWriter responseWriter;
@@ -52,8 +47,7 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
   private final JsonRequestReader requestReader;
   private final GrpcServerMetrics.@Nullable CallMetrics callMetrics;
   private final AtomicInteger requestedMessages = new AtomicInteger();
-  private final AtomicLong unsentBytes = new AtomicLong();
-  private volatile int readyThresholdBytes = Responder.UNTRACKED_RESPONSE_BYTES;
+  private final AtomicInteger unsentMessages = new AtomicInteger();
   private volatile boolean cancelled;
 
   private Listener<RawRequest> listener = new Listener<>() {};
@@ -65,11 +59,11 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
   private @Nullable ScheduledFuture<?> deadline;
 
   /** The response of a unary call, held until the call is closed. */
-  private @Nullable CompositeMessage unaryResponse;
+  private @Nullable ByteString unaryResponse;
 
   GatewayCall(
       GatewayRoute gatewayRoute,
-      MethodDescriptor<RawRequest, CompositeMessage> method,
+      MethodDescriptor<RawRequest, ByteString> method,
       HttpRequestContext context,
       JsonRequestReader requestReader,
       GrpcServerMetrics.@Nullable CallMetrics callMetrics) {
@@ -97,9 +91,7 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
    * @param timeoutNanos the timeout of the call, or {@link GatewayHeaders#NO_TIMEOUT}
    */
   void start(
-      ServerCallHandler<RawRequest, CompositeMessage> handler,
-      Metadata headers,
-      long timeoutNanos) {
+      ServerCallHandler<RawRequest, ByteString> handler, Metadata headers, long timeoutNanos) {
     try {
       listener = handler.startCall(this, headers);
       deliverRequests();
@@ -175,7 +167,7 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
   public void sendHeaders(Metadata headers) {}
 
   @Override
-  public void sendMessage(CompositeMessage message) {
+  public void sendMessage(ByteString message) {
     if (callMetrics != null) {
       callMetrics.outboundMessage(-1);
     }
@@ -183,13 +175,12 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
       CallAttributes.execute(eventLoop, () -> unaryResponse = ended ? null : message);
       return;
     }
-    int size = message.size() + MESSAGE_OVERHEAD_BYTES;
-    unsentBytes.addAndGet(size);
+    unsentMessages.incrementAndGet();
     CallAttributes.execute(
         eventLoop,
         () -> {
-          responseWriter.addMessage(message.parts());
-          responseWriter.send(() -> onWritten(size));
+          responseWriter.addMessage(List.of(message));
+          responseWriter.send(this::onWritten);
         });
   }
 
@@ -205,19 +196,13 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
     return !cancelled && !hasBacklog();
   }
 
-  /** Sets the unsent bytes at which {@link #isReady} turns false. */
-  @Override
-  public void setOnReadyThreshold(int bytes) {
-    readyThresholdBytes = bytes;
-  }
-
   @Override
   public boolean isCancelled() {
     return cancelled;
   }
 
   @Override
-  public MethodDescriptor<RawRequest, CompositeMessage> getMethodDescriptor() {
+  public MethodDescriptor<RawRequest, ByteString> getMethodDescriptor() {
     return method;
   }
 
@@ -226,9 +211,8 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
     return attributes;
   }
 
-  private void onWritten(int bytes) {
-    long remaining = unsentBytes.addAndGet(-bytes);
-    if (!ended && remaining < readyThresholdBytes && remaining + bytes >= readyThresholdBytes) {
+  private void onWritten() {
+    if (unsentMessages.decrementAndGet() == 0 && !ended) {
       listener.onReady();
     }
   }
@@ -260,7 +244,7 @@ final class GatewayCall extends ServerCall<RawRequest, CompositeMessage> {
   }
 
   private boolean hasBacklog() {
-    return unsentBytes.get() >= readyThresholdBytes;
+    return unsentMessages.get() > 0;
   }
 
   private void onDisconnect() {

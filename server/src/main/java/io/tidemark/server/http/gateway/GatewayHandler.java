@@ -11,7 +11,6 @@ import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.http.StreamingBody;
 import io.tidemark.server.http.WebSocket;
 import io.tidemark.server.rpc.CallAttributes;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import java.util.Map;
@@ -92,7 +91,7 @@ public record GatewayHandler(MethodRegistry methodRegistry) implements HttpHandl
     if (!request.method().equals("POST")) {
       return errorResponse(Status.UNIMPLEMENTED.withDescription("Method Not Allowed"));
     }
-    ServerMethodDefinition<RawRequest, CompositeMessage> method =
+    ServerMethodDefinition<RawRequest, ByteString> method =
         methodRegistry.find(gatewayRoute.method());
     if (method == null) {
       return errorResponse(

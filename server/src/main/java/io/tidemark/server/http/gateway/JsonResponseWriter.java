@@ -9,7 +9,6 @@ import io.tidemark.server.flow.MemoryPool;
 import io.tidemark.server.flow.ResponseWriter;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.http.StreamingBody;
-import io.tidemark.server.rpc.CompositeMessage;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -149,7 +148,7 @@ final class JsonResponseWriter implements StreamingBody, ResponseWriter {
    *
    * @param message the response of a unary call, unless that was sent in parts
    */
-  void end(Status status, @Nullable CompositeMessage message) {
+  void end(Status status, @Nullable ByteString message) {
     boolean unary = !route.serverStreaming();
     if (closed) {
       return;
@@ -159,7 +158,7 @@ final class JsonResponseWriter implements StreamingBody, ResponseWriter {
       response.complete(unary ? JsonErrors.unaryError(status) : JsonErrors.streamError(status));
     } else if (!response.isDone() && unary) {
       closed = true;
-      List<ByteString> bytes = message == null ? List.of() : message.parts();
+      List<ByteString> bytes = message == null ? List.of() : List.of(message);
       response.complete(
           ServerHttpResponse.json(200, new JsonResponsePrinter("", type, "").print(bytes, true)));
     } else if (printer != null || (unary && !status.isOk())) {

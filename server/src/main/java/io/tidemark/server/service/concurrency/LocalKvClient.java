@@ -26,7 +26,6 @@ import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.request.StreamAuthorizer;
 import io.tidemark.server.rpc.CallAttributes;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.service.lease.LeaseGrantFactory;
 import io.tidemark.statemachine.auth.AuthInfo;
@@ -94,7 +93,7 @@ final class LocalKvClient {
    * @param revision a revision at which the key had this value
    */
   void sendLeader(KeyValue leader, long revision, Runnable onSent) {
-    CompositeMessage response = leaderResponse(leader, revision);
+    ByteString response = leaderResponse(leader, revision);
     MessageCursor.Source source = null;
     if (!call.isSmall(response)) {
       ByteString key = ByteString.copyFrom(leader.getKey().toByteArray());
@@ -106,12 +105,15 @@ final class LocalKvClient {
         }
       }
     }
-    call.sendInParts(response.toByteString(), response.size(), source, onSent);
+    call.sendInParts(response, response.size(), source, onSent);
   }
 
-  private CompositeMessage leaderResponse(KeyValue leader, long revision) {
-    return CompositeMessage.of(
-        LeaderResponse.newBuilder().setHeader(header(revision)).setKv(leader).build());
+  private ByteString leaderResponse(KeyValue leader, long revision) {
+    return LeaderResponse.newBuilder()
+        .setHeader(header(revision))
+        .setKv(leader)
+        .build()
+        .toByteString();
   }
 
   Responder call() {

@@ -1,5 +1,6 @@
 package io.tidemark.server.service.lease;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -15,7 +16,6 @@ import io.tidemark.member.lease.KeepAliveResult;
 import io.tidemark.server.flow.Charge;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.rpc.CallAttributes;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.RpcStatus;
@@ -45,7 +45,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
   /** The heap of a pending renewal, with its futures. */
   private static final long RENEWAL_BYTES = 512;
 
-  private final ServerCall<RawRequest, CompositeMessage> call;
+  private final ServerCall<RawRequest, ByteString> call;
   private final MethodRegistry methodRegistry;
   private final AuthorizingLeaseRenewer renewer;
 
@@ -69,7 +69,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
   private boolean closed;
 
   KeepAliveCall(
-      ServerCall<RawRequest, CompositeMessage> call,
+      ServerCall<RawRequest, ByteString> call,
       MethodRegistry methodRegistry,
       AuthorizingLeaseRenewer renewer,
       Consumer<KeepAliveCall> onClose) {
@@ -244,13 +244,13 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
 
     @Override
     public Boolean renewed(KeepAliveResult.Renewed renewed) {
-      CompositeMessage response =
-          CompositeMessage.of(
-              LeaseKeepAliveResponse.newBuilder()
-                  .setHeader(renewer.context().header(renewal.revision))
-                  .setID(renewal.id)
-                  .setTTL(renewed.ttlSeconds())
-                  .build());
+      ByteString response =
+          LeaseKeepAliveResponse.newBuilder()
+              .setHeader(renewer.context().header(renewal.revision))
+              .setID(renewal.id)
+              .setTTL(renewed.ttlSeconds())
+              .build()
+              .toByteString();
 
       call.sendMessage(response);
       client.add(Usage.SENT_BYTES, response.size());

@@ -19,7 +19,6 @@ import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.RepeatableRead;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ServiceContext;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.Responder;
@@ -110,14 +109,14 @@ public final class LeaseService implements AutoCloseable {
     }
   }
 
-  private CompositeMessage timeToLive(ReadView view, LeaseTimeToLiveRequest request) {
+  private ByteString timeToLive(ReadView view, LeaseTimeToLiveRequest request) {
     LeaseTimeToLiveResponse.Builder response =
         LeaseTimeToLiveResponse.newBuilder()
             .setHeader(context.header(view.revision()))
             .setID(request.getID());
     Lease lease = LeaseReader.find(view, request.getID());
     if (lease == null) {
-      return CompositeMessage.of(response.setTTL(TTL_NOT_FOUND).build());
+      return response.setTTL(TTL_NOT_FOUND).build().toByteString();
     }
     response
         .setTTL(Math.max(0, lease.remainingMillis(leaseClock.getAsLong()) / 1000))
@@ -125,7 +124,7 @@ public final class LeaseService implements AutoCloseable {
     if (request.getKeys()) {
       response.addAllKeys(LeaseReader.keys(view, request.getID()));
     }
-    return CompositeMessage.of(response.build());
+    return response.build().toByteString();
   }
 
   private void leases(LeaseLeasesRequest request, Responder responder) {
@@ -134,7 +133,7 @@ public final class LeaseService implements AutoCloseable {
     context.scan(false, PermissionChecker::checkLeaseList, responder, reader);
   }
 
-  private CompositeMessage leases(ReadView view, long clock) {
+  private ByteString leases(ReadView view, long clock) {
     List<RemainingTtl> remainingTtls = new ArrayList<>();
     LeaseReader.forEach(
         view,
@@ -156,14 +155,11 @@ public final class LeaseService implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return CompositeMessage.of(
-        context.responseHeaders().encodeField(view.revision()), leases.toByteString());
+    return context.responseHeaders().encodeField(view.revision()).concat(leases.toByteString());
   }
 
   private ServerCall.Listener<RawRequest> keepAlive(
-      MethodRegistry methodRegistry,
-      ServerCall<RawRequest, CompositeMessage> call,
-      Metadata metadata) {
+      MethodRegistry methodRegistry, ServerCall<RawRequest, ByteString> call, Metadata metadata) {
     KeepAliveCall stream =
         new KeepAliveCall(
             call,

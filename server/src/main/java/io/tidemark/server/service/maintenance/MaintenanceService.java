@@ -2,6 +2,7 @@ package io.tidemark.server.service.maintenance;
 
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.MetricRegistry;
+import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmMember;
@@ -26,7 +27,6 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ServiceContext;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RequestHandler;
 import io.tidemark.server.rpc.Responder;
@@ -145,12 +145,12 @@ public final class MaintenanceService {
         view -> alarmResponse(view, request.getAlarm()));
   }
 
-  private CompositeMessage alarmResponse(ReadView view, AlarmType type) {
-    return CompositeMessage.of(
-        AlarmResponse.newBuilder()
-            .setHeader(context.header(view.revision()))
-            .addAllAlarms(ActiveAlarms.load(view).ofType(type))
-            .build());
+  private ByteString alarmResponse(ReadView view, AlarmType type) {
+    return AlarmResponse.newBuilder()
+        .setHeader(context.header(view.revision()))
+        .addAllAlarms(ActiveAlarms.load(view).ofType(type))
+        .build()
+        .toByteString();
   }
 
   /**

@@ -15,7 +15,6 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.flow.Charge;
 import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.rpc.CallAttributes;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.Responder;
 import java.io.IOException;
 import java.util.concurrent.CancellationException;
@@ -75,7 +74,6 @@ final class SnapshotCall {
 
   /** Runs the first step, on a backup thread. */
   void start(BucketHistogram durationSeconds) {
-    responder.setOnReadyHandler(this::send);
     responder.setOnDoneHandler(
         () -> {
           release();
@@ -103,7 +101,7 @@ final class SnapshotCall {
             .addKeyValue("total-bytes", file.sizeBytes())
             .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
             .log("successfully sent database snapshot to client");
-        responder.sendAndClose(response(ByteString.copyFrom(file.checksum()), 0));
+        send(ByteString.copyFrom(file.checksum()), 0, responder::complete);
       }
     } catch (IOException e) {
       responder.failInternal(e);
@@ -137,22 +135,20 @@ final class SnapshotCall {
       // The writer also keeps the buffer of its last page, which may be as large as the step.
       heldBytes.set(2L * pages.size() + writerBytes);
       unsent = pages;
-      send();
+      sendNext();
     }
   }
 
-  private synchronized void send() {
-    while (unsent != null && responder.isReady()) {
-      pin.renew();
-      if (unsent.isEmpty()) {
-        unsent = null;
-        ReadHandler.submit(executor, responder, this::step);
-      } else {
-        ByteString chunk = unsent.substring(0, Math.min(CHUNK_BYTES, unsent.size()));
-        unsent = unsent.substring(chunk.size());
-        remainingBytes -= chunk.size();
-        responder.sendMessage(response(chunk, remainingBytes));
-      }
+  private synchronized void sendNext() {
+    pin.renew();
+    if (unsent != null && unsent.isEmpty()) {
+      unsent = null;
+      ReadHandler.submit(executor, responder, this::step);
+    } else if (unsent != null) {
+      ByteString chunk = unsent.substring(0, Math.min(CHUNK_BYTES, unsent.size()));
+      unsent = unsent.substring(chunk.size());
+      remainingBytes -= chunk.size();
+      send(chunk, remainingBytes, this::sendNext);
     }
   }
 
@@ -167,12 +163,14 @@ final class SnapshotCall {
     }
   }
 
-  private CompositeMessage response(ByteString blob, long remaining) {
-    return CompositeMessage.of(
+  private void send(ByteString blob, long remaining, Runnable onSent) {
+    ByteString message =
         SnapshotResponse.newBuilder()
             .setRemainingBytes(remaining)
             .setBlob(blob)
             .setVersion(storageVersion)
-            .build());
+            .build()
+            .toByteString();
+    responder.sendInParts(message, message.size(), null, onSent);
   }
 }

@@ -20,7 +20,6 @@ import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.StreamAuthorizer;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallClassifier;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.RpcStatus;
@@ -28,6 +27,7 @@ import io.tidemark.watch.WatchStream;
 import io.tidemark.watch.model.WatchMessage;
 import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Supplier;
@@ -61,7 +61,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
           "etcdserver: the rest of a watch response was compacted or is no longer permitted before"
               + " the client read it; watch again");
 
-  private final ServerCall<RawRequest, CompositeMessage> call;
+  private final ServerCall<RawRequest, ByteString> call;
   private final StreamAuthorizer authorizer;
   private final WatchService service;
   private final ScheduledExecutorService eventLoop;
@@ -92,7 +92,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
   private boolean closed;
 
   WatchCall(
-      ServerCall<RawRequest, CompositeMessage> call,
+      ServerCall<RawRequest, ByteString> call,
       Metadata headers,
       WatchService service,
       ScheduledExecutorService eventLoop,
@@ -266,13 +266,13 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
 
   /** Adds a message or a part of one to the buffer, and returns its size. */
   private int write(WatchMessage message, long nowNanos) {
-    CompositeMessage encoded = message.accept(scheduler.encoder());
+    List<ByteString> encoded = message.accept(scheduler.encoder());
     if (message instanceof WatchMessage.Start start) {
       service.recordDelay(start.publishedNanos(), nowNanos);
-      writer.startMessage(writer.sizer().applyAsLong(encoded.parts()) + start.size());
-      writer.addPart(encoded.parts(), false);
+      writer.startMessage(writer.sizer().applyAsLong(encoded) + start.size());
+      writer.addPart(encoded, false);
     } else if (message instanceof WatchMessage.Part part) {
-      writer.addPart(encoded.parts(), part.last());
+      writer.addPart(encoded, part.last());
     } else {
       if (message instanceof WatchMessage.Events events) {
         service.recordDelay(events.publishedNanos(), nowNanos);
@@ -281,9 +281,13 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
             rejected.reason().contains(EtcdError.PERMISSION_DENIED.message())
                 || rejected.reason().contains(EtcdError.INVALID_AUTH_TOKEN.message());
       }
-      writer.addMessage(encoded.parts());
+      writer.addMessage(encoded);
     }
-    return encoded.size();
+    int bytes = 0;
+    for (int i = 0; i < encoded.size(); i++) {
+      bytes += encoded.get(i).size();
+    }
+    return bytes;
   }
 
   /** The connection serves its waiting calls in turn, and then flushes. */

@@ -6,9 +6,9 @@ import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.server.request.ResponseHeaders;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.watch.model.EncodedEvent;
 import io.tidemark.watch.model.WatchMessage;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * all watchers, so this class only prepends the other fields. A message that is sent in parts gives
  * one result for each. Confined to one event loop.
  */
-final class WatchResponseEncoder implements WatchMessage.Visitor<CompositeMessage> {
+final class WatchResponseEncoder implements WatchMessage.Visitor<List<ByteString>> {
   private static final long INVALID_WATCH_ID = -1;
 
   private record Header(long revision, long term, ByteString field) {}
@@ -32,40 +32,40 @@ final class WatchResponseEncoder implements WatchMessage.Visitor<CompositeMessag
   }
 
   @Override
-  public CompositeMessage created(WatchMessage.Created message) {
+  public List<ByteString> created(WatchMessage.Created message) {
     return withHeader(
         message, WatchResponse.newBuilder().setWatchId(message.watchId()).setCreated(true));
   }
 
   @Override
-  public CompositeMessage rejected(WatchMessage.Rejected message) {
+  public List<ByteString> rejected(WatchMessage.Rejected message) {
     return withHeader(
         message, cancellation(INVALID_WATCH_ID).setCreated(true).setCancelReason(message.reason()));
   }
 
   @Override
-  public CompositeMessage canceled(WatchMessage.Canceled message) {
+  public List<ByteString> canceled(WatchMessage.Canceled message) {
     return withHeader(message, cancellation(message.watchId()));
   }
 
   @Override
-  public CompositeMessage compacted(WatchMessage.Compacted message) {
+  public List<ByteString> compacted(WatchMessage.Compacted message) {
     return withHeader(
         message, cancellation(message.watchId()).setCompactRevision(message.compactRevision()));
   }
 
   @Override
-  public CompositeMessage failed(WatchMessage.Failed message) {
+  public List<ByteString> failed(WatchMessage.Failed message) {
     return withHeader(message, cancellation(message.watchId()).setCancelReason(message.reason()));
   }
 
   @Override
-  public CompositeMessage progress(WatchMessage.Progress message) {
+  public List<ByteString> progress(WatchMessage.Progress message) {
     return withHeader(message, WatchResponse.newBuilder().setWatchId(message.watchId()));
   }
 
   @Override
-  public CompositeMessage events(WatchMessage.Events message) {
+  public List<ByteString> events(WatchMessage.Events message) {
     List<EncodedEvent> events = message.events();
     ByteString[] parts = new ByteString[2 + events.size()];
     parts[0] = header(message.revision());
@@ -73,22 +73,21 @@ final class WatchResponseEncoder implements WatchMessage.Visitor<CompositeMessag
     for (int i = 0; i < events.size(); i++) {
       parts[2 + i] = events.get(i).field();
     }
-    return CompositeMessage.of(parts);
+    return Arrays.asList(parts);
   }
 
   @Override
-  public CompositeMessage start(WatchMessage.Start message) {
-    return CompositeMessage.of(
-        header(message.revision()), eventFields(message.watchId(), message.fragment()));
+  public List<ByteString> start(WatchMessage.Start message) {
+    return List.of(header(message.revision()), eventFields(message.watchId(), message.fragment()));
   }
 
   @Override
-  public CompositeMessage part(WatchMessage.Part message) {
-    return CompositeMessage.of(message.bytes());
+  public List<ByteString> part(WatchMessage.Part message) {
+    return message.bytes();
   }
 
   @Override
-  public CompositeMessage aborted(WatchMessage.Aborted message) {
+  public List<ByteString> aborted(WatchMessage.Aborted message) {
     throw new IllegalArgumentException("an aborted response has no encoding");
   }
 
@@ -127,7 +126,7 @@ final class WatchResponseEncoder implements WatchMessage.Visitor<CompositeMessag
     return header.field;
   }
 
-  private CompositeMessage withHeader(WatchMessage message, WatchResponse.Builder fields) {
-    return CompositeMessage.of(header(message.revision()), fields.build().toByteString());
+  private List<ByteString> withHeader(WatchMessage message, WatchResponse.Builder fields) {
+    return List.of(header(message.revision()), fields.build().toByteString());
   }
 }

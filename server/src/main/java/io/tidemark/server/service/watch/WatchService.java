@@ -1,5 +1,6 @@
 package io.tidemark.server.service.watch;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
@@ -13,7 +14,6 @@ import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.request.StreamAuthorizer;
 import io.tidemark.server.rpc.CallAttributes;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.RpcStatus;
@@ -79,7 +79,7 @@ public final class WatchService implements AutoCloseable {
   }
 
   private ServerCall.Listener<RawRequest> start(
-      ServerCall<RawRequest, CompositeMessage> call, Metadata headers) {
+      ServerCall<RawRequest, ByteString> call, Metadata headers) {
     ScheduledExecutorService eventLoop = CallAttributes.eventLoop(call.getAttributes());
     WatchCall watch = new WatchCall(call, headers, this, eventLoop, schedulerFor(eventLoop));
     openCalls.add(watch);

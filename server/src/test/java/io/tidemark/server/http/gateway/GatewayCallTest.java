@@ -17,7 +17,6 @@ import io.tidemark.server.http.HttpRequestContext;
 import io.tidemark.server.http.ServerHttpResponse;
 import io.tidemark.server.http.StreamingBody;
 import io.tidemark.server.rpc.CallAttributes;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import java.util.ArrayList;
@@ -47,12 +46,12 @@ class GatewayCallTest {
 
   /** A handler that sends messages for as long as the call is ready. */
   private static final class Flood extends ServerCall.Listener<RawRequest> {
-    private final ServerCall<RawRequest, CompositeMessage> call;
+    private final ServerCall<RawRequest, ByteString> call;
     private int sent;
     private boolean completed;
     private boolean cancelled;
 
-    Flood(ServerCall<RawRequest, CompositeMessage> call) {
+    Flood(ServerCall<RawRequest, ByteString> call) {
       this.call = call;
     }
 
@@ -61,11 +60,10 @@ class GatewayCallTest {
       while (call.isReady()) {
         sent++;
         call.sendMessage(
-            CompositeMessage.of(
-                SnapshotResponse.newBuilder()
-                    .setBlob(ByteString.copyFrom(new byte[CHUNK]))
-                    .build()
-                    .toByteString()));
+            SnapshotResponse.newBuilder()
+                .setBlob(ByteString.copyFrom(new byte[CHUNK]))
+                .build()
+                .toByteString());
       }
     }
 

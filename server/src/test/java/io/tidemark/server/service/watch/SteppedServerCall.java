@@ -12,7 +12,6 @@ import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.api.etcdserverpb.WatchRequest;
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.server.rpc.CallAttributes;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.testing.RecordingWriter;
 import java.util.ArrayList;
@@ -23,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * A fake call that models the transport's flow control. A flush writes its buffered bytes if the
  * client is reading.
  */
-final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
+final class SteppedServerCall extends ServerCall<RawRequest, ByteString> {
   /** Tracks the bytes that all calls of a test hold in network buffers. */
   static final class Buffers {
     long bytes;
@@ -121,7 +120,7 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
   private final class Writer extends RecordingWriter {
     @Override
     protected void onMessage(ByteString whole) {
-      sendMessage(CompositeMessage.of(whole));
+      sendMessage(whole);
     }
 
     @Override
@@ -155,14 +154,14 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
   public void sendHeaders(Metadata headers) {}
 
   @Override
-  public void sendMessage(CompositeMessage message) {
+  public void sendMessage(ByteString message) {
     Error thrown = failure;
     if (thrown != null) {
       close(Status.CANCELLED, new Metadata());
       throw thrown;
     }
     try {
-      received.add(WatchResponse.parseFrom(message.toByteString()));
+      received.add(WatchResponse.parseFrom(message));
     } catch (InvalidProtocolBufferException e) {
       throw new AssertionError(e);
     }
@@ -189,7 +188,7 @@ final class SteppedServerCall extends ServerCall<RawRequest, CompositeMessage> {
   }
 
   @Override
-  public MethodDescriptor<RawRequest, CompositeMessage> getMethodDescriptor() {
+  public MethodDescriptor<RawRequest, ByteString> getMethodDescriptor() {
     throw new UnsupportedOperationException();
   }
 }

@@ -28,7 +28,6 @@ import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.request.TokenProvider;
 import io.tidemark.server.rpc.CallAttributes;
-import io.tidemark.server.rpc.CompositeMessage;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.statemachine.auth.AuthStore;
@@ -97,7 +96,7 @@ final class WatchCallTest {
   private final List<SteppedServerCall> calls = new ArrayList<>();
   private final MemoryPool pool = new MemoryPool(1L << 40, 1L << 40);
   private WatchService service;
-  private ServerCallHandler<RawRequest, CompositeMessage> handler;
+  private ServerCallHandler<RawRequest, ByteString> handler;
 
   @BeforeEach
   void start() {

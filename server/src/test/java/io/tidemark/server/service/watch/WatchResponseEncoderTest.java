@@ -36,9 +36,8 @@ final class WatchResponseEncoderTest {
                 .addEvents(Event.newBuilder().setKv(pair))
                 .build()
                 .toByteString(),
-            encoder
-                .events(new WatchMessage.Events(watchId, revision, events, false, 0))
-                .toByteString());
+            ByteString.copyFrom(
+                encoder.events(new WatchMessage.Events(watchId, revision, events, false, 0))));
       }
     }
   }

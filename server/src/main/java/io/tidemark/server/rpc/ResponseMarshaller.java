@@ -11,16 +11,16 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 
 /** Marshals the messages that gRPC sends whole. Large ones take a {@code ResponseWriter}. */
-final class CompositeMessageMarshaller implements MethodDescriptor.Marshaller<CompositeMessage> {
+final class ResponseMarshaller implements MethodDescriptor.Marshaller<ByteString> {
   @Override
-  public InputStream stream(CompositeMessage message) {
-    return new MessageInputStream(message.toByteString().toByteArray());
+  public InputStream stream(ByteString message) {
+    return new MessageInputStream(message.toByteArray());
   }
 
   @Override
-  public CompositeMessage parse(InputStream stream) {
+  public ByteString parse(InputStream stream) {
     try {
-      return CompositeMessage.of(ByteString.readFrom(stream));
+      return ByteString.readFrom(stream);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
