@@ -115,7 +115,7 @@ public final class MemoryPool {
 
   /** Returns the large requests that wait for a turn, at most two for each connection. */
   public int waitingRequests() {
-    return uploads.size() + expansions.size();
+    return Math.max(uploads.size(), express.size()) + expansions.size(); // an upload waits in both
   }
 
   /** Returns whether the heap is filling up, so that bursts should wait in their clients. */

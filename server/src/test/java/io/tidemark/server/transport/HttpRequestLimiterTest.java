@@ -10,6 +10,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -102,7 +103,11 @@ final class HttpRequestLimiterTest {
       try (Socket smaller = connect(post("Transfer-Encoding: chunked") + chunks)) {
         readUntil(smaller, "hello []");
       }
-      assertEquals("", readResponse(large));
+      try {
+        assertEquals("", readResponse(large));
+      } catch (SocketException closedWithUnreadBytes) {
+        assertEquals("Connection reset", closedWithUnreadBytes.getMessage());
+      }
     }
   }
 

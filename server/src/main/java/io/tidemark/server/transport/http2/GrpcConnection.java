@@ -105,9 +105,7 @@ public final class GrpcConnection {
     ChannelHandlerContext grpcContext = pipeline.context(grpc);
     attributes.set(
         CallAttributes.RESPONSE_WRITER,
-        headers ->
-            new Http2ResponseWriter(
-                grpcContext, grpc, StreamIdHeader.get(headers), writes));
+        headers -> new Http2ResponseWriter(grpcContext, grpc, StreamIdHeader.get(headers), writes));
     grpc.handleProtocolNegotiationCompleted(attributes.build(), null);
     backpressure.start(grpcContext);
   }
