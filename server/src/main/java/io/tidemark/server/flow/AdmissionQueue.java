@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each connection has a {@link Lane}, which lets its oldest few requests go on. Of those, the
  * queue admits as many as fit its limit, and at least one, from the client that holds the least. A
- * request that is no longer active keeps its turn, but stops counting against that limit. A slow or
- * frozen client therefore delays only its own lane.
+ * request that is no longer active keeps its place in its lane, but stops counting against that
+ * limit. A slow or frozen client therefore delays only its own lane.
  *
  * <p>Thread-safe. Lanes and tickets are confined to their connection's event loop.
  */
@@ -29,7 +29,7 @@ public final class AdmissionQueue {
   private final LongSupplier limit;
   private final long laneBytes;
 
-  /** At most one ticket of each lane, oldest first. */
+  /** Oldest first. A lane has at most one ticket here that has never been admitted. */
   @GuardedBy("this")
   private final Set<Ticket> waiting = new LinkedHashSet<>();
 
@@ -197,6 +197,7 @@ public final class AdmissionQueue {
 
     private boolean admitted;
     private boolean stalled;
+    private boolean requeued;
     private boolean ended;
 
     private Ticket(
@@ -211,6 +212,22 @@ public final class AdmissionQueue {
     /** Returns whether the request has its turn, and has not stalled since. */
     public boolean isAdmitted() {
       return admitted && !stalled && !ended;
+    }
+
+    /** Queues a stalled request for another turn. It keeps its place in its lane. */
+    void requeueIfStalled() {
+      if (stalled && !ended && !requeued) {
+        requeued = true;
+        if (offer(this)) {
+          resume();
+        }
+      }
+    }
+
+    private void resume() {
+      stalled = false;
+      requeued = false;
+      lane.connection.schedule(this::check, CHECK_MILLIS);
     }
 
     /** Stops waiting, or passes the turn on. */
@@ -232,16 +249,21 @@ public final class AdmissionQueue {
     private void admit() {
       admitted = true;
       lane.admittedBytes += bytes;
-      lane.connection.schedule(this::check, CHECK_MILLIS);
+      resume();
     }
 
     private void onTurn() {
-      if (!ended) {
+      if (ended) {
+        return;
+      }
+      if (requeued) {
+        resume();
+      } else {
         lane.offered = null;
         admit();
         lane.advance();
-        notifyAdmitted();
       }
+      notifyAdmitted();
     }
 
     private void notifyAdmitted() {

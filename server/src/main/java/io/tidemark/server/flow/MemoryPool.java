@@ -113,7 +113,7 @@ public final class MemoryPool {
     return Math.max(0, heap.free());
   }
 
-  /** Returns the large requests that wait for a turn, at most two for each connection. */
+  /** Returns the large requests that wait for a turn. */
   public int waitingRequests() {
     return Math.max(uploads.size(), express.size()) + expansions.size(); // an upload waits in both
   }

@@ -156,7 +156,7 @@ public final class Upload {
   /** The turns of one large request. */
   private final class Request {
     private final long declaredBytes;
-    private Ticket turn;
+    private final Ticket turn;
     private final @Nullable Ticket express;
 
     /** Null until the request has arrived. */
@@ -180,14 +180,9 @@ public final class Upload {
     }
 
     void onProgress(long bytes) {
-      if (bytes > receivedBytes) {
-        if (idleChecks >= FROZEN_CHECKS) {
-          turn.end();
-          turn = memory.uploads().enter(declaredBytes, this::isMoving, this::onTurn);
-        }
-        receivedBytes = bytes;
-        idleChecks = 0;
-      }
+      receivedBytes = bytes;
+      idleChecks = 0;
+      turn.requeueIfStalled();
     }
 
     private void onTurn() {

@@ -183,15 +183,38 @@ final class MemoryPoolTest {
     }
   }
 
-  /** A client that uploads 1 MiB, as far as its window allows. */
+  /** Each stream of a slow connection is idle for long, because they all share its bandwidth. */
+  @Test
+  void burstOnASlowConnectionFinishesItsOldestUploadsFirst() {
+    ConnectionMemory connection = open("slow", 0);
+    List<Sender> streams = new ArrayList<>();
+    for (int i = 0; i < 100; i++) {
+      streams.add(new Sender(connection));
+    }
+    while (!streams.isEmpty()) {
+      streams.removeIf(stream -> stream.send(32 * 1024));
+      for (int check = 0; check < 30; check++) {
+        advance();
+      }
+      // The first window of each, and what the two lanes admit.
+      assertTrue(connection.heapBytes() < 15 * MIB, "holds " + connection.heapBytes());
+    }
+  }
+
+  /** A stream that uploads 1 MiB, as far as its window allows. */
   private final class Sender {
-    private final ConnectionMemory connection;
+    private final Charge callBytes;
     private final Upload upload;
     private int sent;
     private int allowed = Upload.WINDOW_BYTES;
 
     Sender(String name) {
-      connection = open(name, ClientConnection.HEAP_BYTES);
+      this(open(name, 0));
+      callBytes.set(ClientConnection.HEAP_BYTES);
+    }
+
+    Sender(ConnectionMemory connection) {
+      callBytes = connection.newCharge();
       upload = new Upload(connection, this::openWindow);
     }
 
@@ -211,7 +234,7 @@ final class MemoryPoolTest {
       }
       if (sent == MIB) {
         upload.release();
-        connection.close();
+        callBytes.release();
       }
       return sent == MIB;
     }
