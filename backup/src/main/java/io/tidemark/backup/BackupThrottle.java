@@ -47,11 +47,6 @@ public final class BackupThrottle {
     this.lastWriteNanos = nowNanos - IDLE_THRESHOLD_NANOS;
   }
 
-  /** Records a wait for the client, which is not work. */
-  public void onWaited(long nanos) {
-    sliceStartNanos += nanos;
-  }
-
   /** Returns how long to pause before continuing, in nanoseconds; usually 0. */
   public long pauseNanos(long nowNanos, long newestRevision) {
     if (newestRevision != revision) {

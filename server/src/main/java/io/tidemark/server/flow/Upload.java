@@ -33,11 +33,11 @@ public final class Upload {
   /** What the flat charge of a call covers: a keep-alive or a login, in two chunks. */
   public static final int INCLUDED_BYTES = 2 * CHUNK_OVERHEAD_BYTES + 256;
 
-  /** A fast request arrives within this many checks of the queue, at an even pace. */
-  private static final int FAST_CHECKS = 4;
-
-  /** The checks that it may lose besides, to round trips and pauses. */
-  private static final int GRACE_CHECKS = 2;
+  /**
+   * A fast request almost doubles within this many checks of the queue, as its window allows with
+   * each round trip. A distant client therefore counts as fast, too.
+   */
+  private static final int FAST_CHECKS = 3;
 
   /** A request is frozen when nothing has arrived for this many checks. */
   private static final int FROZEN_CHECKS = 20;
@@ -163,6 +163,7 @@ public final class Upload {
     private @Nullable BooleanSupplier awaitsMember;
 
     private long receivedBytes;
+    private long checkedBytes = WINDOW_BYTES;
     private int idleChecks;
     private int expressChecks;
 
@@ -198,7 +199,12 @@ public final class Upload {
       if (awaitsMember != null) {
         return awaitsMember.getAsBoolean();
       }
-      return receivedBytes >= declaredBytes * (++expressChecks - GRACE_CHECKS) / FAST_CHECKS;
+      if (++expressChecks % FAST_CHECKS != 0) {
+        return true;
+      }
+      boolean fast = receivedBytes >= checkedBytes / 4 * 7;
+      checkedBytes = receivedBytes;
+      return fast;
     }
 
     private void endExpress() {

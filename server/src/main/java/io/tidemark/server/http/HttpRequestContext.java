@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 public final class HttpRequestContext {
   private final Attributes attributes;
   private final CompletableFuture<Boolean> disconnected = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> bodyDropped = new CompletableFuture<>();
   private final CompletableFuture<Boolean> done = new CompletableFuture<>();
 
   /**
@@ -46,6 +47,16 @@ public final class HttpRequestContext {
     Futures.logFailure(done.thenRun(action));
   }
 
+  /** Adds a callback that runs once when nothing refers to the request's body any more. */
+  public void onBodyDropped(Runnable action) {
+    Futures.logFailure(bodyDropped.thenRun(action));
+  }
+
+  /** Runs the {@link #onBodyDropped} callback. A handler may call it before it is done. */
+  public void markBodyDropped() {
+    bodyDropped.complete(true);
+  }
+
   /** Runs the {@link #onDisconnect} callback. Called by the transport. */
   public void markDisconnected() {
     disconnected.complete(true);
@@ -53,6 +64,7 @@ public final class HttpRequestContext {
 
   /** Runs the {@link #onDone} callback. Called by the transport. */
   public void markDone() {
+    markBodyDropped();
     done.complete(true);
   }
 }

@@ -78,7 +78,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
   private final CallScope scope = new CallScope();
   private final boolean http1;
 
-  /** The memory of the queued requests, and of the one that is being handled. */
+  /** The memory of the queued requests, and of the one being handled, without their bodies. */
   private final Charge requestBytes;
 
   private boolean busy;
@@ -97,7 +97,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
    * A queued request.
    *
    * @param response runs the handler; called once
-   * @param bytes the memory of the request
+   * @param bytes the memory of the request, without its body
    * @param keepAlive whether the connection stays open after the response
    * @param chunked whether the client supports chunked transfer encoding
    * @param rejected whether the request was rejected without reaching a handler
@@ -148,7 +148,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     ClientConnection client = ClientConnection.of(ctx.channel());
     Channel connection = client.channel();
     // An HTTP/2 stream has been charged for everything but its body.
-    long bytes = request.content().readableBytes() + (http1 ? headBytes(request) : 0);
+    long bytes = http1 ? headBytes(request) : 0;
     // Netty decodes at most 1024 query parameters, and distinct ones take a few characters each.
     bytes += CallKind.fieldOverheadBytes(Math.min(request.uri().length() / 4, 1024));
     if (!ConnectionLimiter.tryAdmitRequest(connection, request.method().equals(HttpMethod.GET))) {
@@ -173,6 +173,9 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
       }
       String origin = accessPolicy.allowedOrigin(serverRequest.headers().get("origin"));
       // The body is dropped as soon as the handler has converted it.
+      Charge body = client.memory().newCharge();
+      body.set(request.content().readableBytes());
+      context.onBodyDropped(body::release);
       Supplier<@Nullable ServerHttpRequest> once = scope.hold(serverRequest);
       return new PendingRequest(
           () -> dispatch(Objects.requireNonNull(once.get())),
@@ -210,6 +213,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
 
   private void discardPending() {
     requestBytes.release();
+    pending.forEach(request -> request.context().markBodyDropped());
     pending.clear();
   }
 

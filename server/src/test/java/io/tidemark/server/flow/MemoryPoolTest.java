@@ -171,7 +171,9 @@ final class MemoryPoolTest {
       assertTrue(check < 20_000, slow.size() + " uploads do not finish");
       if (check % 100 == 10) {
         Sender fast = new Sender("fast");
-        for (int waited = 0; !fast.send(MIB); waited++) {
+        // A distant client sends one window in each round trip.
+        boolean distant = check % 200 == 10;
+        for (int waited = 0; !fast.send(distant ? fast.allowed - fast.sent : MIB); waited++) {
           assertTrue(waited < 10, "the fast upload waits");
           advance();
         }

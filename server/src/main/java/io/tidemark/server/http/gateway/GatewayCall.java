@@ -139,6 +139,7 @@ final class GatewayCall extends ServerCall<RawRequest, ByteString> {
             return;
           }
           halfClosed = true;
+          context.markBodyDropped(); // the call charges the message
           listener.onHalfClose();
         } else {
           requestedMessages.decrementAndGet();

@@ -5,7 +5,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.SnapshotResponse;
-import io.tidemark.backup.BackupThrottle;
 import io.tidemark.backup.SnapshotFileWriter;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.common.metrics.BucketHistogram;
@@ -19,7 +18,6 @@ import io.tidemark.server.rpc.Responder;
 import java.io.IOException;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,15 +40,12 @@ final class SnapshotCall {
   private final long startNanos = System.nanoTime();
   private final Executor executor;
   private final Responder responder;
-  private final LocalStore store;
   private final String storageVersion;
   private final Charge heldBytes;
   private final PinnedView pin;
 
-  // These are confined to the steps, which never overlap.
-  private final BackupThrottle throttle;
+  /** Confined to the steps, which never overlap. */
   private @Nullable SnapshotFileWriter file;
-  private long stepEndNanos = startNanos;
 
   /** What is left to send of the last step, or null while the next one is queued or runs. */
   @GuardedBy("this")
@@ -63,10 +58,8 @@ final class SnapshotCall {
   SnapshotCall(Executor executor, Responder responder, LocalStore store, String storageVersion) {
     this.executor = executor;
     this.responder = responder;
-    this.store = store;
     this.storageVersion = storageVersion;
     this.heldBytes = CallAttributes.memory(responder.attributes()).newCharge();
-    this.throttle = new BackupThrottle(startNanos, store.revision());
     try (ReadView view = store.view()) {
       this.pin = view.pinForBackup();
     }
@@ -83,7 +76,6 @@ final class SnapshotCall {
   }
 
   private void step() {
-    throttle.onWaited(System.nanoTime() - stepEndNanos);
     try (ReadView view = pin.open()) {
       if (view == null) {
         responder.fail(EXPIRED);
@@ -94,7 +86,6 @@ final class SnapshotCall {
       }
       if (file.hasNext()) {
         ByteString pages = file.next(view, SnapshotFileWriter.STEP_BYTES);
-        stepEndNanos = System.nanoTime();
         onStep(pages, file.heldBytes());
       } else {
         LOG.atInfo()
@@ -109,7 +100,7 @@ final class SnapshotCall {
   }
 
   private SnapshotFileWriter measure(ReadView view) throws IOException {
-    SnapshotFileWriter measured = SnapshotFileWriter.measure(view, this::pause);
+    SnapshotFileWriter measured = SnapshotFileWriter.measure(view, this::onMeasuring);
     synchronized (this) {
       remainingBytes = measured.sizeBytes();
     }
@@ -121,9 +112,8 @@ final class SnapshotCall {
     return measured;
   }
 
-  private void pause() {
+  private void onMeasuring() {
     pin.renew();
-    LockSupport.parkNanos(throttle.pauseNanos(System.nanoTime(), store.revision()));
     if (Thread.currentThread().isInterrupted() || responder.isDone()) {
       responder.fail(EtcdError.STOPPED); // no effect if the call has ended for another reason
       throw new CancellationException();

@@ -15,8 +15,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Handles {@code Maintenance.Snapshot}. Backups have their own two threads, because they block on
- * disk I/O and pause for other work. They never wait for a client; see {@link SnapshotCall}.
- * Thread-safe.
+ * disk I/O. They never wait for a client; see {@link SnapshotCall}. Thread-safe.
  */
 public final class SnapshotRpcHandler implements AutoCloseable {
   private static final int THREADS = 2;

@@ -77,7 +77,10 @@ final class Http2WriteScheduler extends Http2FrameListenerDecorator {
     var windows = http2.encoder().flowController();
     int window =
         windows.isWritable(stream) ? windows.windowSize(http2.connection().connectionStream()) : 0;
-    return (int) Math.max(memory.smallBytes(), Math.min(window, part) - queuedBytes);
+    // Small shares keep a round short, and with it the wait of a stream that has little to send.
+    int share = part / (waiting == null ? 1 : 1 + waiting.size());
+    return (int)
+        Math.max(memory.smallBytes(), Math.min(Math.min(window, part) - queuedBytes, share));
   }
 
   /** Counts a buffer, and returns the action to run when it has been written or dropped. */
