@@ -91,7 +91,14 @@ record ServiceWiring(
         new AdmissionValidator(new RequestLimits(limits.maxTxnOps(), limits.maxRequestBytes())),
         readExecutors,
         readHandler,
-        new WriteHandler(quota, raft.admin(), store, authorizer, readHandler, headers),
+        new WriteHandler(
+            quota,
+            raft.admin(),
+            store,
+            authorizer,
+            readHandler,
+            readExecutors.shortReads(),
+            headers),
         headers);
   }
 

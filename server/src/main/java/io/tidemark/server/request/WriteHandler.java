@@ -8,6 +8,7 @@ import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.member.propose.Proposals;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.server.flow.Charge;
 import io.tidemark.server.flow.MessageCursor;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallStage;
@@ -16,6 +17,7 @@ import io.tidemark.statemachine.RepeatableResponse;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
@@ -30,6 +32,7 @@ public record WriteHandler(
     LocalStore store,
     Authorizer authorizer,
     ReadHandler readHandler,
+    Executor readExecutor,
     ResponseHeaders responseHeaders) {
 
   /** Authorizes and proposes a command, and sends its response. Does not block. */
@@ -60,6 +63,22 @@ public record WriteHandler(
       responder.sendAndClose(message);
       return;
     }
+    // Opening a view may block, and this is an event loop.
+    Charge queued = CallAttributes.memory(responder.attributes()).newCharge();
+    queued.set(message.size());
+    responder.setOnDoneHandler(queued::release);
+    ReadHandler.submit(
+        readExecutor,
+        responder,
+        () -> {
+          queued.release();
+          responder.enterStage(CallStage.REPLY);
+          sendInParts(command, result, message, responder);
+        });
+  }
+
+  private void sendInParts(
+      Command command, CommandResult.Success result, ByteString message, Responder responder) {
     MessageCursor.Source source = null;
     try (ReadView view = store.view()) {
       RepeatableResponse response = RepeatableResponse.of(command, result, view.compactRevision());

@@ -140,7 +140,14 @@ public final class ServiceFixture implements AutoCloseable {
         validator,
         readExecutors,
         readHandler,
-        new WriteHandler(proposals, raft.admin(), store, authorizer, readHandler, responseHeaders),
+        new WriteHandler(
+            proposals,
+            raft.admin(),
+            store,
+            authorizer,
+            readHandler,
+            readExecutors.shortReads(),
+            responseHeaders),
         responseHeaders);
   }
 
