@@ -117,10 +117,8 @@ public final class MvccStore implements AutoCloseable {
             this::logicalBytes,
             memberName,
             listener,
-            (removed, bytes) -> {
-              pins.onRemoved(removed);
-              onBatchWritten(bytes);
-            },
+            pins::onRemoved,
+            this::onBatchWritten,
             this::onBackgroundFailure);
     this.resumedCompaction = compactor.state().finishedRevision() < state.compactRevision();
     this.applyReadOptions = new ReadOptions();

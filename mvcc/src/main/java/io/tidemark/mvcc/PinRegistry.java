@@ -17,6 +17,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -129,13 +130,16 @@ final class PinRegistry implements AutoCloseable {
   /** Starts the limits of the pins that can read below a new compact revision. */
   synchronized void onCompaction(long revision) {
     compactRevision = revision;
+    startLimits(pin -> pin.compactRevision() < revision);
+  }
+
+  @GuardedBy("this")
+  private void startLimits(Predicate<PinnedView> affected) {
     Mark now = mark();
-    for (PinnedView pin : List.copyOf(uncompacted)) {
-      if (pin.compactRevision() < revision) {
-        uncompacted.remove(pin);
-        pin.compactedAt = now;
-        compacted.add(pin);
-      }
+    for (PinnedView pin : uncompacted.stream().filter(affected).toList()) {
+      uncompacted.remove(pin);
+      pin.compactedAt = now;
+      compacted.add(pin);
     }
     expireDue();
   }
@@ -151,10 +155,15 @@ final class PinRegistry implements AutoCloseable {
     return uncompacted.size() + compacted.size();
   }
 
-  /** Records a batch of physical compaction; see {@link PinnedBytes#onRemoved}. */
-  synchronized void onRemoved(NavigableMap<Long, Long> bytesByRevision) {
-    pinnedBytes.onRemoved(bytesByRevision);
-    expireDue();
+  /**
+   * Records deleted rows; see {@link PinnedBytes#onRemoved}. A pin also keeps those that it cannot
+   * read, if it was taken between their compaction and their deletion.
+   */
+  synchronized long onRemoved(NavigableMap<Long, Long> bytesByRevision) {
+    PinnedBytes counted = pinnedBytes;
+    long kept = counted.onRemoved(bytesByRevision);
+    startLimits(pin -> counted.keepsAnything(pin.snapshot));
+    return kept;
   }
 
   synchronized long pinnedBytes() {

@@ -55,8 +55,11 @@ final class PinnedBytes {
         });
   }
 
-  /** Records the size of the rows just removed, by the revision at which they were written. */
-  void onRemoved(NavigableMap<Long, Long> removed) {
+  /**
+   * Records the size of the rows just removed, by the revision at which they were written, and
+   * returns how much of it is kept.
+   */
+  long onRemoved(NavigableMap<Long, Long> removed) {
     long kept = 0;
     long previous = 0;
     for (Entry entry : bySequence.values()) {
@@ -68,6 +71,7 @@ final class PinnedBytes {
       previous = entry.revision;
     }
     total += kept;
+    return kept;
   }
 
   /** Returns what all snapshots keep together. A row that several keep counts once. */
@@ -81,6 +85,10 @@ final class PinnedBytes {
    */
   boolean keepsLittle(SharedSnapshot snapshot) {
     return entryOf(snapshot).keptBytes < total / (2L * bySequence.size());
+  }
+
+  boolean keepsAnything(SharedSnapshot snapshot) {
+    return entryOf(snapshot).keptBytes > 0;
   }
 
   private Entry entryOf(SharedSnapshot snapshot) {

@@ -8,10 +8,11 @@ import org.jspecify.annotations.Nullable;
  * Keeps the state of a {@link ReadView} readable for a client that may be slow, at a bounded cost
  * in disk space.
  *
- * <p>A pin does not expire before the store has compacted history that it can read. From then on,
- * it expires after five minutes. It expires sooner if 64 MiB more have been written, pins together
- * keep more than 64 MiB of compacted rows, and its own part of those is not small. All pins expire
- * when the store is closed. If a Raft snapshot replaces it, that counts as a compaction.
+ * <p>A pin does not expire before the store has compacted history that it can read, or has deleted
+ * compacted rows that it keeps on disk. From then on, it expires after five minutes. It expires
+ * sooner if 64 MiB more have been written, pins together keep more than 64 MiB of compacted rows,
+ * and its own part of those is not small. All pins expire when the store is closed. If a Raft
+ * snapshot replaces it, that counts as a compaction.
  *
  * <p>Thread-safe; never blocks.
  */

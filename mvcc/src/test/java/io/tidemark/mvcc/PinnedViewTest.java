@@ -115,7 +115,7 @@ class PinnedViewTest {
     for (int i = 0; i < 5; i++) {
       overwrite(2 * MB / valueBytes, valueBytes);
       store.flush();
-      compact();
+      compactWithoutCollecting();
     }
     awaitSstBytesBelow(3 * MB);
     store.defragment().join();
@@ -209,6 +209,23 @@ class PinnedViewTest {
   }
 
   @Test
+  void valuesThatWereCompactedBeforeThePinCountOnceTheyAreDeleted() throws Exception {
+    overwrite(9, 100_000);
+    compactWithoutCollecting();
+    PinnedView pin = pin();
+    assertEquals(0, store.pinnedBytes());
+    store.defragment().join();
+    store.defragment().join();
+    assertPinnedMegabytes(0.8);
+
+    store.setPinLimits(LONG, MB / 2);
+    assertFalse(pin.isExpired());
+    overwrite(1, MB / 2);
+    assertTrue(pin.isExpired());
+    awaitSstBytesBelow(700_000);
+  }
+
+  @Test
   void aTimerEndsThePin() throws Exception {
     store.setPinLimits(Duration.ofMillis(300), Integer.MAX_VALUE);
     overwrite(40, 100_000);
@@ -298,7 +315,13 @@ class PinnedViewTest {
     }
   }
 
+  /** Also deletes the large values, which otherwise wait until there are enough of them. */
   private void compact() {
+    compactWithoutCollecting();
+    store.defragment().join();
+  }
+
+  private void compactWithoutCollecting() {
     StoreTestUtils.compact(store, ++index, store.revision());
     store.physicalCompaction(store.revision()).join();
   }

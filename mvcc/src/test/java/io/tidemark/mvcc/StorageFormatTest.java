@@ -91,7 +91,7 @@ class StorageFormatTest {
       assertRows(
           store,
           ColumnFamily.META,
-          row(ascii("format"), "06"),
+          row(ascii("format"), "07"),
           row(
               ascii("state"),
               "0000000000000002 0000000000000008 0000000000000004 ffffffffffffffff"
@@ -145,10 +145,10 @@ class StorageFormatTest {
       store.physicalCompaction(3).join();
       assertEquals(
           List.of(
-              row(ascii("format"), "06"),
+              row(ascii("format"), "07"),
               row(
                   ascii("garbage/") + "000000000000000200000001",
-                  "000000000000202f000000000000000200000001")),
+                  "000000000000202f0000000000000002000000010000202f")),
           StoreInspector.hexRows(store, ColumnFamily.META).subList(1, 3));
     }
   }
@@ -188,7 +188,7 @@ class StorageFormatTest {
               ascii("compaction"),
               "0000000000000003 0000000000000003 0000000000000004 00000000 000000000000006d"
                   + " 0000000000000000 000000000000006e"),
-          row(ascii("format"), "06"),
+          row(ascii("format"), "07"),
           row(
               ascii("state"),
               "0000000000000003 0000000000000009 0000000000000004 0000000000000003"
@@ -236,7 +236,7 @@ class StorageFormatTest {
 
   /** The store has none of this format's column families, which a read-write open would add. */
   @ParameterizedTest
-  @ValueSource(strings = {"00", "05", "07", "0601", "none"})
+  @ValueSource(strings = {"00", "06", "08", "0701", "none"})
   void rejectsOtherFormatsWithoutChangingAFile(String format) throws Exception {
     RocksDB.loadLibrary();
     try (Options options = new Options().setCreateIfMissing(true);
@@ -253,7 +253,7 @@ class StorageFormatTest {
         assertThrows(
             StorageException.class, () -> MvccStore.open(directory, MvccLimits.defaults()));
     assertEquals(
-        "the store in %s has format %s, and this build reads only format 06; use the build that wrote it"
+        "the store in %s has format %s, and this build reads only format 07; use the build that wrote it"
             .formatted(directory, format),
         failure.getMessage());
     assertEquals(before, files());

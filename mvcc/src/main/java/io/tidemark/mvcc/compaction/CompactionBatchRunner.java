@@ -1,6 +1,7 @@
 package io.tidemark.mvcc.compaction;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.mvcc.compaction.ValueGarbageCollector.Garbage;
 import io.tidemark.mvcc.count.CountKeyCodec;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.MvccLimits;
@@ -51,7 +52,8 @@ public final class CompactionBatchRunner {
    * Creates a runner.
    *
    * @param onBatchWritten receives the bytes that a batch removes, by the revision that wrote them,
-   *     and the size of the batch in bytes; may block to apply backpressure
+   *     without separated values, and the size of the batch in bytes; may block to apply
+   *     backpressure
    */
   public CompactionBatchRunner(
       RocksDbBackend backend,
@@ -74,9 +76,8 @@ public final class CompactionBatchRunner {
   private CompactionState run(CompactionState state, RowBatch batch) {
     RetainedVersionsWriter retained = new RetainedVersionsWriter(batch, state.nextMain());
     Map<ByteString, List<Long>> superseded = new TreeMap<>(KeyComparator::compare);
-    List<byte[]> garbage = new ArrayList<>();
+    List<Garbage> garbage = new ArrayList<>();
     NavigableMap<Long, Long> removedByRevision = new TreeMap<>();
-    long garbageBytes = 0;
     long removed = 0;
     long versions = 0;
     long pendingDelete = 0;
@@ -98,7 +99,6 @@ public final class CompactionBatchRunner {
         if (row.supersedes()) {
           superseded.computeIfAbsent(key, first -> new ArrayList<>(1)).add(row.prevRevision());
           removed += row.prevRowBytes();
-          removedByRevision.merge(row.prevRevision(), (long) row.prevRowBytes(), Long::sum);
         }
         removedByRevision.merge(row.version().modRevision(), (long) row.bytes(), Long::sum);
         // Count the versions removed: the one that this change replaced, and the change itself if
@@ -106,11 +106,11 @@ public final class CompactionBatchRunner {
         versions += (row.hasPrevKv() ? 1 : 0) + (row.version().tombstone() ? 1 : 0);
         freedBytes += row.bytes() + row.version().value().size();
         if (row.prevValueSub() >= 0) {
-          garbage.add(KeyCodec.eventKey(row.prevRevision(), row.prevValueSub()));
-          garbageBytes += row.prevRowBytes();
+          garbage.add(new Garbage(row.prevRevision(), row.prevValueSub(), row.prevRowBytes()));
           freedBytes += VersionedValue.HISTORY_HEADER_BYTES + key.size();
         } else {
           freedBytes += row.prevRowBytes();
+          removedByRevision.merge(row.prevRevision(), (long) row.prevRowBytes(), Long::sum);
         }
         if (row.version().modRevision() < state.targetRevision()) {
           pendingDelete += row.bytes();
@@ -122,7 +122,7 @@ public final class CompactionBatchRunner {
     }
     retained.finish();
     if (!garbage.isEmpty()) {
-      ValueGarbageCollector.list(batch, garbage, garbageBytes);
+      ValueGarbageCollector.list(batch, garbage);
     }
     superseded.forEach((key, revisions) -> deleteVersions(batch, key, revisions));
     removedVersions.addAndGet(versions);

@@ -15,8 +15,9 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
-import java.util.function.ObjLongConsumer;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +49,13 @@ public final class HistoryCompactor implements AutoCloseable {
 
   private volatile CompactionState state;
 
+  /**
+   * Creates a compactor that has yet to be started.
+   *
+   * @param onRemoved receives the size of deleted rows, by the revision that wrote them, and
+   *     returns how much of that pins keep
+   * @param onBatchWritten receives the size of a batch; may block to apply backpressure
+   */
   public HistoryCompactor(
       RocksDbBackend backend,
       MvccLimits limits,
@@ -55,14 +63,27 @@ public final class HistoryCompactor implements AutoCloseable {
       LongSupplier logicalBytes,
       String memberName,
       CompactionListener listener,
-      ObjLongConsumer<NavigableMap<Long, Long>> onBatchWritten,
+      ToLongFunction<NavigableMap<Long, Long>> onRemoved,
+      LongConsumer onBatchWritten,
       Consumer<Throwable> failureHandler) {
     this.manualCompactions =
         new ManualCompactionScheduler(
-            backend, limits.reclaimThresholdBytes(), logicalBytes, memberName, failureHandler);
+            backend,
+            limits.reclaimThresholdBytes(),
+            logicalBytes,
+            onRemoved,
+            memberName,
+            failureHandler);
     this.limits = limits;
     this.batchRunner =
-        new CompactionBatchRunner(backend, limits.compactionBatchRows(), listener, onBatchWritten);
+        new CompactionBatchRunner(
+            backend,
+            limits.compactionBatchRows(),
+            listener,
+            (removed, bytes) -> {
+              onRemoved.applyAsLong(removed);
+              onBatchWritten.accept(bytes);
+            });
     this.state = state;
     this.failureHandler = failureHandler;
     this.thread = DaemonThreads.create("tidemark-" + memberName + "-compaction", this::run);

@@ -7,6 +7,7 @@ import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import java.util.EnumSet;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -14,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.CompactRangeOptions;
@@ -34,6 +36,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
   private final ValueGarbageCollector garbage;
   private final long thresholdBytes;
   private final LongSupplier logicalBytes;
+  private final ToLongFunction<NavigableMap<Long, Long>> onRemoved;
   private final Consumer<Throwable> failureHandler;
   private final Thread thread;
   private final CompactRangeOptions options = new CompactRangeOptions();
@@ -53,6 +56,9 @@ final class ManualCompactionScheduler implements AutoCloseable {
 
   private long heldSequence;
 
+  /** Whether values have just been deleted, of which pins keep less than half. */
+  private boolean mostlyUnpinned;
+
   @GuardedBy("lock")
   private boolean requested;
 
@@ -67,12 +73,14 @@ final class ManualCompactionScheduler implements AutoCloseable {
       RocksDbBackend backend,
       long thresholdBytes,
       LongSupplier logicalBytes,
+      ToLongFunction<NavigableMap<Long, Long>> onRemoved,
       String memberName,
       Consumer<Throwable> failureHandler) {
     this.backend = backend;
     this.garbage = new ValueGarbageCollector(backend);
     this.thresholdBytes = thresholdBytes;
     this.logicalBytes = logicalBytes;
+    this.onRemoved = onRemoved;
     this.failureHandler = failureHandler;
     this.options.setExclusiveManualCompaction(false);
     this.thread = DaemonThreads.create("tidemark-" + memberName + "-compact-range", this::run);
@@ -165,9 +173,12 @@ final class ManualCompactionScheduler implements AutoCloseable {
     long minGarbageBytes = force ? 1 : Math.max(thresholdBytes, logicalBytes.getAsLong());
     boolean due = garbage.undeletedBytes() >= minGarbageBytes;
     // Most views close at once. One that stays open must not keep what was written after it.
-    boolean despiteViews = due && (force || garbage.isPending());
+    boolean despiteViews = (due && force) || mostlyUnpinned;
+    mostlyUnpinned = false;
     if (due) {
-      garbage.delete();
+      NavigableMap<Long, Long> deleted = garbage.delete();
+      long pinned = onRemoved.applyAsLong(deleted);
+      mostlyUnpinned = pinned < deleted.values().stream().mapToLong(bytes -> bytes).sum() / 2;
     }
     return garbage.reclaim(despiteViews, options, logicalBytes, this::awaitSpace);
   }

@@ -10,8 +10,12 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -28,11 +32,12 @@ import org.rocksdb.CompactRangeOptions;
 final class ValueGarbageCollector {
   private static final byte[] ROW_PREFIX = "garbage/".getBytes(StandardCharsets.US_ASCII);
   private static final int KEY_BYTES = KeyCodec.EVENT_KEY_BYTES;
+  private static final int ENTRY_BYTES = KEY_BYTES + Integer.BYTES;
 
   private final RocksDbBackend backend;
 
   /** The keys of the list's rows whose values are deleted, but still in the files. */
-  private final List<byte[]> pendingRows = new ArrayList<>();
+  private final Set<ByteBuffer> pendingRows = new LinkedHashSet<>();
 
   /** The approximate size of the values in {@link #pendingRows}. */
   private long pendingBytes;
@@ -41,6 +46,9 @@ final class ValueGarbageCollector {
   private long oldestRevision;
   private long newestRevision;
 
+  /** A compacted value, and its approximate size. */
+  record Garbage(long main, int sub, int bytes) {}
+
   ValueGarbageCollector(RocksDbBackend backend) {
     this.backend = backend;
   }
@@ -48,14 +56,14 @@ final class ValueGarbageCollector {
   /**
    * Adds a row that lists garbage to a batch of physical compaction.
    *
-   * @param valueKeys keys in {@code values}, none of which is listed yet; not empty
-   * @param bytes the approximate size of their values
+   * @param values none of which is listed yet; not empty
    */
-  static void list(RowBatch batch, List<byte[]> valueKeys, long bytes) {
+  static void list(RowBatch batch, List<Garbage> values) {
+    ByteBuffer row = ByteBuffer.allocate(Long.BYTES + values.size() * ENTRY_BYTES);
+    row.putLong(values.stream().mapToLong(Garbage::bytes).sum());
+    values.forEach(value -> row.putLong(value.main).putInt(value.sub).putInt(value.bytes));
     byte[] key = Arrays.copyOf(ROW_PREFIX, ROW_PREFIX.length + KEY_BYTES);
-    System.arraycopy(valueKeys.get(0), 0, key, ROW_PREFIX.length, KEY_BYTES);
-    ByteBuffer row = ByteBuffer.allocate(Long.BYTES + valueKeys.size() * KEY_BYTES).putLong(bytes);
-    valueKeys.forEach(row::put);
+    row.get(Long.BYTES, key, ROW_PREFIX.length, KEY_BYTES);
     batch.put(ColumnFamily.META, key, row.array());
   }
 
@@ -72,16 +80,31 @@ final class ValueGarbageCollector {
     return bytes;
   }
 
-  /** Deletes the listed values. Views that are already open can still read them. */
-  void delete() {
-    pendingRows.clear();
+  /**
+   * Deletes the listed values. Views that are already open can still read them.
+   *
+   * @return the size of those that were not pending, by the revision that wrote them
+   */
+  NavigableMap<Long, Long> delete() {
+    NavigableMap<Long, Long> deleted = new TreeMap<>();
     try (RowIterator rows = openList(backend)) {
       for (; rows.isValid(); rows.next()) {
-        pendingRows.add(rows.key());
+        if (pendingRows.add(ByteBuffer.wrap(rows.key()))) {
+          decode(rows.value()).forEach(v -> deleted.merge(v.main, (long) v.bytes, Long::sum));
+        }
       }
     }
     writeTombstones();
     deletedSequence = backend.latestSequence();
+    return deleted;
+  }
+
+  private static List<Garbage> decode(byte[] row) {
+    List<Garbage> values = new ArrayList<>();
+    for (ByteBuffer in = ByteBuffer.wrap(row).position(Long.BYTES); in.hasRemaining(); ) {
+      values.add(new Garbage(in.getLong(), in.getInt(), in.getInt()));
+    }
+    return values;
   }
 
   private void writeTombstones() {
@@ -89,15 +112,14 @@ final class ValueGarbageCollector {
     newestRevision = 0;
     pendingBytes = 0;
     try (RowBatch tombstones = backend.newBatch()) {
-      for (byte[] rowKey : pendingRows) {
-        byte[] row = Objects.requireNonNull(backend.get(ColumnFamily.META, rowKey));
-        pendingBytes += BigEndian.getLong(row, 0);
+      for (ByteBuffer key : pendingRows) {
         tombstones.clear();
-        for (int at = Long.BYTES; at < row.length; at += KEY_BYTES) {
-          byte[] key = Arrays.copyOfRange(row, at, at + KEY_BYTES);
-          oldestRevision = Math.min(oldestRevision, KeyCodec.mainRevision(key));
-          newestRevision = Math.max(newestRevision, KeyCodec.mainRevision(key));
-          tombstones.delete(ColumnFamily.VALUES, key);
+        for (Garbage value :
+            decode(Objects.requireNonNull(backend.get(ColumnFamily.META, key.array())))) {
+          pendingBytes += value.bytes;
+          oldestRevision = Math.min(oldestRevision, value.main);
+          newestRevision = Math.max(newestRevision, value.main);
+          tombstones.delete(ColumnFamily.VALUES, KeyCodec.eventKey(value.main, value.sub));
         }
         backend.write(tombstones);
       }
@@ -146,7 +168,7 @@ final class ValueGarbageCollector {
     }
     if (rewritten) {
       try (RowBatch unlisting = backend.newBatch()) {
-        pendingRows.forEach(key -> unlisting.delete(ColumnFamily.META, key));
+        pendingRows.forEach(key -> unlisting.delete(ColumnFamily.META, key.array()));
         backend.write(unlisting);
       }
     }
