@@ -11,6 +11,7 @@ import io.tidemark.mvcc.history.KvHash;
 import io.tidemark.mvcc.history.KvHashCursor;
 import io.tidemark.mvcc.model.CompactedException;
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.KeyRangeSet;
 import io.tidemark.mvcc.model.KeyVersion;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RangeResult;
@@ -19,6 +20,7 @@ import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.model.SystemTable;
+import io.tidemark.mvcc.read.PartialRevisionReader;
 import io.tidemark.mvcc.read.RangeExecutor;
 import io.tidemark.mvcc.read.SharedSnapshot;
 import io.tidemark.mvcc.read.StoreReader;
@@ -132,6 +134,15 @@ public final class ReadView implements AutoCloseable {
     RangeResult result = RangeExecutor.execute(checkedReader(), query, remainingResponseBytes);
     remainingResponseBytes -= result.kvs().size();
     return result;
+  }
+
+  /**
+   * Executes a range query in the middle of its revision, when only the {@code changed} keys had
+   * their new state. The result has no size limit.
+   */
+  public RangeResult range(RangeQuery query, KeyRangeSet changed) {
+    return RangeExecutor.execute(
+        new PartialRevisionReader(checkedReader(), changed), query, Long.MAX_VALUE);
   }
 
   /** Returns the key-value at {@code revision}, or null if the key did not exist then. */

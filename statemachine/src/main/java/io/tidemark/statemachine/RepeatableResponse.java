@@ -1,6 +1,5 @@
 package io.tidemark.statemachine;
 
-import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
@@ -22,7 +21,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BiFunction;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -31,12 +29,12 @@ import org.jspecify.annotations.Nullable;
  * derived from the command and its result afterwards, so applying costs nothing more, and it refers
  * to neither of them. Immutable.
  *
- * <p>An operation saw its keys as they are at the command's revision unless the command changed
- * them later, and as they are at the revision before unless the command had changed them earlier.
- * If it did both, or if that revision has been compacted, the operation's bytes are kept.
+ * <p>An operation saw the keys that the command had changed before it as they are at the command's
+ * revision, and all others as they were at the revision before. Its bytes are kept if that revision
+ * has been compacted, or if the history lacks what it saw, because a key was changed twice.
  */
 public final class RepeatableResponse {
-  /** The heap of a {@link Part} without its bytes and keys. */
+  /** The heap of a {@link Part}, or of a range in it, without bytes and keys. */
   private static final int PART_BYTES = 320;
 
   private final List<Part> parts = new ArrayList<>();
@@ -45,61 +43,68 @@ public final class RepeatableResponse {
   private long heapBytes;
 
   /** Runs a query, and encodes its result as the last fields of an operation's response. */
-  private interface Reader extends BiFunction<ReadView, RangeQuery, ByteString> {}
+  private interface Reader {
+    /** Reads in the middle of the query's revision, unless {@code changed} is null. */
+    ByteString read(ReadView view, RangeQuery query, @Nullable KeyRangeSet changed);
+  }
 
   /** An executed operation, and the offsets of the fields that its reader produces. */
   private record Operation(RangeQuery query, Reader reader, boolean wrote, int start, int end) {}
 
   /** Some bytes that are kept, and the query for those that follow. */
-  private record Part(ByteString kept, RangeQuery query, Reader reader) {}
+  private record Part(
+      ByteString kept, RangeQuery query, @Nullable KeyRangeSet changed, Reader reader) {}
 
   /**
-   * Describes the response of a command. Does not block.
+   * Describes the response of a command. May block on disk I/O.
    *
-   * @param compactRevision that of the view from which it will be read
+   * @param view includes the command
    * @return null if no part of the response can be read again
    */
   public static @Nullable RepeatableResponse of(
-      Command command, CommandResult.Success result, long compactRevision) {
+      Command command, CommandResult.Success result, ReadView view) {
     List<Operation> operations = new Parser(result.response()).parse(command);
-    RepeatableResponse response = new RepeatableResponse(operations, result, compactRevision);
+    RepeatableResponse response = new RepeatableResponse(operations, result, view);
     return response.parts.isEmpty() ? null : response;
   }
 
   private RepeatableResponse(
-      List<Operation> operations, CommandResult.Success result, long compactRevision) {
-    List<Boolean> changedEarlier = followsChange(operations, /* byItself= */ false);
-    List<Boolean> changedLater =
-        Lists.reverse(followsChange(Lists.reverse(operations), /* byItself= */ true));
+      List<Operation> operations, CommandResult.Success result, ReadView view) {
+    ByteString response = result.response();
+    long before = result.revision() - (operations.stream().anyMatch(Operation::wrote) ? 1 : 0);
+    KeyRangeSet changed = new KeyRangeSet();
     int offset = 0;
-    for (int i = 0; i < operations.size(); i++) {
-      Operation operation = operations.get(i);
-      long revision = operation.query.revision();
-      if (revision == 0 && !(changedEarlier.get(i) && changedLater.get(i))) {
-        revision = changedLater.get(i) ? result.revision() - 1 : result.revision();
+    for (Operation op : operations) {
+      long revision = op.query.revision() > 0 ? op.query.revision() : before;
+      if (op.start < op.end && revision >= view.compactRevision()) {
+        List<KeyRange> earlier =
+            op.query.revision() > 0 ? List.of() : changed.intersection(op.query.range());
+        if (earlier.isEmpty() || isInHistory(op, result, earlier, changed, view)) {
+          ByteString kept = keep(response.substring(offset, op.start));
+          RangeQuery query = keep(op.query, earlier.isEmpty() ? revision : result.revision());
+          parts.add(new Part(kept, query, earlier.isEmpty() ? null : keep(earlier), op.reader));
+          offset = op.end;
+        }
       }
-      if (operation.start < operation.end && revision >= Math.max(1, compactRevision)) {
-        ByteString kept = keep(result.response().substring(offset, operation.start));
-        parts.add(new Part(kept, keep(operation.query, revision), operation.reader));
-        offset = operation.end;
+      if (op.wrote) {
+        changed.add(op.query.range());
       }
     }
-    tail = parts.isEmpty() ? ByteString.EMPTY : keep(result.response().substring(offset));
-    checksum = checksum(result.response());
+    tail = parts.isEmpty() ? ByteString.EMPTY : keep(response.substring(offset));
+    checksum = checksum(response);
   }
 
-  /** Returns for each operation whether one before it in the list changes any of its keys. */
-  private static List<Boolean> followsChange(List<Operation> operations, boolean byItself) {
-    KeyRangeSet changed = new KeyRangeSet();
-    List<Boolean> follows = new ArrayList<>(operations.size());
-    for (Operation operation : operations) {
-      KeyRange range = operation.query.range();
-      follows.add((byItself && operation.wrote) || !changed.intersection(range).isEmpty());
-      if (operation.wrote) {
-        changed.add(range);
-      }
-    }
-    return follows;
+  /** Returns whether an operation that saw earlier changes is worth reading again, and can be. */
+  private static boolean isInHistory(
+      Operation op,
+      CommandResult.Success result,
+      List<KeyRange> earlier,
+      KeyRangeSet changed,
+      ReadView view) {
+    return op.end - op.start > (long) earlier.size() * PART_BYTES
+        && op.reader
+            .read(view, at(op.query, op.query.range(), result.revision()), changed)
+            .equals(result.response().substring(op.start, op.end));
   }
 
   /** Copies bytes, because they share their arrays with the rest of the request or the response. */
@@ -108,10 +113,24 @@ public final class RepeatableResponse {
     return ChunkedBytes.splitIfHumongous(ByteString.copyFrom(bytes.toByteArray()));
   }
 
-  private RangeQuery keep(RangeQuery query, long revision) {
+  private KeyRange keep(KeyRange range) {
     heapBytes += PART_BYTES;
+    return new KeyRange(keep(range.key()), keep(range.rangeEnd()));
+  }
+
+  private KeyRangeSet keep(List<KeyRange> ranges) {
+    KeyRangeSet set = new KeyRangeSet();
+    ranges.forEach(range -> set.add(keep(range)));
+    return set;
+  }
+
+  private RangeQuery keep(RangeQuery query, long revision) {
+    return at(query, keep(query.range()), revision);
+  }
+
+  private static RangeQuery at(RangeQuery query, KeyRange range, long revision) {
     return new RangeQuery(
-        new KeyRange(keep(query.range().key()), keep(query.range().rangeEnd())),
+        range,
         revision,
         query.limit(),
         query.order(),
@@ -136,7 +155,8 @@ public final class RepeatableResponse {
     view.limitResponseBytes(Long.MAX_VALUE);
     ByteString response = ByteString.EMPTY;
     for (Part part : parts) {
-      response = response.concat(part.kept).concat(part.reader.apply(view, part.query));
+      response =
+          response.concat(part.kept).concat(part.reader.read(view, part.query, part.changed));
     }
     response = response.concat(tail);
     if (checksum(response) != checksum) {
@@ -151,25 +171,32 @@ public final class RepeatableResponse {
     return crc.getValue();
   }
 
-  private static ByteString readRange(ReadView view, RangeQuery query) {
-    RangeResult result = view.range(query);
+  private static ByteString readRange(
+      ReadView view, RangeQuery query, @Nullable KeyRangeSet changed) {
+    RangeResult result = changed == null ? view.range(query) : view.range(query, changed);
     return result.kvs().concat(ResponseEncoder.rangeTail(result.more(), result.count()));
   }
 
   /** The {@code prev_kv} of a put has the same field number as the {@code kvs} of a range. */
-  private static ByteString readOverwritten(ReadView view, RangeQuery query) {
-    return view.range(query).kvs();
+  private static ByteString readOverwritten(
+      ReadView view, RangeQuery query, @Nullable KeyRangeSet changed) {
+    return (changed == null ? view.range(query) : view.range(query, changed)).kvs();
   }
 
-  private static ByteString readDeleted(ReadView view, RangeQuery query) {
+  /** What was changed earlier was deleted earlier. */
+  private static ByteString readDeleted(
+      ReadView view, RangeQuery query, @Nullable KeyRangeSet changed) {
     ResponseEncoder.PrevKvs previous = new ResponseEncoder.PrevKvs();
-    view.forEach(
-        query.range(),
-        query.revision(),
-        kv -> {
-          previous.add(kv);
-          return true;
-        });
+    KeyRange whole = query.range();
+    for (KeyRange range : changed == null ? List.of(whole) : changed.complementIn(whole)) {
+      view.forEach(
+          range,
+          query.revision() - (changed == null ? 0 : 1),
+          kv -> {
+            previous.add(kv);
+            return true;
+          });
+    }
     return previous.toByteString();
   }
 

@@ -50,7 +50,7 @@ final class RepeatableResponseProperties {
           }
           for (int i = 0; i < commands.size(); i++) {
             if (results.get(i) instanceof CommandResult.Success result) {
-              var response = RepeatableResponse.of(commands.get(i), result, compactRevision);
+              var response = RepeatableResponse.of(commands.get(i), result, view);
               if (response != null) {
                 readable.put(response, result.response());
               }

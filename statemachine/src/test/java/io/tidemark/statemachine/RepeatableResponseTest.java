@@ -65,23 +65,28 @@ final class RepeatableResponseTest {
   }
 
   @Test
-  void keepsOnlyTheRangeThatSawAStateBetweenTwoRevisions() {
-    assertKeeps(2, ops(op(put("a", VALUE)), op(range("a", "c")), op(put("b", "")), op(range("d"))));
+  void keepsNoValueOfAStateBetweenTwoRevisions() {
+    assertKeeps(0, ops(op(put("a", VALUE)), op(range("a", "c")), op(put("b", "")), op(range("d"))));
+    RequestOp rest = op(delete("c", "z").toBuilder().setPrevKv(true).build());
+    assertKeeps(0, ops(op(delete("d")), op(range("a", "z")), rest));
   }
 
   @Test
   void cannotRepeatWhatHasBeenCompacted() {
     CommandResult.Success result = apply(OVERWRITE);
     fixture.apply(new Command.Compact(compact(result.revision())));
-    assertNull(RepeatableResponse.of(OVERWRITE, result, fixture.store().compactRevision()));
+    try (ReadView view = fixture.store().view()) {
+      assertNull(RepeatableResponse.of(OVERWRITE, result, view));
+    }
   }
 
   @Test
   void failsRatherThanReturnOtherBytes() {
     CommandResult.Success result = apply(OVERWRITE);
     var misdated = new CommandResult.Success(result.response(), result.revision() + 1);
-    RepeatableResponse response = requireNonNull(RepeatableResponse.of(OVERWRITE, misdated, 0));
     try (ReadView view = fixture.store().view()) {
+      RepeatableResponse response =
+          requireNonNull(RepeatableResponse.of(OVERWRITE, misdated, view));
       assertThrows(IllegalStateException.class, () -> response.read(view));
     }
   }
@@ -97,8 +102,7 @@ final class RepeatableResponseTest {
   private void assertKeeps(int values, Command command) {
     CommandResult.Success result = apply(command);
     try (ReadView view = fixture.store().view()) {
-      RepeatableResponse response =
-          requireNonNull(RepeatableResponse.of(command, result, view.compactRevision()));
+      RepeatableResponse response = requireNonNull(RepeatableResponse.of(command, result, view));
       assertEquals(values, response.heapBytes() / VALUE_BYTES);
       assertEquals(result.response(), response.read(view));
     }

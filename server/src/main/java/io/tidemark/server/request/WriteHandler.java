@@ -81,7 +81,7 @@ public record WriteHandler(
       Command command, CommandResult.Success result, ByteString message, Responder responder) {
     MessageCursor.Source source = null;
     try (ReadView view = store.view()) {
-      RepeatableResponse response = RepeatableResponse.of(command, result, view.compactRevision());
+      RepeatableResponse response = RepeatableResponse.of(command, result, view);
       if (response != null) {
         source = readHandler.newSource(view, new ResponseRead(response), message.size(), responder);
       }
