@@ -3,7 +3,6 @@ package io.tidemark.backup;
 import com.google.protobuf.ByteString;
 import io.tidemark.backup.Buckets.Bucket;
 import io.tidemark.backup.bbolt.BboltWriter;
-import io.tidemark.backup.bbolt.PageSink;
 import io.tidemark.mvcc.ReadView;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -11,6 +10,8 @@ import java.io.UncheckedIOException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
@@ -30,10 +31,13 @@ public final class SnapshotFileWriter {
   /** Large enough that the seek at the start of a step costs little. */
   public static final int STEP_BYTES = 256 * 1024;
 
-  private final ByteString.Output output = ByteString.newOutput();
-  private final MessageDigest digest = sha256();
+  private final Runnable throttle;
+  private final MessageDigest digest;
   private final BboltWriter.Layout layout;
   private final Pass pass;
+
+  /** The pages that {@link #next} has yet to return. */
+  private final List<ByteString> output = new ArrayList<>();
 
   private SnapshotFileWriter(ReadView view, Runnable throttle, boolean forReplay)
       throws IOException {
@@ -42,14 +46,33 @@ public final class SnapshotFileWriter {
             .filter(bucket -> bucket.isWritten().test(view))
             .toList();
     Pass dryRun = new Pass(buckets, new BboltWriter(null, (bytes, length) -> throttle.run()));
+    this.throttle = throttle;
+    this.digest = sha256();
     this.layout = Objects.requireNonNull(dryRun.advance(view, Long.MAX_VALUE));
-    PageSink sink =
-        (bytes, length) -> {
-          throttle.run();
-          digest.update(bytes, 0, length);
-          output.write(bytes, 0, length);
-        };
-    this.pass = new Pass(buckets, new BboltWriter(layout, sink));
+    this.pass = new Pass(buckets, new BboltWriter(layout, this::onPages));
+  }
+
+  /**
+   * Creates a writer that continues where {@code other} is, and leaves that unchanged. It holds
+   * about one page for each level of the file's trees.
+   */
+  public SnapshotFileWriter(SnapshotFileWriter other) {
+    try {
+      this.digest = (MessageDigest) other.digest.clone();
+    } catch (CloneNotSupportedException e) {
+      throw new IllegalStateException("the SHA-256 of this JVM cannot be cloned", e);
+    }
+    this.throttle = other.throttle;
+    this.layout = other.layout;
+    this.pass = new Pass(other.pass.buckets, other.pass.out.copy(this::onPages));
+    pass.lastKey = other.pass.lastKey;
+    output.addAll(other.output);
+  }
+
+  private void onPages(byte[] pages, int length) {
+    throttle.run();
+    digest.update(pages, 0, length);
+    output.add(ByteString.copyFrom(pages, 0, length));
   }
 
   /**
@@ -88,14 +111,9 @@ public final class SnapshotFileWriter {
    */
   public ByteString next(ReadView view, long entryBytes) throws IOException {
     pass.advance(view, entryBytes);
-    ByteString pages = output.toByteString();
-    output.reset();
+    ByteString pages = ByteString.copyFrom(output);
+    output.clear();
     return pages;
-  }
-
-  /** Returns the size of the last value, which stays in memory until the next step. */
-  public int heldBytes() {
-    return pass.lastValueBytes;
   }
 
   /** Returns the SHA-256 checksum that follows the last page. May be called once. */
@@ -117,10 +135,9 @@ public final class SnapshotFileWriter {
     private final BboltWriter out;
     private ByteString lastKey = ByteString.EMPTY;
     private ByteString resumedKey = ByteString.EMPTY;
-    private int lastValueBytes;
     private long remainingBytes;
 
-    Pass(List<Bucket> buckets, BboltWriter out) {
+    Pass(Collection<Bucket> buckets, BboltWriter out) {
       this.buckets = new ArrayDeque<>(buckets);
       this.out = out;
     }
@@ -162,7 +179,6 @@ public final class SnapshotFileWriter {
         throw new UncheckedIOException(e);
       }
       lastKey = key;
-      lastValueBytes = value.size();
       remainingBytes -= key.size() + value.size();
       if (remainingBytes <= 0) {
         throw new StepEndedException();

@@ -35,6 +35,18 @@ public final class BboltWriter {
     writeEmptyFreelist();
   }
 
+  private BboltWriter(PageSink sink, BboltWriter other) {
+    this.measured = other.measured;
+    this.pages = other.pages.copy(sink);
+    this.root = other.root.copy(pages);
+    this.bucket = other.bucket == null ? null : other.bucket.copy(pages);
+  }
+
+  /** Returns a writer that continues where this one is, and leaves this one unchanged. */
+  public BboltWriter copy(PageSink sink) {
+    return new BboltWriter(sink, this);
+  }
+
   /**
    * The layout of a file.
    *

@@ -15,6 +15,12 @@ final class PageWriter {
     this.sink = sink;
   }
 
+  PageWriter copy(PageSink newSink) {
+    PageWriter copy = new PageWriter(newSink);
+    copy.nextPageId = nextPageId;
+    return copy;
+  }
+
   /** Returns the ID of the next page, which equals the number of pages written so far. */
   long nextPageId() {
     return nextPageId;

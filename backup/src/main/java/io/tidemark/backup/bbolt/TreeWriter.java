@@ -45,6 +45,24 @@ final class TreeWriter {
     }
     leaf.add(new Leaf(flags, key, value));
     leafBytes = Math.addExact(leafBytes, bytes);
+    if (leafBytes > BboltFormat.PAGE_BYTES) {
+      flushLeaf();
+    }
+  }
+
+  TreeWriter copy(PageWriter newPages) {
+    TreeWriter copy = new TreeWriter(newPages);
+    copy.leaf.addAll(leaf);
+    copy.leafBytes = leafBytes;
+    copy.lastKey = lastKey;
+    for (Branch branch : branches) {
+      Branch same = new Branch();
+      same.children.addAll(branch.children);
+      same.bytes = branch.bytes;
+      same.written = branch.written;
+      copy.branches.add(same);
+    }
+    return copy;
   }
 
   /**
@@ -66,7 +84,9 @@ final class TreeWriter {
 
   /** Finishes the tree without inlining it and returns its root page ID. */
   long finishPages() throws IOException {
-    flushLeaf();
+    if (!leaf.isEmpty() || branches.isEmpty()) {
+      flushLeaf();
+    }
     for (int level = 0; ; level++) {
       Branch branch = branches.get(level);
       if (!branch.written && branch.children.size() == 1) {

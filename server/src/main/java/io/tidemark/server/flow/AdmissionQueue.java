@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Each connection has a {@link Lane}, which lets its oldest few requests go on. Of those, the
  * queue admits as many as fit its limit, and at least one, from the client that holds the least. A
  * request that is no longer active keeps its place in its lane, but stops counting against that
- * limit. A slow or frozen client therefore delays only its own lane.
+ * limit, and one that is far behind a waiting one in rank gives way to it. A slow or frozen client
+ * therefore delays only its own lane.
  *
  * <p>Thread-safe. Lanes and tickets are confined to their connection's event loop.
  */
@@ -71,7 +72,6 @@ public final class AdmissionQueue {
 
   private synchronized void count(Ticket ticket, long bytes) {
     activeBytes += bytes - ticket.countedBytes;
-    ticket.lane.countedBytes += bytes - ticket.countedBytes;
     ticket.countedBytes = bytes;
   }
 
@@ -89,6 +89,11 @@ public final class AdmissionQueue {
       count(next, next.bytes);
       next.lane.connection.execute(next::onTurn);
     }
+  }
+
+  /** Ranks that differ little must not take turns, or their requests would all be half done. */
+  private synchronized boolean isOutranked(Ticket ticket) {
+    return waiting.stream().anyMatch(other -> other.rank < ticket.rank / 4);
   }
 
   @GuardedBy("this")
@@ -118,8 +123,7 @@ public final class AdmissionQueue {
 
     private long admittedBytes;
 
-    /** Guarded by the queue's monitor. */
-    private long countedBytes;
+    private volatile long activeArrivedBytes;
 
     private Lane(ConnectionMemory connection) {
       this.connection = connection;
@@ -147,11 +151,9 @@ public final class AdmissionQueue {
       return ticket;
     }
 
-    /** Returns the size of the requests that are admitted and active. Thread-safe. */
-    long activeBytes() {
-      synchronized (AdmissionQueue.this) {
-        return countedBytes;
-      }
+    /** Returns what has arrived of the requests that are admitted and active. Thread-safe. */
+    long activeArrivedBytes() {
+      return activeArrivedBytes;
     }
 
     private boolean mayOffer(Ticket ticket) {
@@ -188,13 +190,14 @@ public final class AdmissionQueue {
   public final class Ticket {
     private final Lane lane;
     private final long bytes;
-    private final long rank;
+    private volatile long rank;
     private BooleanSupplier isActive;
     private Runnable onAdmitted;
 
     /** Guarded by the queue's monitor. */
     private long countedBytes;
 
+    private long arrivedBytes;
     private boolean admitted;
     private boolean stalled;
     private boolean requeued;
@@ -224,9 +227,17 @@ public final class AdmissionQueue {
       }
     }
 
+    /** Records the progress of a request. */
+    void update(long newArrivedBytes, long newRank) {
+      lane.activeArrivedBytes += isAdmitted() ? newArrivedBytes - arrivedBytes : 0;
+      arrivedBytes = newArrivedBytes;
+      rank = newRank;
+    }
+
     private void resume() {
       stalled = false;
       requeued = false;
+      lane.activeArrivedBytes += arrivedBytes;
       lane.connection.schedule(this::check, CHECK_MILLIS);
     }
 
@@ -235,6 +246,7 @@ public final class AdmissionQueue {
       if (ended) {
         return;
       }
+      lane.activeArrivedBytes -= isAdmitted() ? arrivedBytes : 0;
       ended = true;
       // A pending check must not retain the request.
       isActive = () -> false;
@@ -271,11 +283,16 @@ public final class AdmissionQueue {
     }
 
     private void check() {
-      if (isActive.getAsBoolean()) {
+      boolean active = isActive.getAsBoolean();
+      if (active && (rank == 0 || !isOutranked(this))) {
         lane.connection.schedule(this::check, CHECK_MILLIS);
       } else if (!ended) {
+        lane.activeArrivedBytes -= arrivedBytes;
         stalled = true;
-        remove(this, /* stalled= */ true);
+        remove(this, /* stalled= */ !active);
+        if (active) {
+          requeueIfStalled();
+        }
       }
     }
   }

@@ -1,5 +1,7 @@
 package io.tidemark.server.flow;
 
+import com.google.protobuf.ByteString;
+import io.netty.util.concurrent.EventExecutor;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.Limit;
@@ -69,6 +71,15 @@ public final class ConnectionMemory {
   /** Returns a handle for the network buffers of one thing, such as an unsent response. */
   public Charge newBufferCharge() {
     return new Charge(this, pool.buffers);
+  }
+
+  /**
+   * Keeps unsent bytes that can be read again, for as long as they are used and the pool has room.
+   *
+   * @param onEvicted runs on any thread, and must not block
+   */
+  public ResponseCache.Entry cache(ByteString bytes, Runnable onEvicted) {
+    return pool.cache.add(bytes, this, onEvicted);
   }
 
   /** Returns how much one write of a response may have: from 4 to 128 KiB. */
@@ -178,10 +189,10 @@ public final class ConnectionMemory {
     client.add(Usage.BUFFER_BYTES, sign * bufferBytes);
   }
 
-  /** Returns the size of the uploads whose turn it is. */
+  /** Returns what has arrived of the uploads whose turn it is. */
   long admittedBytes() {
     AdmissionQueue.Lane lane = express;
-    return uploads.activeBytes() + (lane == null ? 0 : lane.activeBytes());
+    return uploads.activeArrivedBytes() + (lane == null ? 0 : lane.activeArrivedBytes());
   }
 
   long bytes(Region region) {
@@ -210,6 +221,11 @@ public final class ConnectionMemory {
     if (addedBytes > 0 && region.free() < 0) {
       pool.evictWhileFull(region);
     }
+  }
+
+  /** Returns the time of the event loop's timers. */
+  long nanoTime() {
+    return eventLoop instanceof EventExecutor loop ? loop.ticker().nanoTime() : System.nanoTime();
   }
 
   void execute(Runnable task) {

@@ -94,7 +94,7 @@ public final class MessageCursor {
   }
 
   private ResponseCache.Entry cache(ByteString bytes) {
-    return memory.pool().cache.add(bytes, memory, () -> memory.execute(this::onEvicted));
+    return memory.cache(bytes, () -> memory.execute(this::onEvicted));
   }
 
   /** Lets the connection's other responses be read while this client takes nothing. */
@@ -125,7 +125,7 @@ public final class MessageCursor {
       remainingBytes -= head.size();
       head = null;
     }
-    ByteString bytes = cached == null ? held : memory.pool().cache.get(cached);
+    ByteString bytes = cached == null ? held : cached.get();
     if (bytes != null && offset < bytes.size()) {
       int size = Math.min(room, bytes.size() - offset);
       part.add(bytes.substring(offset, offset + size));
@@ -201,7 +201,7 @@ public final class MessageCursor {
 
   private void dropCached() {
     if (cached != null) {
-      memory.pool().cache.remove(cached);
+      cached.remove();
       cached = null;
     }
   }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * The unsent bytes of the large responses that can be read again. It uses memory that is free in
  * the pool, and gives it up when the pool needs it. Thread-safe.
  */
-final class ResponseCache {
+public final class ResponseCache {
   @GuardedBy("this")
   private final ReadAheadCache cache;
 
@@ -24,13 +24,29 @@ final class ResponseCache {
   private volatile long bytes;
 
   /** Some bytes of one response. */
-  static final class Entry extends ReadAheadCache.Entry {
+  public final class Entry extends ReadAheadCache.Entry {
     private final Runnable onEvicted;
     private volatile @Nullable ByteString content;
 
     private Entry(ByteString content, Runnable onEvicted) {
       this.content = content;
       this.onEvicted = onEvicted;
+    }
+
+    /** Returns the bytes, or null if they have been evicted. */
+    public @Nullable ByteString get() {
+      synchronized (ResponseCache.this) {
+        cache.touch(this);
+        return content;
+      }
+    }
+
+    public void remove() {
+      synchronized (ResponseCache.this) {
+        cache.remove(this);
+        content = null;
+        bytes = cache.bytes();
+      }
     }
 
     @Override
@@ -56,18 +72,6 @@ final class ResponseCache {
     evict();
     armTimer(connection);
     return entry;
-  }
-
-  /** Returns the bytes of an entry, or null if it has been evicted. */
-  synchronized @Nullable ByteString get(Entry entry) {
-    cache.touch(entry);
-    return entry.content;
-  }
-
-  synchronized void remove(Entry entry) {
-    cache.remove(entry);
-    entry.content = null;
-    bytes = cache.bytes();
   }
 
   synchronized void evict() {

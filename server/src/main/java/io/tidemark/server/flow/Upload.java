@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * The requests that arrive on one HTTP/2 stream or HTTP/1.1 connection. Their bytes are charged as
  * they arrive. One that exceeds its flow-control window waits in an {@link AdmissionQueue} for a
  * turn, which it keeps until it has a response or its client freezes. The pool has room for all
- * requests that have a turn, so they finish however slow they are.
+ * requests that have a turn, so they finish however slow they are. One that needs more than a
+ * minute gives way to those that would finish much sooner.
  *
  * <p>So that slow requests delay no fast one, a request that waits also queues for an express turn.
  * That ends as soon as the request proves slow.
@@ -39,8 +40,14 @@ public final class Upload {
    */
   private static final int FAST_CHECKS = 3;
 
-  /** A request is frozen when nothing has arrived for this many checks. */
-  private static final int FROZEN_CHECKS = 20;
+  /** The pace of a request is measured over this much: one frame of HTTP/2. */
+  private static final int STEP_BYTES = 16 * 1024;
+
+  /** A request is frozen when a step is this much overdue. */
+  private static final long FROZEN_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /** Requests that would finish within this time count as equal. */
+  private static final long SOON_SECONDS = 60;
 
   /** Requests that began faster get their express turns first, in steps of this size. */
   private static final long RANK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -50,7 +57,9 @@ public final class Upload {
   private final Runnable onAdmitted;
   private long heldBytes;
 
-  /** When the first bytes of a large request arrived, until it is queued; otherwise 0. */
+  /** The first bytes of a large request, until it is queued; otherwise 0. */
+  private long startBytes;
+
   private long startNanos;
 
   /** Null unless the current request is a large one. */
@@ -89,12 +98,15 @@ public final class Upload {
   /** Queues the current request if it needs more than one window, and has used half of that. */
   public void onProgress(long receivedBytes, long declaredBytes, int window) {
     if (declaredBytes > window && !isArriving()) {
-      startNanos = startNanos == 0 ? System.nanoTime() : startNanos;
+      if (startBytes == 0) {
+        startBytes = receivedBytes;
+        startNanos = memory.nanoTime();
+      }
       // Shortly before half a window, at which Netty would send a WINDOW_UPDATE.
       if (receivedBytes >= window / 2 - 16) {
         endTurn();
-        request = new Request(declaredBytes, (System.nanoTime() - startNanos) / RANK_NANOS);
-        startNanos = 0;
+        request = new Request(declaredBytes, receivedBytes);
+        startBytes = 0;
       }
     }
     if (request != null && isArriving()) {
@@ -130,6 +142,7 @@ public final class Upload {
   public void onComplete(BooleanSupplier inProgress) {
     if (request != null) {
       request.awaitsMember = inProgress;
+      request.update(request.declaredBytes);
       if (!request.turn.isAdmitted()) {
         request.turn.end();
       }
@@ -164,16 +177,24 @@ public final class Upload {
 
     private long receivedBytes;
     private long checkedBytes = WINDOW_BYTES;
-    private int idleChecks;
     private int expressChecks;
 
-    Request(long declaredBytes, long rank) {
+    // The start of the current step, and the time that a step takes.
+    private long stepStartBytes = startBytes;
+    private long stepStartNanos = startNanos;
+    private long stepNanos;
+
+    Request(long declaredBytes, long firstBytes) {
       this.declaredBytes = declaredBytes;
-      this.turn = memory.uploads().enter(declaredBytes, this::isMoving, this::onTurn);
+      this.receivedBytes = firstBytes;
+      endStep();
+      this.turn = memory.uploads().enter(declaredBytes, rank(), this::isMoving, this::onTurn);
       this.express =
           turn.isAdmitted()
               ? null
-              : memory.express().enter(declaredBytes, rank, this::isFast, onAdmitted);
+              : memory
+                  .express()
+                  .enter(declaredBytes, stepNanos / RANK_NANOS, this::isFast, this::onExpressTurn);
     }
 
     boolean isAdmitted() {
@@ -181,18 +202,54 @@ public final class Upload {
     }
 
     void onProgress(long bytes) {
-      receivedBytes = bytes;
-      idleChecks = 0;
+      update(bytes);
       turn.requeueIfStalled();
+    }
+
+    void update(long bytes) {
+      receivedBytes = bytes;
+      if (bytes - stepStartBytes >= STEP_BYTES || (!isAdmitted() && bytes > stepStartBytes)) {
+        endStep();
+      }
+      turn.update(bytes, rank());
+      if (express != null && express.isAdmitted()) {
+        express.update(bytes, 0);
+      }
+    }
+
+    private void endStep() {
+      double steps = Math.max(1.0, receivedBytes - stepStartBytes) / STEP_BYTES;
+      stepNanos = (long) ((memory.nanoTime() - stepStartNanos) / steps);
+      startStep();
+    }
+
+    private void startStep() {
+      stepStartBytes = receivedBytes;
+      stepStartNanos = memory.nanoTime();
+    }
+
+    /** Returns the seconds that the rest would take, or 0 if it would finish soon. */
+    private long rank() {
+      double seconds = (declaredBytes - receivedBytes) * (stepNanos / 1e9) / STEP_BYTES;
+      return seconds < SOON_SECONDS ? 0 : (long) Math.min(seconds, Integer.MAX_VALUE);
     }
 
     private void onTurn() {
       endExpress();
+      startStep();
+      onAdmitted.run();
+    }
+
+    private void onExpressTurn() {
+      startStep();
+      update(receivedBytes);
       onAdmitted.run();
     }
 
     private boolean isMoving() {
-      return awaitsMember == null ? ++idleChecks < FROZEN_CHECKS : awaitsMember.getAsBoolean();
+      return awaitsMember == null
+          ? (memory.nanoTime() - stepStartNanos - FROZEN_NANOS) / 2 < stepNanos
+          : awaitsMember.getAsBoolean();
     }
 
     private boolean isFast() {

@@ -152,15 +152,52 @@ final class MemoryPoolTest {
       open("frozen" + i, MIB);
     }
     ConnectionMemory fast = open("fast", 0);
-    upload(fast, "fast", 3, true);
+    upload(fast, "fast", 3, true).update(3 * MIB, 0);
     fast.charge(3 * MIB);
     loop.runPendingTasks();
     assertEquals(List.of("frozen0"), closed);
   }
 
+  @Test
+  void declaredSizeOfAnUploadShieldsNothingElse() {
+    ConnectionMemory largest = open("largest", 3 * MIB);
+    upload(largest, "largest", 3, true).update(Upload.WINDOW_BYTES, 0);
+    for (int i = 0; i < 78; i++) {
+      open("other", MIB);
+    }
+    assertEquals(List.of("largest"), closed);
+  }
+
+  /** The trickling uploads would fill all turns several times, and never finish. */
+  @ParameterizedTest
+  @CsvSource({
+    "1, 1, 6000",
+    "1, 10, 6000",
+    "1, 21, 6000",
+    "100, 1, 6000",
+    "1, 10, 500",
+    "20, 1, 500"
+  })
+  void tricklingUploadsLetASlowOneFinishAtItsOwnPace(int bytes, int period, int slowBytes) {
+    List<Sender> trickling = new ArrayList<>();
+    for (int i = 0; i < 150; i++) {
+      trickling.add(new Sender("trickling"));
+      trickling.get(i).send(Upload.WINDOW_BYTES / 2);
+    }
+    Sender slow = new Sender("slow");
+    for (int check = 0; !slow.send(slowBytes); check++) {
+      assertTrue(check < MIB / slowBytes + 100, "the slow upload has sent " + slow.sent);
+      if (check % period == 0) {
+        trickling.forEach(sender -> sender.send(bytes));
+      }
+      advance();
+    }
+    assertEquals(List.of(), closed);
+  }
+
   /** The uploads are three times as large as the pool. */
   @ParameterizedTest
-  @CsvSource({"2000, 0", "6000, 0", "40000, 0", "150000, 0", "6000, 100", "1000000, 300"})
+  @CsvSource({"400, 0", "2000, 0", "6000, 0", "40000, 0", "150000, 0", "6000, 100", "1000000, 300"})
   void slowUploadsAllFinishAndLetAFastOnePass(int bytesPerCheck, int frozenChecks) {
     List<Sender> slow = new ArrayList<>();
     for (int i = 0; i < 240; i++) {
@@ -168,7 +205,7 @@ final class MemoryPoolTest {
     }
     slow.forEach(sender -> sender.send(Upload.WINDOW_BYTES));
     for (int check = 0; !slow.isEmpty(); check++) {
-      assertTrue(check < 20_000, slow.size() + " uploads do not finish");
+      assertTrue(check < 40_000, slow.size() + " uploads do not finish");
       if (check % 100 == 10) {
         Sender fast = new Sender("fast");
         // A distant client sends one window in each round trip.

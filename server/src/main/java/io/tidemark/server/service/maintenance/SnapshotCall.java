@@ -12,6 +12,8 @@ import io.tidemark.member.store.LocalStore;
 import io.tidemark.mvcc.PinnedView;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.flow.Charge;
+import io.tidemark.server.flow.ConnectionMemory;
+import io.tidemark.server.flow.ResponseCache;
 import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.Responder;
@@ -24,14 +26,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Streams one backup to a client. Each step of the file is written on a backup thread when the
- * socket has taken the previous one, so a slow client holds no thread. The pin of the backup is
- * renewed for as long as the call makes progress.
+ * socket has taken the previous one, so a slow client holds no thread. A step is only cached, and
+ * is written again for a client that has paused. The pin of the backup is renewed for as long as
+ * the call makes progress.
  */
 final class SnapshotCall {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotCall.class);
 
   /** The same chunk size as in etcd. */
   private static final int CHUNK_BYTES = 32 * 1024;
+
+  /** The heap of a {@link SnapshotFileWriter} between two steps. */
+  private static final int POSITION_BYTES = 24 * 1024;
 
   private static final Status EXPIRED =
       Status.ABORTED.withDescription(
@@ -41,25 +47,26 @@ final class SnapshotCall {
   private final Executor executor;
   private final Responder responder;
   private final String storageVersion;
+  private final ConnectionMemory memory;
   private final Charge heldBytes;
   private final PinnedView pin;
 
-  /** Confined to the steps, which never overlap. */
-  private @Nullable SnapshotFileWriter file;
-
-  /** What is left to send of the last step, or null while the next one is queued or runs. */
+  /** The pages of the step that is being sent. */
   @GuardedBy("this")
-  private @Nullable ByteString unsent;
+  private ResponseCache.@Nullable Entry cached;
 
   @GuardedBy("this")
   private long remainingBytes;
+
+  private record Step(SnapshotFileWriter start, SnapshotFileWriter end, int bytes) {}
 
   /** Pins the latest applied state. May block. */
   SnapshotCall(Executor executor, Responder responder, LocalStore store, String storageVersion) {
     this.executor = executor;
     this.responder = responder;
     this.storageVersion = storageVersion;
-    this.heldBytes = CallAttributes.memory(responder.attributes()).newCharge();
+    this.memory = CallAttributes.memory(responder.attributes());
+    this.heldBytes = memory.newCharge();
     try (ReadView view = store.view()) {
       this.pin = view.pinForBackup();
     }
@@ -72,27 +79,31 @@ final class SnapshotCall {
           release();
           durationSeconds.observe((System.nanoTime() - startNanos) / 1e9);
         });
-    step();
+    step(null, 0);
   }
 
-  private void step() {
+  /**
+   * Writes a step, and sends it from an offset on.
+   *
+   * @param position the start of the step, or null if the file has yet to be measured
+   */
+  private void step(@Nullable SnapshotFileWriter position, int offset) {
     try (ReadView view = pin.open()) {
       if (view == null) {
         responder.fail(EXPIRED);
         return;
       }
-      if (file == null) {
-        file = measure(view);
-      }
-      if (file.hasNext()) {
-        ByteString pages = file.next(view, SnapshotFileWriter.STEP_BYTES);
-        onStep(pages, file.heldBytes());
+      SnapshotFileWriter start = position == null ? measure(view) : position;
+      if (start.hasNext()) {
+        SnapshotFileWriter writer = new SnapshotFileWriter(start);
+        ByteString pages = writer.next(view, SnapshotFileWriter.STEP_BYTES);
+        onStep(new Step(start, new SnapshotFileWriter(writer), pages.size()), pages, offset);
       } else {
         LOG.atInfo()
-            .addKeyValue("total-bytes", file.sizeBytes())
+            .addKeyValue("total-bytes", start.sizeBytes())
             .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
             .log("successfully sent database snapshot to client");
-        send(ByteString.copyFrom(file.checksum()), 0, responder::complete);
+        send(ByteString.copyFrom(start.checksum()), 0, responder::complete);
       }
     } catch (IOException e) {
       responder.failInternal(e);
@@ -120,32 +131,43 @@ final class SnapshotCall {
     }
   }
 
-  private synchronized void onStep(ByteString pages, int writerBytes) {
+  private synchronized void onStep(Step step, ByteString pages, int offset) {
     if (!responder.isDone()) {
-      // The writer also keeps the buffer of its last page, which may be as large as the step.
-      heldBytes.set(2L * pages.size() + writerBytes);
-      unsent = pages;
-      sendNext();
+      heldBytes.set(2 * POSITION_BYTES);
+      cached = memory.cache(pages, () -> {});
+      sendChunk(step, pages, offset);
     }
   }
 
-  private synchronized void sendNext() {
+  /** Sends the chunk at an offset, or else has it written. */
+  private synchronized void sendChunk(Step step, @Nullable ByteString pages, int offset) {
     pin.renew();
-    if (unsent != null && unsent.isEmpty()) {
-      unsent = null;
-      ReadHandler.submit(executor, responder, this::step);
-    } else if (unsent != null) {
-      ByteString chunk = unsent.substring(0, Math.min(CHUNK_BYTES, unsent.size()));
-      unsent = unsent.substring(chunk.size());
-      remainingBytes -= chunk.size();
-      send(chunk, remainingBytes, this::sendNext);
+    if (offset == step.bytes) {
+      dropCached();
+      ReadHandler.submit(executor, responder, () -> step(step.end, 0));
+    } else if (pages == null) {
+      ReadHandler.submit(executor, responder, () -> step(step.start, offset));
+    } else {
+      int end = Math.min(offset + CHUNK_BYTES, step.bytes);
+      remainingBytes -= end - offset;
+      send(pages.substring(offset, end), remainingBytes, () -> sendChunk(step, cachedPages(), end));
+    }
+  }
+
+  private synchronized @Nullable ByteString cachedPages() {
+    return cached == null ? null : cached.get();
+  }
+
+  private synchronized void dropCached() {
+    if (cached != null) {
+      cached.remove();
     }
   }
 
   private synchronized void release() {
     pin.close();
     heldBytes.release();
-    unsent = null;
+    dropCached();
     if (remainingBytes > 0) {
       LOG.atWarn()
           .addKeyValue("remaining-bytes", remainingBytes)
