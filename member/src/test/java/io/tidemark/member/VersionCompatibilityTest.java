@@ -49,7 +49,7 @@ final class VersionCompatibilityTest {
       for (int attempt = 0; attempt < 2; attempt++) {
         RuntimeException rejected = assertThrows(RuntimeException.class, () -> cluster.start(0));
         assertTrue(
-            rejected.toString().contains("has format 07, and this build reads only format 06"),
+            rejected.toString().contains("has format 08, and this build reads only format 07"),
             rejected::toString);
       }
       put(store, FORMAT, new byte[] {7});
@@ -76,7 +76,7 @@ final class VersionCompatibilityTest {
       put(received, FORMAT, new byte[] {8});
       RuntimeException rejected = assertThrows(RuntimeException.class, () -> cluster.start(0));
       assertTrue(
-          rejected.toString().contains("has format 07, and this build reads only format 06"),
+          rejected.toString().contains("has format 08, and this build reads only format 07"),
           rejected::toString);
       assertEquals(live, liveStore(cluster.directoryOf(0)));
       put(received, FORMAT, new byte[] {7}); // simulates upgrading the binary

@@ -57,8 +57,11 @@ public final class StoreMetadata {
     }
     if (!Arrays.equals(found, FORMAT)) {
       throw new StorageException(
-          "the store in %s has format %s, and this build reads only format 06; use the build that wrote it"
-              .formatted(directory, found == null ? "none" : HexFormat.of().formatHex(found)));
+          "the store in %s has format %s, and this build reads only format %s; use the build that wrote it"
+              .formatted(
+                  directory,
+                  found == null ? "none" : HexFormat.of().formatHex(found),
+                  HexFormat.of().formatHex(FORMAT)));
     }
     return true;
   }
