@@ -4,8 +4,9 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +28,10 @@ public final class AdmissionQueue {
   /** Clients whose heap differs by less than this count as equal. */
   private static final long RANK_BYTES = 256 * 1024;
 
-  private final LongSupplier limit;
+  /** Ranks that differ less must not take turns, or their requests would all be half done. */
+  private static final int RANK_RATIO = 4;
+
+  private final LongUnaryOperator limit;
   private final long laneBytes;
 
   /** Oldest first. A lane has at most one ticket here that has never been admitted. */
@@ -37,12 +41,15 @@ public final class AdmissionQueue {
   @GuardedBy("this")
   private long activeBytes;
 
+  private final AtomicLong stalledBytes = new AtomicLong();
+
   /**
    * Creates an empty queue.
    *
+   * @param limit takes what has arrived of the requests that have lost their turn
    * @param laneBytes what one connection may have in progress, unless that is a single request
    */
-  AdmissionQueue(LongSupplier limit, long laneBytes) {
+  AdmissionQueue(LongUnaryOperator limit, long laneBytes) {
     this.limit = limit;
     this.laneBytes = laneBytes;
   }
@@ -67,7 +74,7 @@ public final class AdmissionQueue {
 
   @GuardedBy("this")
   private boolean fits(Ticket ticket) {
-    return activeBytes == 0 || activeBytes + ticket.bytes <= limit.getAsLong();
+    return activeBytes == 0 || activeBytes + ticket.bytes <= limit.applyAsLong(stalledBytes.get());
   }
 
   private synchronized void count(Ticket ticket, long bytes) {
@@ -91,9 +98,8 @@ public final class AdmissionQueue {
     }
   }
 
-  /** Ranks that differ little must not take turns, or their requests would all be half done. */
   private synchronized boolean isOutranked(Ticket ticket) {
-    return waiting.stream().anyMatch(other -> other.rank < ticket.rank / 4);
+    return waiting.stream().anyMatch(other -> other.rank < ticket.rank / RANK_RATIO);
   }
 
   @GuardedBy("this")
@@ -123,7 +129,7 @@ public final class AdmissionQueue {
 
     private long admittedBytes;
 
-    private volatile long activeArrivedBytes;
+    private final AtomicLong activeArrivedBytes = new AtomicLong();
 
     private Lane(ConnectionMemory connection) {
       this.connection = connection;
@@ -153,7 +159,7 @@ public final class AdmissionQueue {
 
     /** Returns what has arrived of the requests that are admitted and active. Thread-safe. */
     long activeArrivedBytes() {
-      return activeArrivedBytes;
+      return activeArrivedBytes.get();
     }
 
     private boolean mayOffer(Ticket ticket) {
@@ -229,15 +235,29 @@ public final class AdmissionQueue {
 
     /** Records the progress of a request. */
     void update(long newArrivedBytes, long newRank) {
-      lane.activeArrivedBytes += isAdmitted() ? newArrivedBytes - arrivedBytes : 0;
+      tally(newArrivedBytes - arrivedBytes);
       arrivedBytes = newArrivedBytes;
       rank = newRank;
     }
 
+    private void tally(long addedBytes) {
+      if (isAdmitted()) {
+        lane.activeArrivedBytes.addAndGet(addedBytes);
+      } else if (admitted && !ended) {
+        stalledBytes.addAndGet(addedBytes);
+      }
+    }
+
+    private void setStalled(boolean now) {
+      tally(-arrivedBytes);
+      admitted = true;
+      stalled = now;
+      tally(arrivedBytes);
+    }
+
     private void resume() {
-      stalled = false;
+      setStalled(false);
       requeued = false;
-      lane.activeArrivedBytes += arrivedBytes;
       lane.connection.schedule(this::check, CHECK_MILLIS);
     }
 
@@ -246,7 +266,7 @@ public final class AdmissionQueue {
       if (ended) {
         return;
       }
-      lane.activeArrivedBytes -= isAdmitted() ? arrivedBytes : 0;
+      tally(-arrivedBytes);
       ended = true;
       // A pending check must not retain the request.
       isActive = () -> false;
@@ -259,7 +279,6 @@ public final class AdmissionQueue {
     }
 
     private void admit() {
-      admitted = true;
       lane.admittedBytes += bytes;
       resume();
     }
@@ -284,11 +303,10 @@ public final class AdmissionQueue {
 
     private void check() {
       boolean active = isActive.getAsBoolean();
-      if (active && (rank == 0 || !isOutranked(this))) {
+      if (active && (rank < RANK_RATIO || !isOutranked(this))) {
         lane.connection.schedule(this::check, CHECK_MILLIS);
       } else if (!ended) {
-        lane.activeArrivedBytes -= arrivedBytes;
-        stalled = true;
+        setStalled(true);
         remove(this, /* stalled= */ !active);
         if (active) {
           requeueIfStalled();

@@ -46,12 +46,14 @@ public final class MemoryPool {
 
   // A request may wait for its expansion while it holds its turn to upload, so one queue for both
   // could deadlock. Expansions get less, because they also take the time of the event loops.
-  final AdmissionQueue uploads = new AdmissionQueue(() -> freeBytes() / 2, LANE_BYTES);
-  final AdmissionQueue express = new AdmissionQueue(() -> freeBytes() / 8, LANE_BYTES);
-  final AdmissionQueue expansions = new AdmissionQueue(() -> freeBytes() / 32, LANE_BYTES);
+  // Frozen uploads that fill the pool must be evicted, and not stall the others.
+  final AdmissionQueue uploads =
+      new AdmissionQueue(stalled -> freeBytes() / 2 + stalled / 8, LANE_BYTES);
+  final AdmissionQueue express = new AdmissionQueue(stalled -> freeBytes() / 8, LANE_BYTES);
+  final AdmissionQueue expansions = new AdmissionQueue(stalled -> freeBytes() / 32, LANE_BYTES);
 
   // Only the lanes limit these reads.
-  final AdmissionQueue reads = new AdmissionQueue(() -> Long.MAX_VALUE, 2 * MAX_PART_BYTES);
+  final AdmissionQueue reads = new AdmissionQueue(stalled -> Long.MAX_VALUE, 2 * MAX_PART_BYTES);
 
   final ResponseCache cache = new ResponseCache(this::cacheCapacity);
 

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * The requests that arrive on one HTTP/2 stream or HTTP/1.1 connection. Their bytes are charged as
  * they arrive. One that exceeds its flow-control window waits in an {@link AdmissionQueue} for a
  * turn, which it keeps until it has a response or its client freezes. The pool has room for all
- * requests that have a turn, so they finish however slow they are. One that needs more than a
- * minute gives way to those that would finish much sooner.
+ * requests that have a turn, so they finish however slow they are. A slow one gives way to those
+ * that would finish much sooner.
  *
  * <p>So that slow requests delay no fast one, a request that waits also queues for an express turn.
  * That ends as soon as the request proves slow.
@@ -47,7 +47,7 @@ public final class Upload {
   private static final long FROZEN_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /** Requests that would finish within this time count as equal. */
-  private static final long SOON_SECONDS = 60;
+  private static final long SOON_SECONDS = 2;
 
   /** Requests that began faster get their express turns first, in steps of this size. */
   private static final long RANK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -219,7 +219,9 @@ public final class Upload {
 
     private void endStep() {
       double steps = Math.max(1.0, receivedBytes - stepStartBytes) / STEP_BYTES;
-      stepNanos = (long) ((memory.nanoTime() - stepStartNanos) / steps);
+      long nanos = (long) ((memory.nanoTime() - stepStartNanos) / steps);
+      // Frames come in bursts, so one step says little.
+      stepNanos = stepNanos == 0 ? nanos : stepNanos + (nanos - stepNanos) / 4;
       startStep();
     }
 
@@ -228,10 +230,10 @@ public final class Upload {
       stepStartNanos = memory.nanoTime();
     }
 
-    /** Returns the seconds that the rest would take, or 0 if it would finish soon. */
+    /** Returns the seconds that the rest would take. */
     private long rank() {
       double seconds = (declaredBytes - receivedBytes) * (stepNanos / 1e9) / STEP_BYTES;
-      return seconds < SOON_SECONDS ? 0 : (long) Math.min(seconds, Integer.MAX_VALUE);
+      return (long) Math.min(Math.max(SOON_SECONDS, seconds), Integer.MAX_VALUE);
     }
 
     private void onTurn() {

@@ -39,25 +39,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces size and time limits on the request that an HTTP/1.1 connection or HTTP/2 stream is
- * currently receiving. Sits before the {@link HttpObjectAggregator}, which buffers the body, and
- * charges the body, and what the codec holds, to the pool. A rejected request is replaced by one
- * with a decoder failure, so that its error response is sent in order, and all later input is
- * discarded.
+ * Limits the request that an HTTP/1.1 connection or HTTP/2 stream is currently receiving. Sits
+ * before the {@link HttpObjectAggregator}, which buffers the body, and charges the body, and what
+ * the codec holds, to the pool. A rejected request is replaced by one with a decoder failure, so
+ * that its error response is sent in order, and all later input is discarded.
  *
- * <p>A large body is read only as far as {@link Upload} allows; time spent waiting for admission
- * does not count toward the read timeout.
- *
- * <p>No timeout applies while a request is being handled, and the idle timeout applies between
+ * <p>A large body is read only as far as {@link Upload} allows. Only the headers have a time limit:
+ * as in gRPC, a body may take as long as its client wants. The idle timeout applies between
  * requests. Confined to the connection's event loop.
  */
 final class HttpRequestLimiter extends ChannelDuplexHandler {
-  /**
-   * The slowest average upload rate that never times out: every this many bytes received extend the
-   * read timeout by one second.
-   */
-  private static final int MIN_BYTES_PER_SECOND = 16 * 1024;
-
   /** The codec keeps a buffer for its longest line. A connection may stay open with this much. */
   private static final int MAX_RETAINED_LINE_BYTES = 8 * 1024;
 
@@ -73,11 +64,6 @@ final class HttpRequestLimiter extends ChannelDuplexHandler {
   private @Nullable ChannelHandlerContext handlerContext;
   private @Nullable Future<?> timer;
 
-  /** When the current request started to arrive. Valid only while a request is being received. */
-  private long requestStartNanos;
-
-  private long receivedBytes;
-
   /** The bytes of lines that the codec has got since it last decoded something. */
   private int undecodedBytes;
 
@@ -89,6 +75,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler {
   private long declaredBytes;
   private boolean countsRawBytes;
   private boolean receiving;
+  private boolean receivingBody;
   private boolean responding;
   private boolean rejected;
   private boolean paused;
@@ -149,8 +136,7 @@ final class HttpRequestLimiter extends ChannelDuplexHandler {
   /** Switches an upgraded connection to the WebSocket codec, with the same limits. */
   WebSocket upgrade(ChannelPipeline pipeline, Consumer<ChannelFuture> onClose) {
     pipeline.remove(RawBytesCounter.class);
-    return new WebSocketConnection(
-        pipeline, maxBodyBytes, timeouts.request(), connection.memory(), onClose);
+    return new WebSocketConnection(pipeline, maxBodyBytes, connection.memory(), onClose);
   }
 
   /** Suspends the timeouts while a request is being handled. */
@@ -180,10 +166,10 @@ final class HttpRequestLimiter extends ChannelDuplexHandler {
    */
   void onIdle() {
     responding = false;
-    if (receiving) {
-      // Reading was paused, so restart the read timeout from now.
-      requestStartNanos = System.nanoTime();
-      scheduleTimer(timeouts.request().toNanos(), this::checkReadTimeout);
+    if (receivingBody) {
+      cancelTimer();
+    } else if (receiving) {
+      scheduleTimer(timeouts.headers().toNanos(), this::onHeadersTimeout);
     } else {
       scheduleTimer(timeouts.idle().toNanos(), this::closeIdle);
     }
@@ -194,7 +180,6 @@ final class HttpRequestLimiter extends ChannelDuplexHandler {
     paused = false;
     if (wasPaused && !responding) {
       setAutoRead(true);
-      onIdle();
     }
   }
 
@@ -273,6 +258,10 @@ final class HttpRequestLimiter extends ChannelDuplexHandler {
     if (message instanceof HttpRequest request) {
       declaredBytes = declaredLength(request);
       bodyBytes = 0;
+      receivingBody = true;
+      if (!responding) {
+        cancelTimer();
+      }
       longLived = CallKind.of(request.uri()).longLived();
       ConnectionOwners.onHttpRequest(methods, connection, request.headers()::get);
       if (declaredBytes > maxBodyBytes) {
@@ -289,8 +278,6 @@ final class HttpRequestLimiter extends ChannelDuplexHandler {
     }
     if (countsRawBytes) {
       codecBytes.set(Math.max(0, codecBytes.bytes() - addedBytes));
-    } else {
-      receivedBytes += addedBytes;
     }
     if (addedBytes > 0) {
       upload.onChunk(addedBytes);
@@ -321,21 +308,19 @@ final class HttpRequestLimiter extends ChannelDuplexHandler {
     if (!receiving) {
       beginRequest();
     }
-    receivedBytes += addedBytes;
     codecBytes.add(addedBytes);
   }
 
   private void beginRequest() {
     receiving = true;
-    requestStartNanos = System.nanoTime();
-    receivedBytes = 0;
     if (!responding) {
-      scheduleTimer(timeouts.request().toNanos(), this::checkReadTimeout);
+      scheduleTimer(timeouts.headers().toNanos(), this::onHeadersTimeout);
     }
   }
 
   private void onRequestComplete() {
     receiving = false;
+    receivingBody = false;
     declaredBytes = 0;
     headerFields = 0;
     codecBytes.release();
@@ -345,18 +330,9 @@ final class HttpRequestLimiter extends ChannelDuplexHandler {
     }
   }
 
-  private void checkReadTimeout() {
-    if (paused) {
-      return; // resume() restarts the timeout
-    }
-    long allowedNanos =
-        timeouts.request().toNanos()
-            + TimeUnit.SECONDS.toNanos(receivedBytes) / MIN_BYTES_PER_SECOND;
-    long remainingNanos = requestStartNanos + allowedNanos - System.nanoTime();
+  private void onHeadersTimeout() {
     ChannelHandlerContext ctx = handlerContext;
-    if (remainingNanos > 0) {
-      scheduleTimer(remainingNanos, this::checkReadTimeout);
-    } else if (ctx != null) {
+    if (ctx != null) {
       rejectWith(ctx, ReadTimeoutException.INSTANCE);
     }
   }

@@ -96,11 +96,10 @@ public record TransportConfig(
    * The timeouts for slow or idle clients.
    *
    * @param handshake the time allowed for the TLS handshake and protocol detection together
-   * @param request the time allowed for receiving one HTTP request, extended while its body arrives
-   *     fast enough; excludes the time to handle it
+   * @param headers the time allowed for receiving the headers of an HTTP/1.1 request
    * @param idle how long an HTTP/1.1 connection may stay open without a request
    */
-  public record Timeouts(Duration handshake, Duration request, Duration idle) {
+  public record Timeouts(Duration handshake, Duration headers, Duration idle) {
     public static Timeouts defaults() {
       return new Timeouts(Duration.ofSeconds(30), Duration.ofSeconds(30), Duration.ofMinutes(5));
     }

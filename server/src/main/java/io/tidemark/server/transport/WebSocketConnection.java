@@ -21,25 +21,21 @@ import io.netty.handler.codec.http.websocketx.WebSocketDecoderConfig;
 import io.netty.handler.codec.http.websocketx.WebSocketFrame;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.util.ReferenceCountUtil;
-import io.netty.util.concurrent.Future;
 import io.tidemark.common.net.EventLoops;
 import io.tidemark.server.flow.Charge;
 import io.tidemark.server.flow.ConnectionMemory;
 import io.tidemark.server.http.WebSocket;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Handles the WebSocket frames of an upgraded HTTP/1.1 connection.
  *
- * <p>A message has the same limits as an HTTP request. Exceeding one closes the connection: with
- * code 1009 for the message size, and 1008 for the time from first to last byte. Reading is paused
- * while messages wait for {@link #poll}, so the queue holds at most the messages of one read. The
- * time limit starts again when reading resumes.
+ * <p>A message has the same size limit as an HTTP request. Exceeding it closes the connection with
+ * code 1009. Reading is paused while messages wait for {@link #poll}, so the queue holds at most
+ * the messages of one read.
  *
  * <p>Confined to the connection's event loop.
  */
@@ -51,7 +47,6 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
 
   private final ChannelHandlerContext ctx;
   private final int maxMessageBytes;
-  private final Duration messageTimeout;
   private final Consumer<ChannelFuture> onClose;
   private final Charge incompleteBytes;
   private final Charge completeBytes;
@@ -67,8 +62,8 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
   private boolean pongInFlight;
   private boolean sendingFragments;
 
-  /** The timeout of the incomplete message, even if it has elapsed; null if there is none. */
-  private @Nullable Future<?> timer;
+  /** Whether the bytes of the incomplete message are being counted. */
+  private boolean counting;
 
   private boolean closed;
 
@@ -81,11 +76,9 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
   WebSocketConnection(
       ChannelPipeline pipeline,
       int maxMessageBytes,
-      Duration messageTimeout,
       ConnectionMemory memory,
       Consumer<ChannelFuture> onClose) {
     this.maxMessageBytes = maxMessageBytes;
-    this.messageTimeout = messageTimeout;
     this.onClose = onClose;
     this.incompleteBytes = memory.newBufferCharge();
     this.completeBytes = memory.newCharge();
@@ -155,10 +148,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
   private void endMessage() {
     fragments = null;
     incompleteBytes.release();
-    if (timer != null) {
-      timer.cancel(false);
-      timer = null;
-    }
+    counting = false;
   }
 
   /**
@@ -188,10 +178,6 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
       completeBytes.set(
           queuedBytes + CHUNK_OVERHEAD_BYTES + messages.size() * FRAGMENT_OVERHEAD_BYTES);
       queuedBytes -= message.size();
-      if (messages.isEmpty() && timer != null) { // reading resumes in the middle of a message
-        timer.cancel(false);
-        startTimer();
-      }
     }
     if (messages.isEmpty() && !closed) {
       ctx.channel().config().setAutoRead(true);
@@ -269,17 +255,6 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     }
   }
 
-  private void startTimer() {
-    Runnable onTimeout = this::onMessageTimeout;
-    timer = ctx.executor().schedule(onTimeout, messageTimeout.toNanos(), TimeUnit.NANOSECONDS);
-  }
-
-  private void onMessageTimeout() {
-    if (messages.isEmpty()) { // otherwise the server paused reading, and the client is not at fault
-      close(WebSocketCloseStatus.POLICY_VIOLATION);
-    }
-  }
-
   /**
    * Frees the buffers of a frame as soon as it is decoded. Netty's default cumulator keeps their
    * capacity.
@@ -296,9 +271,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     }
   }
 
-  /**
-   * Counts and times incoming bytes before the decoder, which buffers a frame until it is complete.
-   */
+  /** Counts incoming bytes before the decoder, which buffers a frame until it is complete. */
   private final class ByteCounter extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object bytes) {
@@ -308,8 +281,8 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         return;
       }
       context.fireChannelRead(bytes);
-      // If this read ended one message and began the next, count and time the next one.
-      if (timer == null && (fragments != null || decoder.bufferedBytes() > 0)) {
+      // If this read ended one message and began the next, count the next one.
+      if (!counting && (fragments != null || decoder.bufferedBytes() > 0)) {
         count((fragments == null ? 0 : fragments.size()) + decoder.bufferedBytes());
       }
     }
@@ -317,9 +290,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     private void count(int bytes) {
       if (!closed) {
         incompleteBytes.add(bytes + CHUNK_OVERHEAD_BYTES);
-      }
-      if (!closed && timer == null) {
-        startTimer();
+        counting = true;
       }
     }
   }

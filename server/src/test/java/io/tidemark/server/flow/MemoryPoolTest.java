@@ -10,6 +10,7 @@ import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.server.flow.AdmissionQueue.Ticket;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -220,6 +221,40 @@ final class MemoryPoolTest {
       advance();
       assertEquals(List.of(), closed);
     }
+  }
+
+  @Test
+  void uploadPassesACrowdOfSlowerOnes() {
+    List<Sender> crowd = new ArrayList<>();
+    for (int i = 0; i < 240; i++) {
+      crowd.add(new Sender("crowd"));
+    }
+    Sender faster = new Sender("faster");
+    for (int check = 0; check < 200 || !faster.send(20_000); check++) {
+      assertTrue(check < 280, "the faster upload has sent " + faster.sent);
+      crowd.removeIf(sender -> sender.send(3000));
+      advance();
+    }
+    assertEquals(List.of(), closed);
+  }
+
+  @Test
+  void frozenUploadsThatFillThePoolAreEvictedForOthers() {
+    for (int i = 0; i < 78; i++) {
+      for (Sender frozen = new Sender("frozen"); frozen.sent < MIB - 20_000; advance()) {
+        frozen.send(MIB - 20_000 - frozen.sent);
+      }
+    }
+    List<Sender> slow = new ArrayList<>();
+    for (int i = 0; i < 8; i++) {
+      slow.add(new Sender("slow"));
+    }
+    for (int check = 0; !slow.isEmpty(); check++) {
+      assertTrue(check < 150, slow.size() + " uploads wait");
+      slow.removeIf(sender -> sender.send(10_000));
+      advance();
+    }
+    assertEquals(Set.of("frozen"), Set.copyOf(closed));
   }
 
   /** Each stream of a slow connection is idle for long, because they all share its bandwidth. */

@@ -3,7 +3,6 @@ package io.tidemark.server.transport;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.tidemark.server.flow.TransportLimits;
 import io.tidemark.server.http.ServerHttpResponse;
 import java.io.InputStream;
@@ -30,11 +29,11 @@ final class HttpRequestLimiterTest {
   @SuppressWarnings("NullAway.Init")
   private TestTransportServer server;
 
-  private void open(Duration request, Duration idle) throws Exception {
+  private void open(Duration headers, Duration idle) throws Exception {
     server =
         TestTransportServer.open(
             new TransportLimits(POOL_BYTES, MAX_INBOUND_BYTES, 1000),
-            new TransportConfig.Timeouts(NEVER, request, idle));
+            new TransportConfig.Timeouts(NEVER, headers, idle));
   }
 
   @AfterEach
@@ -137,15 +136,10 @@ final class HttpRequestLimiterTest {
   }
 
   @Test
-  void incompleteRequestsTimeOut() throws Exception {
+  void incompleteHeadersTimeOut() throws Exception {
     open(SOON, NEVER);
     String late = "HTTP/1.1 408 Request Timeout\r\n408 Request Timeout";
-    for (String start :
-        List.of(
-            "GET /hel",
-            "GET /hello HTTP/1.1\r\nHost: a\r\nX: ",
-            post("Content-Length: 10") + "xxx",
-            post("Transfer-Encoding: chunked") + "3\r\nxxx\r\n")) {
+    for (String start : List.of("GET /hel", "GET /hello HTTP/1.1\r\nHost: a\r\nX: ")) {
       try (Socket client = connect(start)) {
         assertEquals(late, readResponse(client));
       }
@@ -159,20 +153,20 @@ final class HttpRequestLimiterTest {
   }
 
   @Test
-  void incompleteHttp2RequestsTimeOut() throws Exception {
-    open(SOON, NEVER);
-    try (Http2FrameClient client = Http2FrameClient.connect(server)) {
-      client.openStream(
-          1,
-          new DefaultHttp2Headers()
-              .method("POST")
-              .scheme("http")
-              .path("/hello")
-              .authority("a")
-              .add("content-type", "text/plain"));
-      client.write(Http2FrameClient.DATA, 0, 1, new byte[10]);
-      var rejection = client.read(Http2FrameClient.HEADERS);
-      assertEquals("408", client.decodeHeaders(rejection).status().toString());
+  void bodyMayTakeAnyTime() throws Exception {
+    open(SOON, SOON);
+    try (Socket declared = connect(post("Content-Length: 4") + "xxx");
+        Socket chunked = connect(post("Transfer-Encoding: chunked") + "3\r\nxxx\r\n")) {
+      // Two timeouts pass meanwhile.
+      for (int i = 0; i < 2; i++) {
+        try (Socket late = connect("GET /hel")) {
+          readUntil(late, "408");
+        }
+      }
+      send(declared, "x");
+      send(chunked, "0\r\n\r\n");
+      readUntil(declared, "200 OK");
+      readUntil(chunked, "200 OK");
     }
   }
 

@@ -24,15 +24,12 @@ import io.netty.util.ReferenceCountUtil;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.server.flow.ConnectionMemory;
 import io.tidemark.server.flow.MemoryPool;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the limits on the memory that a WebSocket client can hold. The client in these tests never
@@ -46,8 +43,7 @@ final class WebSocketLimitsTest {
   private final ConnectionMemory memory =
       pool.open(new ClientAccount("client"), channel.eventLoop(), channel::close);
   private final WebSocketConnection socket =
-      new WebSocketConnection(
-          channel.pipeline(), MAX_MESSAGE_BYTES, Duration.ofSeconds(30), memory, written -> {});
+      new WebSocketConnection(channel.pipeline(), MAX_MESSAGE_BYTES, memory, written -> {});
   private final List<String> written = new ArrayList<>();
 
   WebSocketLimitsTest() {
@@ -141,16 +137,16 @@ final class WebSocketLimitsTest {
   }
 
   @Test
-  void incompleteMessageTimesOut() {
-    receive(Arrays.copyOf(frame(FINAL | TEXT, "abc"), 7));
-    advance(29);
-    assertEquals(List.of(), written);
-    advance(1);
-    assertClosed(1008);
+  void messageMayTakeAnyTime() {
+    byte[] frame = frame(FINAL | TEXT, "abc");
+    receive(Arrays.copyOf(frame, 7));
+    advance(3600);
+    receive(Arrays.copyOfRange(frame, 7, frame.length));
+    assertEquals(ByteString.copyFromUtf8("abc"), socket.poll());
   }
 
   @Test
-  void startOfTheNextFrameIsCountedAndTimedAndDoesNotRetainThePreviousFrame() {
+  void startOfTheNextFrameIsCountedAndDoesNotRetainThePreviousFrame() {
     byte[] large = frame(FINAL | TEXT, "x".repeat(MAX_MESSAGE_BYTES));
     ByteBuf start = Unpooled.buffer().writeBytes(large, 0, large.length - 1);
     channel.writeInbound(start);
@@ -159,33 +155,14 @@ final class WebSocketLimitsTest {
     assertEquals(ByteString.copyFromUtf8("x".repeat(MAX_MESSAGE_BYTES)), socket.poll());
     assertNull(socket.poll());
     assertEquals(513, usedBytes());
-    advance(30);
-    assertClosed(1008);
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {0, 29, 30, 3600})
-  void incompleteMessageHasTheWholeTimeoutAfterReadingResumes(int pausedSeconds) {
-    channel.writeInbound(
-        Unpooled.copiedBuffer(
-            frame(FINAL | TEXT, "a"), Arrays.copyOf(frame(FINAL | TEXT, "abc"), 7)));
-    advance(pausedSeconds);
-    assertEquals(ByteString.copyFromUtf8("a"), socket.poll());
-    advance(29);
-    assertNull(socket.poll());
-    assertEquals(List.of(), written);
-    advance(1);
-    assertClosed(1008);
   }
 
   @Test
-  void fragmentThatArrivesWithThePreviousMessageIsCountedAndTimed() {
+  void fragmentThatArrivesWithThePreviousMessageIsCounted() {
     channel.writeInbound(Unpooled.copiedBuffer(frame(FINAL | TEXT, "a"), frame(TEXT, "abc")));
     assertEquals(ByteString.copyFromUtf8("a"), socket.poll());
     assertNull(socket.poll());
     assertEquals(515 + WebSocketConnection.FRAGMENT_OVERHEAD_BYTES, usedBytes());
-    advance(30);
-    assertClosed(1008);
   }
 
   @Test
