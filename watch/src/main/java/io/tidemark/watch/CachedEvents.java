@@ -29,7 +29,8 @@ final class CachedEvents extends ReadAheadCache.Entry {
    * @param compactRevision the events of this revision have no {@code prev_kv}
    * @param publishedNanos see {@link WatchMessage.Events}
    * @param revisionBytes the size of the revisions, which bounds that of their distinct events
-   * @param chunk not null if the events are only a part of their revision
+   * @param chunk not null if the events are only a part of their revision. It is a position and not
+   *     the events, because a response keeps its origin after they are evicted.
    */
   record Origin(
       long firstRevision,
@@ -37,7 +38,7 @@ final class CachedEvents extends ReadAheadCache.Entry {
       long compactRevision,
       long publishedNanos,
       long revisionBytes,
-      LargeRevision.@Nullable Chunk chunk) {}
+      LargeRevision.@Nullable Position chunk) {}
 
   final Origin origin;
   private final WatcherRegistry registry;

@@ -126,6 +126,11 @@ final class CatchUpTask {
     return position;
   }
 
+  /** Returns the part of a large revision that this task has read, if any. */
+  LargeRevision.@Nullable Chunk chunk() {
+    return chunk;
+  }
+
   /** Returns the cache entry for the results. Called on the dispatcher thread, after the scan. */
   CachedEvents cachedEvents(WatcherRegistry registry) {
     if (cachedEvents == null) {
@@ -138,7 +143,7 @@ final class CatchUpTask {
                   compactRevision,
                   WatchMessage.Events.FROM_HISTORY,
                   scannedBytes,
-                  chunk));
+                  chunk == null ? null : chunk.position()));
       eventBatchBySet.values().forEach(cachedEvents::add);
     }
     return cachedEvents;

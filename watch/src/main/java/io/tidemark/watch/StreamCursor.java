@@ -238,9 +238,8 @@ final class StreamCursor {
     truncate(watcher, previous);
     readAheadDivisor = READ_AHEAD_DIVISOR;
     if (watcher.isActive()) {
-      LargeRevision.Chunk chunk = cached.origin.chunk();
       deferProgressAll();
-      registry.markVictim(watcher, revision, chunk == null ? null : chunk.position());
+      registry.markVictim(watcher, revision, cached.origin.chunk());
     }
     wakeTransport();
   }
@@ -336,7 +335,7 @@ final class StreamCursor {
         batch.kind == Kind.PER_REVISION ? batch.event().revision() : origin.lastRevision();
     Response started = new Response(watcher, origin, revision);
     if (origin.chunk() != null) {
-      started.remainingBytes = origin.chunk().position().revision().bytes();
+      started.remainingBytes = origin.chunk().revision().bytes();
     } else {
       List<EncodedEvent> events = batch.events;
       for (int i = batch.index; i < events.size() && events.get(i).revision() <= revision; i++) {
@@ -424,7 +423,7 @@ final class StreamCursor {
       size = stream.sizer.applyAsLong(fields);
     } else {
       current.messageBytes = current.remainingBytes;
-      size = Objects.requireNonNull(current.origin.chunk()).position().revision().size();
+      size = Objects.requireNonNull(current.origin.chunk()).revision().size();
     }
     return new WatchMessage.Start(
         watcher.id, current.revision, fragment, size, current.origin.publishedNanos());

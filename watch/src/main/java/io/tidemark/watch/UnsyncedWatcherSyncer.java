@@ -276,7 +276,7 @@ final class UnsyncedWatcherSyncer {
   }
 
   private void completeChunk(Watcher watcher, CatchUpTask task, CachedEvents cached) {
-    LargeRevision.Chunk chunk = cached.origin.chunk();
+    LargeRevision.Chunk chunk = task.chunk();
     watcher.nextChunk = task.position();
     if (chunk == null) { // the revision is still being measured
       registry.placeWatcher(watcher, watcher.minRev());

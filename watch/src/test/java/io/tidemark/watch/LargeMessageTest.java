@@ -2,14 +2,18 @@ package io.tidemark.watch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.model.WatchLimits;
 import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -78,6 +82,26 @@ final class LargeMessageTest {
     harness.checkComplete();
     assertEquals(KEY_COUNT, client.watcher(0).events.size());
     assertTrue(harness.store.stats().queueOverflows() > KEY_COUNT);
+  }
+
+  @Test
+  void unfinishedMessageKeepsNoEvictedEventsOnTheHeap() {
+    WatchLimits withoutSharedChunks =
+        new WatchLimits(300, 16, 2, 1 << 20, 1_024, 5, 600, Duration.ofSeconds(1), Duration.ZERO);
+    WatchTestHarness harness = new WatchTestHarness(withoutSharedChunks);
+    VerifyingWatchClient client = watch(harness, false);
+    harness.put("k", "x".repeat(2 << 20));
+    harness.runUntilIdle();
+    readHalfAMessage(client);
+    List<Watcher> watchers = new ArrayList<>();
+    client.stream().watchers.forEach(watchers::add);
+    var event = new WeakReference<>(Objects.requireNonNull(watchers.get(0).pending).event());
+
+    harness.evictCachedEvents();
+    System.gc();
+
+    assertNull(event.get());
+    assertEquals(List.of("events 0 @2 x1"), harness.runAndRead(client));
   }
 
   @Test

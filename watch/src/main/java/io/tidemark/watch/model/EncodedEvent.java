@@ -40,6 +40,9 @@ public final class EncodedEvent {
    * describe its first event.
    */
   public static EncodedEvent concat(List<EncodedEvent> events) {
+    if (events.size() == 1) {
+      return events.get(0);
+    }
     ByteBuffer fields = ByteBuffer.allocate(events.stream().mapToInt(e -> e.field.size()).sum());
     events.forEach(event -> event.field.copyTo(fields));
     return new EncodedEvent(
