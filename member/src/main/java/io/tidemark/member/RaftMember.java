@@ -144,7 +144,11 @@ public final class RaftMember implements AutoCloseable {
         resources.add(
             "watchable store",
             new WatchableStore(
-                config.name(), replica, config.watchLimits(), fatal("serving watchers")));
+                config.name(),
+                replica,
+                config.watchLimits(),
+                config.memory().heap().threads().clientEventLoops(),
+                fatal("serving watchers")));
     replica.authStore().setChangeListener(watchableStore::permissionsChanged);
     replica.initializeStores(
         store -> {

@@ -109,7 +109,7 @@ class ThreeMemberClusterTest {
   @Test
   @Tag("slow")
   void writesSucceedAfterTransferFailsImmediately() throws Exception {
-    RaftLimits limits = RaftLimits.defaults(1 << 20);
+    RaftLimits limits = RaftLimits.defaults();
     Duration election = Duration.ofSeconds(4); // the crashed member is a valid target for this long
     try (TestCluster cluster = new TestCluster(directory, 3, limits, election).startAll()) {
       int leader = cluster.awaitLeader(-1);

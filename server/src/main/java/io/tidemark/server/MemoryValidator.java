@@ -6,13 +6,15 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Checks the JVM's memory limits against {@code --max-request-bytes}. A large request is copied
- * into the proposal queue, the Raft log cache, the stream to each follower and the watch history,
- * and each of them holds several requests. Thread-safe.
+ * Checks the JVM's memory limits against {@code --max-request-bytes}. {@link MemoryBudget} sets
+ * memory aside for the copies of large requests, and enough must remain for clients. Thread-safe.
  */
 final class MemoryValidator {
   private static final long MIB = 1 << 20;
   private static final long MIN_HEAP_BYTES = 96 * MIB;
+
+  /** The messages of the peers may take half of the direct memory. */
+  private static final int REQUESTS_IN_DIRECT_MEMORY = 2 * MemoryBudget.PEER_MESSAGES;
 
   private MemoryValidator() {}
 
@@ -29,12 +31,12 @@ final class MemoryValidator {
             MemberLimits.DEFAULT_MAX_REQUEST_BYTES,
             Math.min(
                 heapBytes / MemberLimits.REQUESTS_IN_HEAP,
-                directBytes / MemoryBudget.REQUESTS_IN_NETWORK_BUFFERS));
+                directBytes / REQUESTS_IN_DIRECT_MEMORY));
     if (maxRequestBytes <= allowed) {
       return maxRequestBytes;
     }
     long heapNeeded = (long) MemberLimits.REQUESTS_IN_HEAP * maxRequestBytes;
-    long directNeeded = (long) MemoryBudget.REQUESTS_IN_NETWORK_BUFFERS * maxRequestBytes;
+    long directNeeded = (long) REQUESTS_IN_DIRECT_MEMORY * maxRequestBytes;
     // Suggest an -Xmx above the need, because the serial and parallel GCs report a maximum heap of
     // up to a ninth less than -Xmx.
     long heapFlag = Math.max(heapBytes, heapNeeded + heapNeeded / 8);

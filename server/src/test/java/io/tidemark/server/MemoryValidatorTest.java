@@ -21,18 +21,34 @@ class MemoryValidatorTest {
 
   @Test
   void eitherMemoryLimitLowersTheRequestLimitDownToItsDefault() {
-    assertEquals(2 * MIB, limit(256 * MIB, 192 * MIB));
+    assertEquals(2 * MIB, limit(96 * MIB, 32 * MIB));
     assertEquals(List.of(), warnings);
-    assertEquals(2 * MIB - 1, limit(256 * MIB - 1, 192 * MIB));
-    assertEquals(2 * MIB - 1, limit(256 * MIB, 192 * MIB - 1));
+    assertEquals(2 * MIB - 1, limit(96 * MIB - 1, 32 * MIB));
+    assertEquals(2 * MIB - 1, limit(96 * MIB, 32 * MIB - 1));
     assertEquals(3 * MIB / 2, limit(MIB, MIB));
     assertEquals(3, warnings.size());
   }
 
   @Test
+  void theHeapOfOneGibibyteAllowsTheMostThatEtcdRecommends() {
+    int limit = 10 << 20;
+    assertEquals(
+        limit, MemoryValidator.limitRequestBytes(limit, 512 * MIB, 512 * MIB, warnings::add));
+    assertEquals(
+        4 * MIB, MemoryValidator.limitRequestBytes(limit, 192 * MIB, 192 * MIB, warnings::add));
+    assertEquals(
+        List.of(
+            "--max-request-bytes=10485760 needs 480 MiB of heap and 160 MiB of direct memory, but"
+                + " the JVM has 192 MiB and 192 MiB, so 4194304 is used; give the member more"
+                + " memory, or run the JVM with -Xmx540m -XX:MaxDirectMemorySize=192m (in"
+                + " TIDEMARK_JVM_FLAGS or conf/jvm.options)"),
+        warnings);
+  }
+
+  @Test
   void partsThatExceedTheBudgetAreReported() {
     MemoryBudget.Heap heap = new MemoryBudget.Heap(96 * MIB, ThreadCounts.current());
-    MemoryBudget budget = MemoryBudget.divide(256 * MIB, heap, heap.bytes(), 0);
+    MemoryBudget budget = MemoryBudget.divide(256 * MIB, heap, heap.bytes());
     assertEquals(Optional.empty(), MemoryValidator.validate(budget));
     assertEquals(
         Optional.of(
@@ -43,11 +59,11 @@ class MemoryValidatorTest {
 
   @Test
   void theRemedyLowersNeitherLimit() {
-    assertEquals(3 * MIB / 2, limit(4096 * MIB, 64 * MIB));
+    assertEquals(3 * MIB / 2, limit(4096 * MIB, 16 * MIB));
     assertTrue(
-        warnings.get(0).contains("-Xmx4096m -XX:MaxDirectMemorySize=192m"), warnings::toString);
+        warnings.get(0).contains("-Xmx4096m -XX:MaxDirectMemorySize=32m"), warnings::toString);
     assertEquals(3 * MIB / 2, limit(64 * MIB, 512 * MIB));
     assertTrue(
-        warnings.get(1).contains("-Xmx288m -XX:MaxDirectMemorySize=512m"), warnings::toString);
+        warnings.get(1).contains("-Xmx108m -XX:MaxDirectMemorySize=512m"), warnings::toString);
   }
 }

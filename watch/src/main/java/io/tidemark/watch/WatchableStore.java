@@ -73,6 +73,7 @@ public final class WatchableStore implements AutoCloseable {
    * start with the revision after it.
    *
    * @param memberName used in thread names
+   * @param eventLoops the event loops that may have watchers, among which the limits are divided
    * @param onFatalError called if a watch thread fails; watchers no longer receive events then, so
    *     the member must stop
    */
@@ -80,12 +81,13 @@ public final class WatchableStore implements AutoCloseable {
       String memberName,
       HistorySource source,
       WatchLimits limits,
+      int eventLoops,
       Consumer<Throwable> onFatalError) {
     this(
         memberName,
         new MvccWatchHistory(source),
         limits,
-        ThreadCounts.current().clientEventLoops(),
+        eventLoops,
         System::nanoTime,
         onFatalError);
   }
@@ -118,7 +120,7 @@ public final class WatchableStore implements AutoCloseable {
           LOG.error("watch dispatcher failed", cause);
           onFatalError.accept(cause);
         };
-    this.catchUpThreads = newCatchUpThreads(memberName);
+    this.catchUpThreads = newCatchUpThreads(memberName, maxShards);
     Executor blocking = task -> runBlocking(task, loggingHandler);
     this.dispatcherFactory =
         eventLoop -> {
@@ -142,8 +144,8 @@ public final class WatchableStore implements AutoCloseable {
    * The queue has room for the scans of all shards. One that follows the shutdown runs in the
    * caller.
    */
-  private static ThreadPoolExecutor newCatchUpThreads(String memberName) {
-    int threads = ThreadCounts.current().watchCatchUpThreads();
+  private static ThreadPoolExecutor newCatchUpThreads(String memberName, int shards) {
+    int threads = new ThreadCounts(shards).watchCatchUpThreads();
     return new ThreadPoolExecutor(
         threads,
         threads,

@@ -45,8 +45,10 @@ public record MemberLimits(
 
   /**
    * A request above the default limit needs a heap of this many times its size, on every member.
+   * Less than half of that is for its copies outside the pool, so that the pool still has room for
+   * several such requests.
    */
-  public static final int REQUESTS_IN_HEAP = 128;
+  public static final int REQUESTS_IN_HEAP = 48;
 
   /** etcd's allowance for gRPC overhead ({@code grpcOverheadBytes}). */
   private static final int MESSAGE_OVERHEAD_BYTES = 512 * 1024;

@@ -22,8 +22,27 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
   /** The smallest total that has room for all parts. */
   static final long MIN_TOTAL_BYTES = 256 * MIB;
 
-  /** How many of the largest requests the network buffers need, if that size is raised. */
-  public static final int REQUESTS_IN_NETWORK_BUFFERS = 96;
+  /** The largest message with the default {@code --max-request-bytes}. */
+  private static final long DEFAULT_MESSAGE_BYTES = 2 * MIB;
+
+  /**
+   * The large entries in the network buffers of a leader: one to each of four followers, and one
+   * from each.
+   */
+  public static final int PEER_MESSAGES = 8;
+
+  /**
+   * The copies of large requests on the heap that are charged to no client: the entries that the
+   * members have proposed, those in the log's cache, and what the threads that parse, apply, read
+   * and watch are working on.
+   */
+  private static final int UNCHARGED_MESSAGES = 20;
+
+  /**
+   * What the threads of one processor may hold at once: the stages of parsing a JSON request, or
+   * three events with their previous values. All processors together get a quarter of the heap.
+   */
+  private static final int MESSAGES_PER_PROCESSOR = 6;
 
   private static final long MIN_STORE_BYTES = 16 * MIB;
 
@@ -32,7 +51,7 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
 
   /** The budget of a member with 2 GiB, for tests and benchmarks. */
   public static final MemoryBudget DEFAULT =
-      divide(2048 * MIB, new Heap(768 * MIB, ThreadCounts.current()), Long.MAX_VALUE, 0);
+      divide(2048 * MIB, new Heap(768 * MIB, ThreadCounts.current()), Long.MAX_VALUE);
 
   /**
    * Divides {@code totalBytes}. The store gets what the other parts leave, up to an eighth of the
@@ -40,12 +59,10 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
    * compressed form.
    *
    * @param maxDirectBytes the JVM's limit on direct memory
-   * @param minNetworkBytes the network buffers that a raised request size limit needs, or 0
    */
-  public static MemoryBudget divide(
-      long totalBytes, Heap heap, long maxDirectBytes, long minNetworkBytes) {
+  public static MemoryBudget divide(long totalBytes, Heap heap, long maxDirectBytes) {
     long share = (Math.max(totalBytes, MIN_TOTAL_BYTES) - 64 * MIB) / 8;
-    long network = Math.min(maxDirectBytes, Math.max(share, minNetworkBytes));
+    long network = Math.min(maxDirectBytes, share + PEER_MESSAGES * heap.extraMessageBytes());
     long left = new MemoryBudget(totalBytes, heap, network, 0).unassignedBytes();
     long store = Math.max(MIN_STORE_BYTES, Math.min(left, totalBytes / 8 + 64 * MIB));
     return new MemoryBudget(totalBytes, heap, network, store);
@@ -108,7 +125,8 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
    * and for what the allocator cannot reuse.
    */
   public long clientBufferBytes() {
-    return networkBytes * 5 / 8;
+    long forLargeEntries = Math.min(networkBytes / 2, PEER_MESSAGES * heap.extraMessageBytes());
+    return (networkBytes - forLargeEntries) * 5 / 8;
   }
 
   /**
@@ -117,20 +135,48 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
    *
    * @param bytes the heap limit
    * @param threads the thread pools, among which some shares are divided
+   * @param messageBytes the largest request, and so the largest value; at least the default
    */
-  public record Heap(long bytes, ThreadCounts threads) {
+  public record Heap(long bytes, ThreadCounts threads, long messageBytes) {
+    public Heap {
+      messageBytes = Math.max(messageBytes, DEFAULT_MESSAGE_BYTES);
+    }
+
+    /** Creates the shares for the default limit on the size of a request. */
+    public Heap(long bytes, ThreadCounts threads) {
+      this(bytes, threads, DEFAULT_MESSAGE_BYTES);
+    }
+
     /** Returns the shares of this JVM's heap. Members in the same JVM each get all of them. */
     public static Heap current() {
       return new Heap(Runtime.getRuntime().maxMemory(), ThreadCounts.current());
     }
 
     /**
+     * Returns the shares for another limit on the size of a request. If that is large for this
+     * heap, fewer processors serve clients.
+     */
+    public Heap withMessageBytes(long limit) {
+      long extra = Math.max(1, limit - DEFAULT_MESSAGE_BYTES);
+      long processors = Math.max(2, bytes / 4 / (MESSAGES_PER_PROCESSOR * extra));
+      return new Heap(
+          bytes, new ThreadCounts((int) Math.min(threads.processors(), processors)), limit);
+    }
+
+    /** The shares have room for messages of the default size, so only the excess counts. */
+    private long extraMessageBytes() {
+      return messageBytes - DEFAULT_MESSAGE_BYTES;
+    }
+
+    /**
      * Returns the pool for connections, streams, watchers, and calls with their requests. The
      * largest reads and requests also draw on it. It gets what the other shares leave, and less of
-     * a small heap, much of which the member's own objects take.
+     * a small heap, much of which the member's own objects take. It gives up to two thirds of that
+     * to the copies of larger requests than the default.
      */
     public long clientBytes() {
-      return Math.max(bytes / 4, Math.min((bytes - 64 * MIB) * 2 / 3, bytes * 5 / 8));
+      long share = Math.max(bytes / 4, Math.min((bytes - 64 * MIB) * 2 / 3, bytes * 5 / 8));
+      return Math.max(share / 3, share - UNCHARGED_MESSAGES * extraMessageBytes());
     }
 
     /** Returns the most that one request may grow by. Such a request is processed alone. */
@@ -175,7 +221,7 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
 
     /** Returns the number of values that may be read together before their sizes are known. */
     public int multiGetKeys() {
-      return (int) Math.max(2, Math.min(bytes / 16 / (2 * MIB), 16));
+      return (int) Math.max(2, Math.min(bytes / 16 / messageBytes, 16));
     }
 
     /** Returns the quota for leases, and the equal one for users and roles. */
@@ -202,11 +248,11 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
     }
 
     /**
-     * Returns the size of each of the two read pools. Each thread gets room for a value of the
-     * default limit.
+     * Returns the size of each of the two read pools. Each thread gets room for the largest value,
+     * unless the pools would have fewer than two.
      */
     public int readThreads() {
-      return (int) Math.min(threads.readThreads(), Math.max(2, bytes / 16 / (2 * 2 * MIB)));
+      return (int) Math.min(threads.readThreads(), Math.max(2, bytes / 16 / (2 * messageBytes)));
     }
 
     /** Returns the largest response that each thread of the two read pools may build. */

@@ -67,16 +67,22 @@ class MemoryBudgetTest {
   }
 
   @Test
-  void theStoreYieldsToALargerHeapAndToLargerNetworkBuffers() {
-    Heap heap = new Heap(1024 * MIB, new ThreadCounts(2));
-    MemoryBudget budget = MemoryBudget.divide(2048 * MIB, heap, heap.bytes(), 768 * MIB);
-    assertEquals(new MemoryBudget(2048 * MIB, heap, 768 * MIB, 86 * MIB), budget);
+  void largeRequestsTakeFromThePoolTheStoreAndTheProcessors() {
+    Heap usual = new Heap(512 * MIB, new ThreadCounts(32));
+    assertEquals(usual, usual.withMessageBytes(MIB));
+    Heap heap = usual.withMessageBytes(21 * MIB / 2);
+    MemoryBudget budget = MemoryBudget.divide(1024 * MIB, heap, heap.bytes());
+    assertEquals(new MemoryBudget(1024 * MIB, heap, 188 * MIB, 186 * MIB), budget);
     assertEquals(0, budget.unassignedBytes());
+    assertEquals(ofLauncher(1024 * MIB, 32).clientBufferBytes(), budget.clientBufferBytes());
+    assertEquals(128, heap.clientBytes() / MIB);
+    assertEquals(2, heap.threads().processors());
+    assertEquals(3, heap.multiGetKeys());
   }
 
   @Test
   void networkBuffersStayWithinTheLimitOfTheJvm() {
-    assertEquals(MIB, MemoryBudget.divide(1L << 34, Heap.current(), MIB, 2 * MIB).networkBytes());
+    assertEquals(MIB, MemoryBudget.divide(1L << 34, Heap.current(), MIB).networkBytes());
   }
 
   private static MemoryBudget ofLauncher(long totalBytes, int processors) {
@@ -84,6 +90,6 @@ class MemoryBudgetTest {
         new Heap(
             totalBytes < 768 * MIB ? totalBytes * 3 / 8 : totalBytes / 2,
             new ThreadCounts(processors));
-    return MemoryBudget.divide(totalBytes, heap, heap.bytes(), 0);
+    return MemoryBudget.divide(totalBytes, heap, heap.bytes());
   }
 }

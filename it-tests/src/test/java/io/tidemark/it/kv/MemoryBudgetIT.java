@@ -29,6 +29,8 @@ import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.Cgroup;
 import io.tidemark.tools.process.MemberProcess;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,6 +44,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a member stays within a small memory budget, and makes use of a large one. */
@@ -87,6 +90,68 @@ class MemoryBudgetIT {
       MemberClient client = cluster.client(i);
       Await.until("the backlog to drain", TIMEOUT, () -> client.put("after", "").isSuccess());
     }
+  }
+
+  /** The threads are those of a large machine, because each of them can hold a large value. */
+  @ParameterizedTest
+  @CsvSource({"512, 4", "1024, 10"})
+  void membersSurviveBurstsOfTheLargestRequestsThatTheyAllow(long budgetMib, int requestMib)
+      throws Exception {
+    Map<String, String> processors = Map.of("TIDEMARK_JVM_FLAGS", "-XX:ActiveProcessorCount=16");
+    ProcessCluster cluster =
+        clusters.register(
+            ClusterSpec.of(MEMBERS)
+                .flags(
+                    "--memory-bytes=" + (budgetMib << 20),
+                    "--max-request-bytes=" + (requestMib << 20))
+                .start(spec -> spec.withEnvironment(processors)));
+    int leader = cluster.awaitLeader();
+    int stopped = cluster.otherThan(leader);
+    List<Integer> running = List.copyOf(cluster.allBut(stopped));
+    byte[] value = new byte[(requestMib << 20) - 1024];
+    ThreadLocalRandom.current().nextBytes(value);
+    PutRequest put =
+        PutRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("objects/large"))
+            .setValue(ByteString.copyFrom(value))
+            .setPrevKv(true)
+            .build();
+    cluster.kill(stopped);
+
+    Map<String, Long> outcomes =
+        OverloadIT.concurrently(
+            32,
+            i -> {
+              int port = cluster.member(running.get(i % 2)).spec().clientPort();
+              return putAndGet(port, put);
+            });
+
+    assertTrue(outcomes.containsKey("OK"), outcomes::toString);
+    assertTrue(OVERLOAD_OUTCOMES.containsAll(outcomes.keySet()), outcomes::toString);
+    cluster.restart(stopped);
+    for (int i = 0; i < MEMBERS; i++) {
+      MemberClient client = cluster.client(i).withTimeout(TIMEOUT);
+      Await.until("the backlog to drain", TIMEOUT, () -> client.put("after", "").isSuccess());
+      assertEquals(put.getValue(), client.get("objects/large").orThrow().getKvs(0).getValue());
+      assertTrue(peakResidentMib(cluster.member(i)) <= budgetMib);
+    }
+  }
+
+  /** Uses a connection of its own, because the requests of one connection take turns. */
+  private static String putAndGet(int port, PutRequest put) {
+    try (MemberClient client = MemberClient.connect(port)) {
+      watchObjects(client);
+      CallResult<?> result = client.withTimeout(TIMEOUT).put(put);
+      return OverloadIT.outcome(
+          result.isSuccess() ? client.withTimeout(TIMEOUT).get("objects/large") : result);
+    }
+  }
+
+  private static long peakResidentMib(MemberProcess member) throws IOException {
+    return Files.readAllLines(Path.of("/proc/" + member.pid() + "/status")).stream()
+        .filter(line -> line.startsWith("VmHWM:"))
+        .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) >> 10)
+        .sum();
   }
 
   @Test

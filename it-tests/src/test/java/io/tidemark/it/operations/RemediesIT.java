@@ -185,9 +185,9 @@ class RemediesIT {
     MemberProcess member = cluster.member(0);
     member.kill();
     MemberSpec spec = member.spec().withFlags("--max-request-bytes=8388608");
-    member.setSpec(spec.withEnvironment(Map.of("TIDEMARK_JVM_FLAGS", "-Xmx512m")));
+    member.setSpec(spec.withEnvironment(Map.of("TIDEMARK_JVM_FLAGS", "-Xmx192m")));
     cluster.restart(0);
-    String flags = "-Xmx1152m -XX:MaxDirectMemorySize=768m";
+    String flags = "-Xmx432m -XX:MaxDirectMemorySize=256m";
     awaitLog(
         member, "so 4194304 is used; give the member more memory, or run the JVM with " + flags);
     cluster.client(0).put("key", "v".repeat(4_190_000)).orThrow();

@@ -29,15 +29,11 @@ public final class RaftConfigMapper {
 
   /** Returns the memory budget that follows from the flags and from the limits of this JVM. */
   public static MemoryBudget memoryBudget(MemberLimits limits) {
-    boolean largeRequests = limits.maxRequestBytes() > MemberLimits.DEFAULT_MAX_REQUEST_BYTES;
     MemoryBudget budget =
         MemoryBudget.divide(
             limits.memoryBytes() == 0 ? MemoryBudget.availableBytes() : limits.memoryBytes(),
-            MemoryBudget.Heap.current(),
-            MemoryBudget.maxDirectBytes(),
-            largeRequests
-                ? (long) MemoryBudget.REQUESTS_IN_NETWORK_BUFFERS * limits.maxRequestBytes()
-                : 0);
+            MemoryBudget.Heap.current().withMessageBytes(limits.maxMessageBytes()),
+            MemoryBudget.maxDirectBytes());
     return limits.storeMemoryBytes() == 0
         ? budget
         : budget.withStoreBytes(limits.storeMemoryBytes());
@@ -88,7 +84,7 @@ public final class RaftConfigMapper {
         Duration.ofMillis(config.raft().electionTimeoutMillis()),
         config.limits().warningApplyDuration(),
         memory,
-        RaftLimits.defaults(config.limits().maxRequestBytes(), memory.heap())
+        RaftLimits.defaults(memory.heap())
             .withSnapshotEntries(
                 config.raft().snapshotCount(), config.raft().snapshotCatchupEntries()),
         MvccLimits.defaults(memory.heap())

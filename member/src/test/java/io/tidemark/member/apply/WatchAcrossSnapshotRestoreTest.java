@@ -75,6 +75,7 @@ class WatchAcrossSnapshotRestoreTest {
             "restore",
             behind.replica,
             WatchLimits.forHeap(MemoryBudget.DEFAULT.heap()),
+            MemoryBudget.DEFAULT.heap().threads().clientEventLoops(),
             error -> {
               throw new AssertionError(error);
             });

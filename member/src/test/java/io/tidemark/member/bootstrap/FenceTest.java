@@ -38,7 +38,7 @@ final class FenceTest {
   @TempDir Path directory;
 
   private TestCluster start(int size) throws InterruptedException {
-    return new TestCluster(directory, size, RaftLimits.defaults(1 << 20), Duration.ofMillis(500))
+    return new TestCluster(directory, size, RaftLimits.defaults(), Duration.ofMillis(500))
         .withTimelines()
         .startAll();
   }

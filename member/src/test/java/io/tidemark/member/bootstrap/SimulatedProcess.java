@@ -30,7 +30,7 @@ final class SimulatedProcess {
               i -> new PeerInfo(i + 1, "m" + i, List.of(URI.create("http://m" + i + ":2380"))))
           .toList();
 
-  private static final RaftLimits RAFT_LIMITS = RaftLimits.defaults(1 << 20);
+  private static final RaftLimits RAFT_LIMITS = RaftLimits.defaults();
   private static final MvccLimits MVCC_LIMITS = MvccLimits.defaults();
   private static final WatchLimits WATCH_LIMITS = WatchLimits.forHeap(MemoryBudget.DEFAULT.heap());
 

@@ -39,7 +39,7 @@ final class TimelineTest {
   @TempDir Path directory;
 
   private TestCluster newCluster(int size) {
-    return new TestCluster(directory, size, RaftLimits.defaults(1 << 20), Duration.ofMillis(500))
+    return new TestCluster(directory, size, RaftLimits.defaults(), Duration.ofMillis(500))
         .withTimelines();
   }
 

@@ -43,7 +43,7 @@ class CorruptDataDirTest {
 
   @BeforeEach
   void populate() throws Exception {
-    RaftLimits small = RaftLimits.defaults(1 << 20).withSnapshotEntries(15, 0);
+    RaftLimits small = RaftLimits.defaults().withSnapshotEntries(15, 0);
     RaftLimits limits =
         new RaftLimits(
             4096,

@@ -255,7 +255,7 @@ final class DamagedFileTest {
   }
 
   private RaftMemberConfig config(Layout layout, Path home) {
-    RaftLimits defaults = RaftLimits.defaults(1 << 20);
+    RaftLimits defaults = RaftLimits.defaults();
     long segmentBytes = layout == Layout.ONE_SEGMENT ? 16_384 : 4096;
     return new RaftMemberConfig(
         0xDA7A,

@@ -58,7 +58,7 @@ class MemberStorageTest {
         Duration.ofMillis(1500),
         Duration.ofMillis(100),
         MemoryBudget.DEFAULT,
-        RaftLimits.defaults(1 << 20),
+        RaftLimits.defaults(),
         MvccLimits.defaults(),
         WatchLimits.forHeap(MemoryBudget.DEFAULT.heap()),
         BackgroundTasksConfig.NONE);

@@ -21,7 +21,7 @@ class BatchingPolicyTest {
   private final ProposalQueue queue = new ProposalQueue();
   private final InFlightBatches inFlight = new InFlightBatches();
   private final BatchingPolicy policy =
-      new BatchingPolicy(RaftLimits.defaults(1 << 20), queue, inFlight, new WriteThrottle());
+      new BatchingPolicy(RaftLimits.defaults(), queue, inFlight, new WriteThrottle());
   private long sequence = 1;
 
   private PendingProposal proposal() {

@@ -61,7 +61,7 @@ class LargeProposalsTest {
   }
 
   private void assertLargestCommandsKeepTheLeader(int commands) throws Exception {
-    RaftLimits defaults = RaftLimits.defaults(MAX_REQUEST_BYTES);
+    RaftLimits defaults = RaftLimits.defaults();
     try (TestCluster cluster =
         new TestCluster(directory, 3, defaults, ELECTION_TIMEOUT).startAll()) {
       int leader = cluster.awaitLeader(-1);
@@ -95,7 +95,7 @@ class LargeProposalsTest {
     int maxCommandBytes = RaftLimits.MAX_ENTRY_BYTES - EntryCodec.overheadBytes();
     int value = 2 * maxCommandBytes - put(maxCommandBytes).encode().size();
     assertEquals(maxCommandBytes, put(value).encode().size());
-    RaftLimits defaults = RaftLimits.defaults(MAX_REQUEST_BYTES);
+    RaftLimits defaults = RaftLimits.defaults();
     try (TestCluster cluster =
         new TestCluster(directory, 3, defaults, ELECTION_TIMEOUT).startAll()) {
       int leader = cluster.awaitLeader(-1);

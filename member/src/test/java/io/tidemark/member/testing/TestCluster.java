@@ -74,7 +74,7 @@ public final class TestCluster extends LocalCluster {
   private boolean timelines;
 
   public TestCluster(Path directory, int size) {
-    this(directory, size, RaftLimits.defaults(1 << 20));
+    this(directory, size, RaftLimits.defaults());
   }
 
   public TestCluster(Path directory, int size, RaftLimits limits) {
@@ -82,7 +82,7 @@ public final class TestCluster extends LocalCluster {
   }
 
   public TestCluster(Path directory, int size, BackgroundTasksConfig backgroundTasks) {
-    this(directory, size, RaftLimits.defaults(1 << 20), ELECTION_TIMEOUT, backgroundTasks);
+    this(directory, size, RaftLimits.defaults(), ELECTION_TIMEOUT, backgroundTasks);
   }
 
   public TestCluster(Path directory, int size, RaftLimits limits, Duration electionTimeout) {

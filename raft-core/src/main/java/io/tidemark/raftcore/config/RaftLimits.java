@@ -18,7 +18,7 @@ import io.tidemark.common.memory.MemoryBudget;
  *     whatever their size
  * @param batchBytes the maximum size of an entry with more than one command
  * @param maxBatchesInFlight the maximum number of entries submitted but not yet applied locally
- * @param inFlightBytes the maximum total size of those entries
+ * @param inFlightBytes the maximum total size of those entries; a larger entry is sent alone
  */
 public record RaftLimits(
     long segmentBytes,
@@ -47,24 +47,14 @@ public record RaftLimits(
   public static final int MAX_RECORD_BYTES = MAX_ENTRY_BYTES + 1024;
 
   /** Returns the default limits for the heap of {@link MemoryBudget#DEFAULT}. */
-  public static RaftLimits defaults(int maxRequestBytes) {
-    return defaults(maxRequestBytes, MemoryBudget.DEFAULT.heap());
+  public static RaftLimits defaults() {
+    return defaults(MemoryBudget.DEFAULT.heap());
   }
 
-  /**
-   * Returns the default limits for a member that accepts requests of up to {@code maxRequestBytes}.
-   */
-  public static RaftLimits defaults(int maxRequestBytes, MemoryBudget.Heap heap) {
+  /** Returns the default limits for a heap. */
+  public static RaftLimits defaults(MemoryBudget.Heap heap) {
     return new RaftLimits(
-        heap.logSegmentBytes(),
-        MIB / 4,
-        1,
-        192 * MIB,
-        0,
-        0,
-        (int) MIB,
-        8,
-        Math.max(8 * MIB, 2 * (maxRequestBytes + MIB)));
+        heap.logSegmentBytes(), MIB / 4, 1, 192 * MIB, 0, 0, (int) MIB, 8, 8 * MIB);
   }
 
   /**

@@ -81,7 +81,7 @@ class SnapshotterTest {
         fakeCheckpointSource,
         storage,
         directory.resolve("building"),
-        RaftLimits.defaults(1 << 20).withSnapshotEntries(10, catchUpEntries),
+        RaftLimits.defaults().withSnapshotEntries(10, catchUpEntries),
         background,
         upTo -> purges.add(new Purge(upTo, latest())),
         new SnapshotMetrics(new MetricRegistry()));

@@ -64,7 +64,7 @@ public final class ToyCluster extends LocalCluster {
   }
 
   public ToyCluster(Path directory, int size, Duration electionTimeout) {
-    this(directory, size, RaftLimits.defaults(1 << 20), electionTimeout);
+    this(directory, size, RaftLimits.defaults(), electionTimeout);
   }
 
   public ToyCluster(Path directory, int size, RaftLimits limits, Duration electionTimeout) {

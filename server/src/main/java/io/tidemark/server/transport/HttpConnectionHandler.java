@@ -1,6 +1,6 @@
 package io.tidemark.server.transport;
 
-import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -439,7 +439,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
         path,
         uri.parameters(),
         headers,
-        ByteString.copyFrom(ByteBufUtil.getBytes(request.content())),
+        UnsafeByteOperations.unsafeWrap(ByteBufUtil.getBytes(request.content())),
         context);
   }
 }

@@ -20,7 +20,6 @@ import io.tidemark.clusterconfig.tls.CertificateReloader;
 import io.tidemark.clusterconfig.tls.LoggingReloadListener;
 import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.clusterconfig.types.Urls;
-import io.tidemark.common.concurrent.ThreadCounts;
 import io.tidemark.common.net.ConnectionQuota;
 import io.tidemark.common.net.EventLoops;
 import io.tidemark.common.net.TlsAcceptor;
@@ -103,8 +102,7 @@ public final class TransportServer implements AutoCloseable {
     this.config = config;
     String threadPrefix = "tidemark-" + config.member();
     this.bossGroup = EventLoops.create(threadPrefix + "-accept", 1);
-    this.workerGroup =
-        EventLoops.create(threadPrefix + "-transport", ThreadCounts.current().clientEventLoops());
+    this.workerGroup = EventLoops.create(threadPrefix + "-transport", config.limits().eventLoops());
     this.pool = new MemoryPool(config.limits().heapBytes(), config.limits().bufferBytes());
     String listener = config.listenUrls().isEmpty() ? "metrics" : "client";
     this.quota = new ConnectionQuota(listener, config.limits().maxConnections());

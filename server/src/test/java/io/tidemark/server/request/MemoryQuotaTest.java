@@ -96,7 +96,7 @@ final class MemoryQuotaTest {
             .setKey(ByteString.copyFromUtf8("k"))
             .setValue(ByteString.copyFrom(new byte[1_600_000]))
             .build();
-    heap = new MemoryBudget.Heap(128L * put.getSerializedSize(), heap.threads());
+    heap = new MemoryBudget.Heap(48L * put.getSerializedSize(), heap.threads());
     assertAccepted(new Command.Put(put));
     heap = new MemoryBudget.Heap(heap.bytes() - 1, heap.threads());
     List.of(

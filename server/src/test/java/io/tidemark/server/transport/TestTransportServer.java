@@ -199,7 +199,7 @@ final class TestTransportServer implements AutoCloseable {
         keepalive,
         TransportLimits.forProcess(
             MemoryBudget.divide(
-                Long.MAX_VALUE, MemoryBudget.Heap.current(), MemoryBudget.maxDirectBytes(), 0)),
+                Long.MAX_VALUE, MemoryBudget.Heap.current(), MemoryBudget.maxDirectBytes())),
         TransportConfig.Timeouts.defaults());
   }
 

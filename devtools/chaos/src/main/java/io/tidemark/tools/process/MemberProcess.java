@@ -108,7 +108,7 @@ public final class MemberProcess implements AutoCloseable {
             .max()
             .orElse(0);
     return "-Xmx%s -XX:MaxDirectMemorySize=%s "
-        .formatted(Math.max(512 << 20, 128 * requestBytes), Math.max(256 << 20, 96 * requestBytes));
+        .formatted(Math.max(512 << 20, 48 * requestBytes), Math.max(256 << 20, 16 * requestBytes));
   }
 
   /** Launches the process without waiting for it to become ready. */

@@ -86,6 +86,7 @@ final class WatchCallTest {
           "calls",
           history,
           WatchLimits.forHeap(MemoryBudget.DEFAULT.heap()),
+          MemoryBudget.DEFAULT.heap().threads().clientEventLoops(),
           error -> {
             throw new AssertionError(error);
           });
