@@ -343,7 +343,7 @@ class BackupRestoreTest {
 
   private static List<KeyValue> kvs(ReadView view, long revision) {
     List<KeyValue> kvs = new ArrayList<>();
-    view.forEach(KeyRange.ALL, revision, kvs::add);
+    view.forEach(KeyRange.ALL, revision, /* withValues= */ true, kvs::add);
     return kvs;
   }
 }

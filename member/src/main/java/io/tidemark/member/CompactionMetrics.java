@@ -50,7 +50,7 @@ final class CompactionMetrics {
         .addKeyValue("took", GoDuration.formatMillis(nanos))
         .addKeyValue("number-of-keys-compacted", removed)
         .addKeyValue("current-db-size-bytes", store.logicalBytes())
-        .addKeyValue("current-db-size-in-use-bytes", store.logicalBytesInUse())
+        .addKeyValue("current-db-size-in-use-bytes", store.logicalBytes())
         .log("finished scheduled compaction");
   }
 }

@@ -529,8 +529,7 @@ public final class RaftMember implements AutoCloseable {
             ? config.initialCluster().initialMembers()
             : List.of();
     log.start(
-        new MemberStateMachine(
-            replica, initialMembers, watchableStore, proposer::isInFlight, listeners),
+        new MemberStateMachine(replica, initialMembers, watchableStore, listeners),
         appliedIndex,
         new RaftEvents(),
         peerHandler.services(rpc));

@@ -234,6 +234,22 @@ public final class MvccStore implements AutoCloseable {
     return new ReadView(current, openViews, pins, null);
   }
 
+  /** Like {@link #view()}, with the history that a hold of this store keeps. */
+  public ReadView view(CompactionHold hold) {
+    try (ReadView view = view()) {
+      return hold.compactor == compactor
+              && hold.revision < view.compactRevision()
+              && !hold.isClosed()
+          ? view.withCompactRevision(hold.revision)
+          : view.duplicate();
+    }
+  }
+
+  /** Holds back physical compaction until the caller closes the hold. */
+  public CompactionHold holdCompaction() {
+    return new CompactionHold(compactor);
+  }
+
   /** Returns a new reference to the snapshot of the committed state, or null if none is open. */
   private @Nullable SharedSnapshot retainSharedSnapshot() {
     SharedSnapshot current = sharedSnapshot;
@@ -261,7 +277,7 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /**
-   * Sets what each transaction asks whether to read the large values that it replaces, which it
+   * Sets what each transaction asks whether to read the larger values that it replaces, which it
    * does by default; see {@link io.tidemark.mvcc.model.RevisionBatch#lacksPrevKv}.
    */
   public void setPrevKvWatched(BooleanSupplier watched) {
@@ -431,13 +447,6 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /**
-   * Returns {@link #logicalBytes()} minus the bytes that the running compaction is about to delete.
-   */
-  public long logicalBytesInUse() {
-    return Math.max(EMPTY_STORE_BYTES, logicalBytes() - compactor.state().pendingDeleteBytes());
-  }
-
-  /**
    * Returns a future that completes when physical compaction has reached {@code revision}. It
    * completes on the compaction thread, so dependent actions should run on another executor. It
    * fails if the compaction fails or the store is closed first.
@@ -448,7 +457,7 @@ public final class MvccStore implements AutoCloseable {
 
   /**
    * Like {@link #physicalCompaction} for the compact revision, but also waits until the disk space
-   * of the compacted large values has been reclaimed, which otherwise happens only in bulk.
+   * of the compacted changes has been reclaimed, which otherwise happens only in bulk.
    */
   public CompletableFuture<Void> defragment() {
     return compactor.defragment(compactRevision());
@@ -559,9 +568,8 @@ public final class MvccStore implements AutoCloseable {
     write(next, writer, commands, hasDeferredDeletions);
     if (next.compactRevision() != previousCompactRevision) {
       pins.onCompaction(next.compactRevision());
-      try (ReadView uncompacted =
-          new ReadView(
-              SharedSnapshot.create(backend, previousCompactRevision), openViews, pins, null)) {
+      try (ReadView view = view();
+          ReadView uncompacted = view.withCompactRevision(previousCompactRevision)) {
         compactionHandler.accept(uncompacted, next.compactRevision());
       }
       compactor.schedule(next.compactRevision());
@@ -604,7 +612,7 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /** Accounts for a batch that is not an entry's own, and blocks while the memtables are full. */
-  void onBatchWritten(long bytes) {
+  private void onBatchWritten(long bytes) {
     flushScheduler.recordWrite(bytes, 0);
     flushScheduler.awaitCapacity(0);
   }

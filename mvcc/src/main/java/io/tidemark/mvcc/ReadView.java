@@ -1,6 +1,7 @@
 package io.tidemark.mvcc;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.mvcc.history.BackupCursor;
@@ -10,8 +11,8 @@ import io.tidemark.mvcc.history.KeyVersionScanner;
 import io.tidemark.mvcc.history.KvHash;
 import io.tidemark.mvcc.history.KvHashCursor;
 import io.tidemark.mvcc.model.CompactedException;
+import io.tidemark.mvcc.model.EarlierWrite;
 import io.tidemark.mvcc.model.KeyRange;
-import io.tidemark.mvcc.model.KeyRangeSet;
 import io.tidemark.mvcc.model.KeyVersion;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RangeResult;
@@ -21,10 +22,12 @@ import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.mvcc.read.PartialRevisionReader;
-import io.tidemark.mvcc.read.RangeExecutor;
+import io.tidemark.mvcc.read.RangeScan;
+import io.tidemark.mvcc.read.RevisionReader;
 import io.tidemark.mvcc.read.SharedSnapshot;
 import io.tidemark.mvcc.read.StoreReader;
 import io.tidemark.mvcc.schema.VersionedValue;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
@@ -45,12 +48,17 @@ import org.jspecify.annotations.Nullable;
  * revision]} and {@link StorageException} if RocksDB fails.
  */
 public final class ReadView implements AutoCloseable {
+  /** Enough for a page of large objects. A larger response is measured, and then read in chunks. */
+  private static final long MAX_FIRST_BYTES = 8 << 20;
+
   private final SharedSnapshot snapshot;
   private final StoreReader reader;
   private final AtomicLong openViews;
   private final PinRegistry pins;
   private final PinRegistry.@Nullable Mark compactedAt;
   private long remainingResponseBytes = Long.MAX_VALUE;
+  private long remainingFirstBytes = MAX_FIRST_BYTES;
+  private long maxSortBytes = Long.MAX_VALUE;
   private boolean closed;
 
   /**
@@ -106,9 +114,14 @@ public final class ReadView implements AutoCloseable {
     return reader.state().applied();
   }
 
-  /** Limits the total size of all subsequent range results of this view. */
+  /**
+   * Limits the heap of the next response: the total size of what is encoded at once, and the keys
+   * that a query sorts.
+   */
   public void limitResponseBytes(long bytes) {
     remainingResponseBytes = bytes;
+    remainingFirstBytes = Math.min(bytes, MAX_FIRST_BYTES);
+    maxSortBytes = bytes;
   }
 
   /**
@@ -125,39 +138,70 @@ public final class ReadView implements AutoCloseable {
   }
 
   /**
-   * Executes a range query.
+   * Executes a range query, and encodes all of its result.
    *
-   * @throws ResponseTooLargeException if the result exceeds {@link #limitResponseBytes}; a smaller
-   *     query may still succeed
+   * @throws ResponseTooLargeException if that exceeds {@link #limitResponseBytes}
    */
   public RangeResult range(RangeQuery query) {
-    RangeResult result = RangeExecutor.execute(checkedReader(), query, remainingResponseBytes);
+    RangeResult result =
+        newScan(query, List.of(), RangeResponse.KVS_FIELD_NUMBER, remainingResponseBytes)
+            .toResult();
     remainingResponseBytes -= result.kvs().size();
     return result;
   }
 
   /**
-   * Executes a range query in the middle of its revision, when only the {@code changed} keys had
-   * their new state. The result has no size limit.
+   * Executes a range query whose result may have any size. The scans of one response together
+   * encode only its first bytes; {@link #read} encodes the rest.
+   *
+   * @param earlierWrites the writes of the next revision that the query sees
+   * @param fieldNumber that of the key-values in their response
+   * @throws ResponseTooLargeException if the keys to sort exceed {@link #limitResponseBytes}
    */
-  public RangeResult range(RangeQuery query, KeyRangeSet changed) {
-    return RangeExecutor.execute(
-        new PartialRevisionReader(checkedReader(), changed), query, Long.MAX_VALUE);
+  public RangeScan scan(RangeQuery query, List<EarlierWrite> earlierWrites, int fieldNumber) {
+    RangeScan scan = newScan(query, earlierWrites, fieldNumber, remainingFirstBytes);
+    if (remainingFirstBytes == 0) {
+      scan.evict(); // a response keeps the sorted keys of one range at a time
+    }
+    remainingFirstBytes = scan.isEncoded() ? remainingFirstBytes - scan.bytes() : 0;
+    return scan;
+  }
+
+  /** Makes the further scans of a response only measure their results. */
+  public void measureOnly() {
+    remainingFirstBytes = 0;
+  }
+
+  /** Encodes a part of a scan of this state; see {@link RangeScan#read}. */
+  public ByteString read(RangeScan scan, long offset, long maxKeys, long targetBytes) {
+    return scan.read(source(scan.query(), scan.earlierWrites()), offset, maxKeys, targetBytes);
+  }
+
+  private RangeScan newScan(
+      RangeQuery query, List<EarlierWrite> earlierWrites, int fieldNumber, long firstBytes) {
+    return new RangeScan(
+        source(query, earlierWrites), query, earlierWrites, fieldNumber, firstBytes, maxSortBytes);
+  }
+
+  private RevisionReader source(RangeQuery query, List<EarlierWrite> earlierWrites) {
+    return PartialRevisionReader.of(
+        checkedReader(), reader.resolve(query.revision()), earlierWrites, query.range());
   }
 
   /** Returns the key-value at {@code revision}, or null if the key did not exist then. */
   public @Nullable KeyValue get(ByteString key, long revision) {
     StoreReader storeReader = checkedReader();
-    VersionedValue found = storeReader.find(key, storeReader.resolve(revision));
-    return found == null ? null : found.toKeyValue(key);
+    VersionedValue found = storeReader.findRow(key, storeReader.resolve(revision));
+    return found == null ? null : storeReader.withValue(key.toByteArray(), found).toKeyValue(key);
   }
 
   /**
    * Visits the key-values at {@code revision} in ascending key order until the visitor returns
    * false.
    */
-  public void forEach(KeyRange range, long revision, Predicate<KeyValue> visitor) {
-    checkedReader().forEach(range, revision, visitor);
+  public void forEach(
+      KeyRange range, long revision, boolean withValues, Predicate<KeyValue> visitor) {
+    checkedReader().at(reader.resolve(revision)).forEach(range, withValues, visitor);
   }
 
   /**
@@ -198,17 +242,13 @@ public final class ReadView implements AutoCloseable {
    * Opens a cursor over the records of a backup, in ascending revision order. The cursor remains
    * valid after this view is closed.
    *
-   * @param throttle called every few dozen rows while the cursor reads versions below the compact
-   *     revision; may block, or throw to abort the backup
+   * @param throttle called every few dozen rows; may block, or throw to abort the backup
    */
   public BackupCursor backupCursor(Runnable throttle) {
     return backupCursor(0, 0, throttle);
   }
 
-  /**
-   * Like {@link #backupCursor(Runnable)}, from a sub-revision on. Below the compact revision, the
-   * cursor starts with the first record of {@code main}.
-   */
+  /** Like {@link #backupCursor(Runnable)}, from a sub-revision on. */
   public BackupCursor backupCursor(long main, int sub, Runnable throttle) {
     return new BackupCursor(snapshot, checkedReader(), main, sub, throttle);
   }
@@ -287,6 +327,14 @@ public final class ReadView implements AutoCloseable {
       openViews.decrementAndGet();
       snapshot.release();
     }
+  }
+
+  /**
+   * Opens a view of this state in which the history from an earlier compact revision is readable.
+   * Physical compaction must not have passed that revision.
+   */
+  ReadView withCompactRevision(long revision) {
+    return new ReadView(snapshot.withCompactRevision(revision), openViews, pins, null);
   }
 
   /** Visible for testing. */

@@ -2,18 +2,17 @@ package io.tidemark.mvcc;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.LeaseAttachments;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RangeResult;
-import io.tidemark.mvcc.model.ResponseTooLargeException;
 import io.tidemark.mvcc.model.RevisionBatch;
-import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.mvcc.model.StoredRecord;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.mvcc.read.KeyValueCursor;
-import io.tidemark.mvcc.read.RangeExecutor;
+import io.tidemark.mvcc.read.RangeScan;
 import io.tidemark.mvcc.read.StoreReader;
 import io.tidemark.mvcc.schema.StoreState;
 import io.tidemark.mvcc.schema.VersionChain;
@@ -29,7 +28,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -93,11 +91,6 @@ public final class WriteTxn implements AutoCloseable {
     keys.prefetch(keysToLoad);
   }
 
-  /** Reports the work of further reads of keys; see {@link io.tidemark.mvcc.read.WorkMeter}. */
-  public void countWork(LongConsumer listener) {
-    base.meter().start(listener);
-  }
-
   /** Returns the current revision, including the finished commands of this transaction. */
   public long revision() {
     return keys.revision();
@@ -115,39 +108,41 @@ public final class WriteTxn implements AutoCloseable {
    * Returns the latest key-value, including the current command's writes, or null if the key does
    * not exist.
    */
-  public @Nullable KeyValue get(ByteString key) {
-    VersionedValue newest = keys.find(key, KeyOverlay.LATEST);
-    return newest == null ? null : newest.toKeyValue(key);
+  public @Nullable KeyValue get(ByteString key, boolean withValue) {
+    VersionedValue newest = keys.find(key);
+    if (newest == null) {
+      return null;
+    }
+    return withValue ? keys.findWithValue(key).toKeyValue(key) : newest.toKeyOnly(key);
   }
 
-  /** Like {@link #get}, but is not {@linkplain #countWork counted as work}. */
-  public @Nullable KeyValue peek(ByteString key) {
-    VersionedValue newest = keys.peek(key, KeyOverlay.LATEST);
-    return newest == null ? null : newest.toKeyValue(key);
-  }
-
-  /** Returns the size of the value that {@link #get} would read, or 0, and counts the same work. */
+  /** Returns the size of the value that {@link #get} would read, or 0. */
   public int valueBytes(ByteString key) {
-    return keys.valueBytes(key);
+    VersionedValue newest = keys.find(key);
+    return newest == null ? 0 : newest.valueBytes();
   }
 
   /**
-   * Executes a range query. A revision of 0 or less also sees the current command's writes.
-   *
-   * @throws RevisionException if a positive revision is compacted or greater than {@link
-   *     #revision()}
-   * @throws ResponseTooLargeException if the result exceeds {@code maxBytes}
+   * Executes a query for the latest version of a single key. Other queries must wait for a {@link
+   * ReadView#scan view} of the committed transaction.
    */
-  public RangeResult range(RangeQuery query, long maxBytes) {
-    return RangeExecutor.execute(keys, query, maxBytes);
+  public RangeResult range(RangeQuery query) {
+    if (!query.range().isSingle() || query.revision() > 0) {
+      throw new IllegalArgumentException("not a query for the latest version of a single key");
+    }
+    return new RangeScan(
+            keys, query, List.of(), RangeResponse.KVS_FIELD_NUMBER, Long.MAX_VALUE, Long.MAX_VALUE)
+        .toResult();
   }
 
-  /**
-   * Visits key-values in ascending key order until the visitor returns false. The revision is
-   * interpreted as in {@link #range}.
-   */
-  public void forEach(KeyRange range, long revision, Predicate<KeyValue> visitor) {
-    keys.forEach(range, revision, visitor);
+  /** Visits the latest key-values in ascending key order until the visitor returns false. */
+  public void forEach(KeyRange range, boolean withValues, Predicate<KeyValue> visitor) {
+    keys.forEach(range, withValues, visitor);
+  }
+
+  /** Returns how many keys and ranges this transaction has changed, which a scan may pass. */
+  public int changes() {
+    return keys.changes();
   }
 
   /**
@@ -182,10 +177,8 @@ public final class WriteTxn implements AutoCloseable {
 
   private VersionedValue newVersion(
       long main, long createRevision, long version, long lease, ByteString value) {
-    // Compaction would not find a separated value that another part of its revision replaces.
-    boolean separated = !splitsRevision && value.size() >= VersionedValue.MIN_SEPARATED_BYTES;
     return new VersionedValue(
-        main, nextSub, createRevision, version, lease, value, value.size(), separated, false);
+        main, nextSub, createRevision, version, lease, value, value.size(), false, false);
   }
 
   /**
@@ -239,7 +232,7 @@ public final class WriteTxn implements AutoCloseable {
    *
    * @param putLater matches the keys that the current command may put afterwards; their deletion
    *     cannot be deferred
-   * @param deleted receives each deleted key-value in ascending key order
+   * @param deleted receives each deleted key-value without its value, in ascending key order
    */
   public int deleteRange(
       KeyRange range, Predicate<ByteString> putLater, Consumer<KeyValue> deleted) {
@@ -248,10 +241,10 @@ public final class WriteTxn implements AutoCloseable {
       return 0;
     }
     Deleter deleter = new Deleter(range.key(), 0);
-    try (KeyValueCursor cursor = keys.cursor(range, KeyOverlay.LATEST)) {
+    try (KeyValueCursor cursor = keys.cursor(range, false)) {
       while (cursor.next()) {
         ByteString key = UnsafeByteOperations.unsafeWrap(cursor.key);
-        KeyValue kv = cursor.toVersion().toKeyValue(key);
+        KeyValue kv = cursor.version.toKeyOnly(key);
         deleted.accept(kv);
         if (isFull() && kv.getModRevision() <= baseState.revision() && !putLater.test(key)) {
           deleter.defer(key);
@@ -261,8 +254,8 @@ public final class WriteTxn implements AutoCloseable {
       }
     }
     int count = deleter.finish();
-    if (!deferred.isEmpty()) {
-      keys.addDeferredRange(range);
+    if (!range.isSingle() || !deferred.isEmpty()) {
+      keys.addDeletedRange(range);
     }
     return count;
   }
@@ -390,8 +383,7 @@ public final class WriteTxn implements AutoCloseable {
       throw new IllegalStateException("the current command is not finished");
     }
     TxnBatchWriter writer = store.newBatchWriter();
-    writer.writeHistoryAhead(finishedEvents, baseState.revision(), store::onBatchWritten);
-    writer.writeEvents(finishedEvents, keys.changed(), splitsRevision);
+    writer.writeEvents(finishedEvents, splitsRevision);
     writer.writeLatestVersions(keys.changed().entrySet());
     writer.writeCounts(store.bucketWriter(), keys.changed().entrySet());
     tables.writeTo(writer);
@@ -439,25 +431,20 @@ public final class WriteTxn implements AutoCloseable {
     }
     long main = version.modRevision();
     if (loadsPrevKv) {
-      keys.cacheValue(chain, main - 1);
+      keys.cacheValue(key, chain);
     }
     // In a revision that spans transactions, an earlier one may have changed the key already.
     VersionedValue stored = chain.base();
     boolean changedEarlier =
         main == baseState.revision() && (stored == null || stored.modRevision() == main);
-    VersionedValue old =
-        changedEarlier ? findWithoutValue(key, main - 1) : chain.visibleAt(main - 1);
+    VersionedValue old = changedEarlier ? base.findRow(key, main - 1) : chain.visibleAt(main - 1);
     boolean supersedes = old != null && !changedEarlier && !chain.isChangedAt(main);
-    WriteEvent event = new WriteEvent(key, version, old, supersedes);
+    VersionedValue replaced = newest != null && newest.modRevision() == main ? newest : null;
+    WriteEvent event = new WriteEvent(key, version, old, supersedes, replaced);
     supersededBytes += event.supersededBytes();
     commandEvents.add(event);
     nextSub++;
     keys.add(key, chain, version);
-  }
-
-  private @Nullable VersionedValue findWithoutValue(ByteString key, long revision) {
-    VersionedValue found = base.findRow(key, revision);
-    return found == null ? null : found.withoutValue();
   }
 
   /**

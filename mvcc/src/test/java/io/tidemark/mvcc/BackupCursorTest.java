@@ -8,10 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.mvcc.history.BackupCursor;
 import io.tidemark.mvcc.model.MvccLimits;
-import io.tidemark.mvcc.model.StorageException;
-import io.tidemark.mvcc.rocksdb.RowBatch;
-import io.tidemark.mvcc.schema.ColumnFamily;
-import io.tidemark.mvcc.schema.CompactionState;
 import java.nio.file.Path;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
@@ -55,21 +51,8 @@ final class BackupCursorTest {
         assertNotNull(records.next());
       }
       assertNull(records.next());
-      assertEquals(KEYS / 8, pauses.get());
+      assertEquals(KEYS / 64, pauses.get());
     }
-  }
-
-  @Test
-  void failedOpenReleasesTheSnapshot() {
-    try (RowBatch batch = store.backend().newBatch()) {
-      batch.put(ColumnFamily.META, CompactionState.key(), new byte[3]);
-      store.backend().write(batch);
-    }
-    try (ReadView view = store.view()) {
-      assertThrows(StorageException.class, () -> view.backupCursor(() -> {}));
-    }
-    store.close();
-    assertTrue(store.released().isDone());
   }
 
   @Test
@@ -80,7 +63,13 @@ final class BackupCursorTest {
         };
     try (ReadView view = store.view();
         BackupCursor records = view.backupCursor(cancel)) {
-      assertThrows(CancellationException.class, records::next);
+      assertThrows(
+          CancellationException.class,
+          () -> {
+            for (int i = 0; i < 64; i++) {
+              assertNotNull(records.next());
+            }
+          });
     }
     store.close();
     assertTrue(store.released().isDone());

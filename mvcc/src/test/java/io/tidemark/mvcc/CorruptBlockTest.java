@@ -41,7 +41,7 @@ final class CorruptBlockTest {
   }
 
   /**
-   * Corrupts every SST file that contains the value, in {@code latest} and {@code events}, and
+   * Corrupts every SST file that contains the value, in {@code keys} and {@code events}, and
    * returns their number.
    */
   private int corruptSstFiles() throws IOException {

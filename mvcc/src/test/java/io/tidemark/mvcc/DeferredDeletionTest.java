@@ -139,7 +139,7 @@ class DeferredDeletionTest {
     apply(
         txn -> {
           for (int i = 0; i < KEYS; i++) {
-            // Every fifth value is separated, with or without a copy in its latest row.
+            // Every fifth value is too large for its row in keys, with or without a copy in values.
             txn.put(key(i), utf8(("v" + index).repeat(i % 5 == 4 ? 200 * i : 1)), leases[i]);
           }
         });
@@ -161,7 +161,7 @@ class DeferredDeletionTest {
     try (WriteTxn reference = expected.begin(1, index);
         WriteTxn txn = actual.begin(1, index)) {
       for (int commands = 1 + random.nextInt(4); commands > 0 && !txn.isFull(); commands--) {
-        for (Function<WriteTxn, Object> op : randomCommand(random, txn.revision())) {
+        for (Function<WriteTxn, Object> op : randomCommand(random)) {
           assertEquals(String.valueOf(op.apply(reference)), String.valueOf(op.apply(txn)));
         }
         assertEquals(reference.finishCommand(), txn.finishCommand());
@@ -180,7 +180,7 @@ class DeferredDeletionTest {
     }
   }
 
-  private static List<Function<WriteTxn, Object>> randomCommand(Random random, long revision) {
+  private static List<Function<WriteTxn, Object>> randomCommand(Random random) {
     if (random.nextInt(6) == 0) {
       long lease = 1 + random.nextInt(2);
       return List.of(txn -> txn.deleteAttachedKeys(lease));
@@ -205,12 +205,15 @@ class DeferredDeletionTest {
                   return result;
                 });
         default -> {
-          long at = random.nextBoolean() ? 0 : revision;
-          ops.add(txn -> txn.range(RangeQuery.count(range), Long.MAX_VALUE).count());
+          boolean withValues = random.nextBoolean();
+          ops.add(
+              txn ->
+                  ReferenceMvccStore.decodeKvs(
+                      txn.range(RangeQuery.of(KeyRange.single(range.key()), 0))));
           ops.add(
               txn -> {
                 List<Object> kvs = new ArrayList<>();
-                txn.forEach(range, at, kvs::add);
+                txn.forEach(range, withValues, kvs::add);
                 return kvs;
               });
         }
@@ -236,7 +239,7 @@ class DeferredDeletionTest {
   private void assertSameRows(MvccStore store) {
     for (ColumnFamily family :
         List.of(
-            ColumnFamily.LATEST,
+            ColumnFamily.VALUES,
             ColumnFamily.HISTORY,
             ColumnFamily.EVENTS,
             ColumnFamily.KEYS,

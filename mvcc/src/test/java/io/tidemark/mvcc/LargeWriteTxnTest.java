@@ -10,10 +10,7 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.RevisionBatch;
-import io.tidemark.mvcc.model.StoredRecord;
-import io.tidemark.mvcc.rocksdb.RocksDbProbes;
 import io.tidemark.mvcc.rocksdb.RowBatch;
-import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.KeyCodec;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -42,16 +39,8 @@ class LargeWriteTxnTest {
       byte[] value = new byte[VALUE_BYTES];
       new Random(i).nextBytes(value);
       try (WriteTxn batch = store.begin(1, i + 1)) {
-        KeyValue kv =
-            KeyValue.newBuilder()
-                .setKey(key(i))
-                .setValue(ByteString.copyFrom(value))
-                .setCreateRevision(i + 2)
-                .setVersion(1)
-                .setLease(i % 2)
-                .build();
-        // A part of a restored revision keeps even large values in their rows.
-        batch.load(List.of(new StoredRecord(i + 2, 0, false, kv)), /* withinRevision= */ true);
+        batch.put(key(i), ByteString.copyFrom(value), i % 2);
+        batch.finishCommand();
         batch.commit();
       }
     }
@@ -70,7 +59,7 @@ class LargeWriteTxnTest {
   private List<KeyValue> kvsAt(long revision) {
     List<KeyValue> kvs = new ArrayList<>();
     try (ReadView view = store.view()) {
-      view.forEach(KeyRange.ALL, revision, kvs::add);
+      view.forEach(KeyRange.ALL, revision, true, kvs::add);
     }
     return kvs;
   }
@@ -86,17 +75,10 @@ class LargeWriteTxnTest {
       assertEquals(
           KEYS, batch.deleteRange(KeyRange.ALL, key -> true, kv -> deleted.add(kv.getKey())));
       assertEquals(before.stream().map(KeyValue::getKey).toList(), deleted);
-      assertNull(batch.get(key(KEYS - 1)));
+      assertNull(batch.get(key(KEYS - 1), true));
       batch.finishCommand();
       assertNull(batch.put(key(1), utf8("again"), 0));
       batch.finishCommand();
-      List<KeyValue> between = new ArrayList<>();
-      batch.forEach(KeyRange.ALL, last + 1, between::add);
-      assertEquals(before.subList(1, KEYS), between.subList(1, KEYS));
-      assertEquals("new", between.get(0).getValue().toStringUtf8());
-      List<KeyValue> single = new ArrayList<>();
-      batch.forEach(KeyRange.single(key(KEYS - 1)), last + 1, single::add);
-      assertEquals(before.subList(KEYS - 1, KEYS), single);
       committed = batch.commit();
     }
     assertEquals(
@@ -104,6 +86,9 @@ class LargeWriteTxnTest {
     KeyRange deleted = new KeyRange(key(0), key(KEYS - 1).concat(utf8("\0")));
     assertEquals(RevisionBatch.notLoaded(last + 2, deleted), committed.get(1));
     assertEquals(before, kvsAt(last));
+    List<KeyValue> between = kvsAt(last + 1);
+    assertEquals(before.subList(1, KEYS), between.subList(1, KEYS));
+    assertEquals("new", between.get(0).getValue().toStringUtf8());
     assertEquals(List.of(), kvsAt(last + 2));
     assertEquals(List.of(key(1)), kvsAt(0).stream().map(KeyValue::getKey).toList());
     try (ReadView view = store.view()) {
@@ -116,66 +101,14 @@ class LargeWriteTxnTest {
     assertEquals(StoreInspector.accountedBytes(store), store.logicalBytes() - 16 * 1024);
   }
 
-  /** The store is put into the state of a crash between the history rows and their entry. */
-  @Test
-  void historyRowsThatAreWrittenAheadHaveNoEffectUntilTheirEntry(@TempDir Path other) {
-    long last = store.revision();
-    int hash = hash(store);
-    List<KeyValue> earlier = kvsAt(last - 1);
-    store.checkpoint(other.resolve("copy"));
-    try (MvccStore crashed = MvccStore.open(other.resolve("copy"), MvccLimits.defaults())) {
-      long writes = RocksDbProbes.writeCount(store.backend());
-      overwriteAll(store);
-      assertEquals(KEYS + 1, RocksDbProbes.writeCount(store.backend()) - writes);
-      StoreInspector.forEachRow(
-          store,
-          ColumnFamily.HISTORY,
-          (key, row) -> {
-            try (RowBatch batch = crashed.backend().newBatch()) {
-              batch.put(ColumnFamily.HISTORY, key, row);
-              crashed.backend().write(batch);
-            }
-          });
-      assertEquals(hash, hash(crashed));
-      try (ReadView view = crashed.view()) {
-        List<KeyValue> kvs = new ArrayList<>();
-        view.forEach(KeyRange.ALL, last - 1, kvs::add);
-        assertEquals(earlier, kvs);
-      }
-
-      writes = RocksDbProbes.writeCount(crashed.backend());
-      overwriteAll(crashed);
-      assertEquals(1, RocksDbProbes.writeCount(crashed.backend()) - writes);
-      assertEquals(hash(store), hash(crashed));
-      assertEquals(store.logicalBytes(), crashed.logicalBytes());
-    }
-    assertEquals(before, kvsAt(last));
-    assertEquals(StoreInspector.accountedBytes(store), store.logicalBytes() - 16 * 1024);
-  }
-
-  private static void overwriteAll(MvccStore target) {
-    try (WriteTxn txn = target.begin(1, KEYS + 1)) {
-      for (int i = 0; i < KEYS; i++) {
-        txn.put(key(i), utf8("new"), 0);
-      }
-      txn.finishCommand();
-      txn.commit();
-    }
-  }
-
-  private static int hash(MvccStore target) {
-    try (ReadView view = target.view()) {
-      return view.hash(0).hash();
-    }
-  }
-
   /**
    * The sizes surround the limits of the direct buffer and of the batch, which each entry reuses or
    * replaces.
    */
   @Test
-  void separatedValuesOfEverySizeAreReadBack(@TempDir Path other) {
-    int largest = RowBatch.MAX_DIRECT_ROW_BYTES - KeyCodec.EVENT_KEY_BYTES;
+  void valuesOfEverySizeAreReadBack(@TempDir Path other) {
+    // The row of a change has a header of 45 bytes and the key before its value.
+    int largest = RowBatch.MAX_DIRECT_ROW_BYTES - KeyCodec.EVENT_KEY_BYTES - 45 - 1;
     List<ByteString> written = new ArrayList<>();
     try (MvccStore fresh = MvccStore.open(other, MvccLimits.defaults())) {
       fresh.setPrevKvWatched(() -> false);
@@ -208,7 +141,7 @@ class LargeWriteTxnTest {
     try (WriteTxn batch = store.begin(1, KEYS + 1)) {
       batch.prefetch(before.stream().map(KeyValue::getKey).toList());
       for (int i = 0; i < KEYS; i++) {
-        assertEquals(before.get(i), batch.get(key(i)));
+        assertEquals(before.get(i), batch.get(key(i), true));
         assertEquals(before.get(i), StoreTestUtils.putWithPrevKv(batch, key(i), utf8("v" + i), 0));
         batch.finishCommand();
       }

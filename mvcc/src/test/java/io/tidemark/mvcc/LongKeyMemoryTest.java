@@ -29,9 +29,9 @@ final class LongKeyMemoryTest {
       apply(store, txn -> txn.put(KEY, ByteString.EMPTY, 0));
     }
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
-      // Both ends of the files of latest and keys, and one end of the file of count. Each of the
-      // three indexes has the key too, and counts half.
-      assertEquals(6, store.longKeyBytes() / KEY.size());
+      // Both ends of the file of keys, and one end of the file of count. Both indexes have the key
+      // too, and count half.
+      assertEquals(4, (double) store.longKeyBytes() / KEY.size(), 0.1);
       apply(store, txn -> txn.delete(KEY));
       apply(
           store,

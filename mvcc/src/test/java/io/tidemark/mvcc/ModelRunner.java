@@ -1,17 +1,20 @@
 package io.tidemark.mvcc;
 
 import static io.tidemark.mvcc.StoreTestUtils.history;
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.mvcc.history.BackupCursor;
 import io.tidemark.mvcc.history.HistoryCursor;
 import io.tidemark.mvcc.model.CompactedException;
+import io.tidemark.mvcc.model.EarlierWrite;
 import io.tidemark.mvcc.model.FutureRevisionException;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
@@ -20,18 +23,21 @@ import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.mvcc.model.StoredRecord;
+import io.tidemark.mvcc.read.RangeScan;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CountIndexConfig;
 import io.tidemark.mvcc.schema.KeyCodec;
-import io.tidemark.mvcc.schema.RevisionRow;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Applies each step to both a store and the reference model, and compares the results. */
 public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable {
@@ -119,7 +125,6 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
   @Override
   public Void awaitCompaction() {
     awaitCompaction(store);
-    checkRetainedVersions(store);
     return null;
   }
 
@@ -132,57 +137,50 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
   }
 
   /**
-   * Asserts that, after compaction has finished, {@code retained} lists exactly the retained
-   * versions.
+   * Asserts that, after garbage collection, the store has exactly the rows that a readable revision
+   * needs, and that its logical size is theirs.
    */
-  private static void checkRetainedVersions(MvccStore store) {
-    Set<String> expected = new TreeSet<>();
+  static void checkNoRowLeaks(MvccStore store) {
+    assertEquals(StoreInspector.accountedBytes(store), store.logicalBytes() - 16 * 1024);
+
     HexFormat hex = HexFormat.of();
+    List<VersionedValue> versions = new ArrayList<>();
+    Set<String> expectedCopies = new TreeSet<>();
     StoreInspector.forEachRow(
         store,
-        ColumnFamily.LATEST,
-        (key, row) -> expected.add(hex.formatHex(row, 0, Long.BYTES) + hex.formatHex(key) + "="));
+        ColumnFamily.KEYS,
+        (key, row) -> {
+          VersionedValue version = VersionedValue.decodeLatestRow(row);
+          versions.add(version);
+          if (version.isCopied()) {
+            expectedCopies.add(hex.formatHex(key));
+          }
+        });
     StoreInspector.forEachRow(
         store,
         ColumnFamily.HISTORY,
         (key, row) -> {
-          byte[] retained =
-              KeyCodec.retainedKey(
-                  KeyCodec.historyRevision(key), ByteString.copyFrom(KeyCodec.historyUserKey(key)));
-          expected.add(hex.formatHex(retained) + "=");
+          assertTrue(VersionedValue.supersededAt(row) > store.compactRevision());
+          versions.add(VersionedValue.decodeHistoryRow(row));
         });
-    String newer =
-        hex.formatHex(KeyCodec.revisionLowerBound(Math.max(0, store.compactRevision()) + 1));
-    expected.removeIf(row -> row.compareTo(newer) >= 0);
-    assertEquals(expected, new TreeSet<>(StoreInspector.hexRows(store, ColumnFamily.RETAINED)));
-  }
+    Set<String> copies = new TreeSet<>();
+    StoreInspector.forEachRow(
+        store, ColumnFamily.VALUES, (key, row) -> copies.add(hex.formatHex(key)));
+    assertEquals(expectedCopies, copies);
 
-  /** Asserts that, after garbage collection, {@code values} holds exactly the referenced values. */
-  void checkNoValueLeaks() {
-    store.defragment().join();
-    List<VersionedValue> versions = new ArrayList<>();
-    StoreInspector.forEachRow(
-        store,
-        ColumnFamily.LATEST,
-        (key, row) -> versions.add(VersionedValue.decodeLatestRow(row)));
-    StoreInspector.forEachRow(
-        store,
-        ColumnFamily.HISTORY,
-        (key, row) ->
-            versions.add(VersionedValue.decodeHistoryRow(KeyCodec.historyRevision(key), row)));
+    Set<String> expectedEvents = new TreeSet<>();
+    versions.forEach(version -> expectedEvents.add(hex.formatHex(version.revisionKey())));
+    Set<String> events = new TreeSet<>();
     StoreInspector.forEachRow(
         store,
         ColumnFamily.EVENTS,
-        (key, row) -> versions.add(RevisionRow.decode(key, row).version()));
-    HexFormat hex = HexFormat.of();
-    Set<String> expected = new TreeSet<>();
-    versions.stream()
-        .filter(VersionedValue::separated)
-        .forEach(version -> expected.add(hex.formatHex(version.revisionKey())));
-    Set<String> stored = new TreeSet<>();
-    StoreInspector.forEachRow(
-        store, ColumnFamily.VALUES, (key, row) -> stored.add(hex.formatHex(key)));
-    assertEquals(expected, stored);
+        (key, row) -> {
+          events.add(hex.formatHex(key));
+          if (KeyCodec.mainRevision(key) >= store.compactRevision()) {
+            expectedEvents.add(hex.formatHex(key));
+          }
+        });
+    assertEquals(expectedEvents, events);
   }
 
   @Override
@@ -238,8 +236,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
           StoreInspector.hexRows(store, ColumnFamily.SYSTEM),
           StoreInspector.hexRows(loaded, ColumnFamily.SYSTEM));
       check(loaded, reference);
-      awaitCompaction(loaded);
-      checkRetainedVersions(loaded);
+      checkNoRowLeaks(loaded);
       try (ReadView original = store.view();
           ReadView restored = loaded.view()) {
         assertEquals(original.hash(0).hash(), restored.hash(0).hash());
@@ -257,7 +254,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
       for (long at = oldest; at <= reference.revision(); at++) {
         List<KeyValue> expected = reference.visible(KeyRange.ALL, at);
         List<KeyValue> actual = new ArrayList<>();
-        view.forEach(KeyRange.ALL, at, actual::add);
+        view.forEach(KeyRange.ALL, at, true, actual::add);
         assertEquals(expected, actual, "at revision " + at);
         for (KeyValue kv : expected) {
           assertEquals(kv, view.get(kv.getKey(), at));
@@ -298,6 +295,59 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
       return;
     }
     compare(expected, view.range(query), query);
+    checkScan(view, query, List.of(), expected);
+  }
+
+  /**
+   * Reads a scan in chunks of random sizes, each from another view. A chunk starts within the one
+   * before it, at its end, or after it.
+   */
+  private static void checkScan(
+      ReadView view,
+      RangeQuery query,
+      List<EarlierWrite> earlierWrites,
+      ReferenceMvccStore.Result expected) {
+    ByteString kvs = RangeResponse.newBuilder().addAllKvs(expected.kvs()).build().toByteString();
+    Random random = new Random(31 * (view.revision() + query.limit()) + kvs.size());
+    RangeScan scan;
+    try (ReadView first = view.duplicate()) {
+      if (random.nextInt(3) == 0) {
+        first.measureOnly();
+      } else if (query.isInKeyOrder() && random.nextBoolean()) {
+        first.limitResponseBytes(random.nextInt(kvs.size() + 1));
+      }
+      scan = first.scan(query, earlierWrites, RangeResponse.KVS_FIELD_NUMBER);
+    }
+    Supplier<String> message = () -> query + " after " + earlierWrites;
+    assertEquals(kvs.size(), scan.bytes(), message);
+    assertEquals(expected.count(), scan.count(), message);
+    assertEquals(expected.more(), scan.more(), message);
+
+    ByteString chunk = scan.takeFirst();
+    assertTrue(kvs.startsWith(chunk), message);
+    int stride = 2 + kvs.size() / 4;
+    for (int offset = 0; ; ) {
+      offset +=
+          switch (random.nextInt(4)) {
+            case 0 -> random.nextInt(chunk.size() + 1);
+            case 1 -> chunk.size() + random.nextInt(stride / 2);
+            default -> chunk.size();
+          };
+      if (offset >= kvs.size()) {
+        return;
+      }
+      if (random.nextInt(3) == 0) {
+        scan.evict();
+        assertEquals(0, scan.cachedBytes());
+      }
+      long maxKeys = random.nextInt(3) == 0 ? 1 + random.nextInt(3) : Long.MAX_VALUE;
+      int targetBytes = 1 + random.nextInt(stride);
+      try (ReadView later = view.duplicate()) {
+        chunk = later.read(scan, offset, maxKeys, targetBytes);
+      }
+      assertTrue(!chunk.isEmpty() && kvs.substring(offset).startsWith(chunk), message);
+      assertTrue(chunk.size() < targetBytes + scan.readBytes(), message);
+    }
   }
 
   public static List<RevisionBatch> replay(ReadView view, long from, boolean withPrevious) {
@@ -315,11 +365,14 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
 
   static void apply(
       MvccStore store, ReferenceMvccStore reference, ModelStep.Entry entry, long index) {
-    try (WriteTxn txn = store.begin(1, index)) {
+    try (CompactionHold hold = store.holdCompaction();
+        WriteTxn txn = store.begin(1, index)) {
+      List<Consumer<ReadView>> laterReads = new ArrayList<>();
       long before = reference.revision();
       for (ModelStep.Command command : entry.commands()) {
+        List<EarlierWrite> writes = new ArrayList<>();
         for (ModelStep.Op op : command.ops()) {
-          op.accept(new ComparingOpVisitor(txn, reference));
+          op.accept(new ComparingOpVisitor(txn, reference, writes, laterReads));
           assertEquals(reference.hasChanges(), txn.hasChanges());
         }
         assertEquals(reference.finishCommand(), txn.finishCommand());
@@ -331,6 +384,9 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
         assertEquals(reference.compactRevision(), txn.compactRevision());
       }
       assertEquals(reference.committedBatches(before), txn.commit());
+      try (ReadView view = store.view(hold)) {
+        laterReads.forEach(read -> read.accept(view));
+      }
     }
   }
 
@@ -372,19 +428,30 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
     store.close();
   }
 
-  private record ComparingOpVisitor(WriteTxn txn, ReferenceMvccStore reference)
+  /**
+   * Applies the operations of one command.
+   *
+   * @param writes receives its writes
+   * @param laterReads receives the reads that need a view of the committed transaction
+   */
+  private record ComparingOpVisitor(
+      WriteTxn txn,
+      ReferenceMvccStore reference,
+      List<EarlierWrite> writes,
+      List<Consumer<ReadView>> laterReads)
       implements ModelStep.OpVisitor<Void> {
     @Override
     public Void put(ModelStep.Put op) {
+      writes.add(new EarlierWrite(KeyRange.single(op.key()), reference.nextSub()));
       KeyValue expected = reference.put(op.key(), op.value(), op.lease());
       assertEquals(expected == null ? 0 : expected.getValue().size(), txn.valueBytes(op.key()));
       if (op.value().size() % 2 == 0) { // Otherwise the put finds a value that is not cached.
-        assertEquals(expected, txn.peek(op.key()));
+        assertEquals(expected, txn.get(op.key(), true));
       }
       assertEquals(
           expected == null ? null : expected.toBuilder().clearValue().build(),
           txn.put(op.key(), op.value(), op.lease()));
-      KeyValue now = txn.get(op.key());
+      KeyValue now = txn.get(op.key(), true);
       assertNotNull(now);
       assertEquals(op.value(), now.getValue());
       return null;
@@ -392,9 +459,10 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
 
     @Override
     public Void delete(ModelStep.Delete op) {
+      writes.add(new EarlierWrite(op.range(), EarlierWrite.DELETION));
       txn.prefetch(List.of(op.range().key(), ByteString.EMPTY));
       List<KeyValue> existing = new ArrayList<>();
-      txn.forEach(op.range(), 0, existing::add);
+      txn.forEach(op.range(), true, existing::add);
       List<ByteString> deleted = new ArrayList<>();
       int count = txn.deleteRange(op.range(), kv -> deleted.add(kv.getKey()));
       assertEquals(reference.deleteRange(op.range()), existing);
@@ -405,11 +473,18 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
 
     @Override
     public Void read(ModelStep.Read op) {
-      ReferenceMvccStore.Result expected = reference.range(op.query());
-      if (expected == null) {
-        assertThrows(RevisionException.class, () -> txn.range(op.query(), Long.MAX_VALUE));
+      RangeQuery query = op.query();
+      ReferenceMvccStore.Result expected = reference.range(query);
+      boolean latest = query.revision() <= 0;
+      if (latest && query.range().isSingle()) {
+        compare(requireNonNull(expected), txn.range(query), query);
       } else {
-        compare(expected, txn.range(op.query(), Long.MAX_VALUE), op.query());
+        assertThrows(IllegalArgumentException.class, () -> txn.range(query));
+      }
+      if (expected != null) {
+        RangeQuery pinned = latest ? query.at(query.range(), txn.revision()) : query;
+        List<EarlierWrite> earlier = latest ? List.copyOf(writes) : List.of();
+        laterReads.add(view -> checkScan(view, pinned, earlier, expected));
       }
       return null;
     }

@@ -2,6 +2,7 @@ package io.tidemark.mvcc;
 
 import static io.tidemark.mvcc.StoreTestUtils.withCompactionThresholds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.model.KeyRange;
@@ -14,13 +15,17 @@ import io.tidemark.mvcc.schema.VersionedValue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.Stream;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
+import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.ForAll;
+import net.jqwik.api.GenerationMode;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.Tag;
@@ -57,7 +62,7 @@ class MvccModelTest {
       runner.checkBulkLoad();
       int before = hash(runner.store());
       runner.awaitCompaction();
-      runner.checkNoValueLeaks();
+      ModelRunner.checkNoRowLeaks(runner.store());
       runner.check();
       assertEquals(before, hash(runner.store()));
       runner.reopen();
@@ -83,6 +88,80 @@ class MvccModelTest {
       @ForAll("steps") List<ModelStep> steps, @ForAll("queryLists") List<RangeQuery> queries)
       throws IOException {
     matchesReferenceModel(steps, queries);
+  }
+
+  /**
+   * The store exceeds what a scan encodes at once, what a sort by value loads together, and the
+   * batches of a cursor at a past revision.
+   */
+  @Tag("slow")
+  @Property(
+      seed = "1",
+      tries = 1,
+      generation = GenerationMode.RANDOMIZED,
+      edgeCases = EdgeCasesMode.NONE)
+  void largeRangesMatchReferenceModel(@ForAll long seed) throws IOException {
+    Random random = new Random(seed);
+    Path directory = Files.createTempDirectory("mvcc-model");
+    try (ModelRunner runner = new ModelRunner(directory, MvccLimits.defaults())) {
+      // The first round writes every key in order, and each later one a part of them.
+      for (int round = 0; round < 8; round++) {
+        List<ModelStep.Op> ops = new ArrayList<>();
+        int from = random.nextInt(300);
+        ops.add(new ModelStep.Delete(new KeyRange(numberedKey(from), numberedKey(from + 20))));
+        for (int key = 0; key < 300; key++) {
+          if (round == 0 || key % 50 == 0 || random.nextInt(12) == 0) {
+            ops.add(new ModelStep.Put(numberedKey(key), randomValue(random), 0));
+          }
+        }
+        runner.entry(
+            new ModelStep.Entry(List.of(new ModelStep.Command(ops, ModelStep.Command.NONE))));
+        if (round == 3) {
+          runner.flush();
+        }
+      }
+      try (ReadView view = runner.store().view()) {
+        assertTrue(view.range(RangeQuery.of(KeyRange.ALL, 0)).kvs().size() > 2 << 20);
+        for (SortTarget target : List.of(SortTarget.KEY, SortTarget.MOD, SortTarget.VALUE)) {
+          for (SortOrder order : List.of(SortOrder.ASCEND, SortOrder.DESCEND)) {
+            for (long revision : List.of(0L, random.nextLong(2, view.revision()))) {
+              long limit = random.nextBoolean() ? 0 : 1 + random.nextInt(300);
+              RangeQuery query =
+                  new RangeQuery(
+                      KeyRange.ALL,
+                      revision,
+                      limit,
+                      order,
+                      target,
+                      false,
+                      false,
+                      RevisionBounds.NONE);
+              ModelRunner.checkQuery(view, runner.reference(), query);
+            }
+          }
+        }
+      }
+    } finally {
+      deleteTree(directory);
+    }
+  }
+
+  @Tag("long")
+  @Property(tries = 50)
+  void largeRangesMatchReferenceModelOverManyHistories(@ForAll long seed) throws IOException {
+    largeRangesMatchReferenceModel(seed);
+  }
+
+  private static ByteString numberedKey(int number) {
+    return ByteString.copyFromUtf8("k" + (1000 + number));
+  }
+
+  /** Returns a value of any size class. Some values are equal, and some are prefixes of others. */
+  private static ByteString randomValue(Random random) {
+    int[] sizes = {0, 100, 512, 513, 3_000, 8_191, 8_192, 20_000, 40_000, 50_000};
+    byte[] value = new byte[sizes[random.nextInt(sizes.length)]];
+    new Random(random.nextInt(10)).nextBytes(value);
+    return ByteString.copyFrom(value);
   }
 
   private static int hash(MvccStore store) {
@@ -139,9 +218,10 @@ class MvccModelTest {
                 "x",
                 "y",
                 "long value",
-                "m".repeat(VersionedValue.MIN_SEPARATED_BYTES),
-                "n".repeat(VersionedValue.LATEST_COPY_LIMIT_BYTES - 1),
-                "z".repeat(VersionedValue.LATEST_COPY_LIMIT_BYTES))
+                "l".repeat(VersionedValue.MAX_INLINE_BYTES),
+                "m".repeat(VersionedValue.MAX_INLINE_BYTES + 1),
+                "n".repeat(VersionedValue.MAX_COPIED_BYTES),
+                "z".repeat(VersionedValue.MAX_COPIED_BYTES + 1))
             .map(ByteString::copyFromUtf8);
     return Combinators.combine(keys(), values, Arbitraries.longs().between(0, 2))
         .as(ModelStep.Put::new);

@@ -46,7 +46,6 @@ class MvccStoreTest {
       assertEquals(-1, store.compactRevision());
       assertEquals(AppliedPosition.INITIAL, store.applied());
       assertEquals(16 * 1024, store.logicalBytes());
-      assertEquals(16 * 1024, store.logicalBytesInUse());
       try (ReadView view = store.view()) {
         assertEquals(RangeResult.EMPTY, view.range(RangeQuery.of(KeyRange.ALL, 0)));
         assertEquals(0, view.count(KeyRange.ALL, 1));
@@ -83,7 +82,7 @@ class MvccStoreTest {
       List<RevisionBatch> live;
       try (WriteTxn batch = store.begin(1, 2)) {
         assertEquals(1, batch.deleteRange(KeyRange.single(key), kv -> {}));
-        assertNull(batch.get(key));
+        assertNull(batch.get(key, true));
         assertNull(batch.put(key, utf8("two"), 0));
         KeyValue replaced = StoreTestUtils.putWithPrevKv(batch, key, utf8("three"), 5);
         assertEquals(keyValue("k", "two", 3, 3, 1, 0), replaced);
@@ -128,7 +127,7 @@ class MvccStoreTest {
         assertEquals(live, ModelRunner.replay(view, 0, true));
         assertEquals(0, view.count(KeyRange.ALL, 0));
       }
-      assertEquals(0, StoreInspector.rowCount(store, ColumnFamily.LATEST));
+      assertEquals(0, StoreInspector.rowCount(store, ColumnFamily.KEYS));
       assertEquals(0, StoreInspector.rowCount(store, ColumnFamily.HISTORY));
     }
   }

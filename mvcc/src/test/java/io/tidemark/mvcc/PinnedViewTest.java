@@ -185,10 +185,10 @@ class PinnedViewTest {
     assertTrue(pins.get(0).isExpired());
   }
 
-  /** Small values are in the history, and large ones in files of their own. */
+  /** Every value is in {@code events}, and a small one also in {@code history}. */
   @ParameterizedTest
-  @ValueSource(ints = {500, 100_000})
-  void anIdleStoreReclaimsTheSpaceOfAnExpiredPin(int valueBytes) throws Exception {
+  @CsvSource({"500, 2", "100000, 1"})
+  void anIdleStoreReclaimsTheSpaceOfAnExpiredPin(int valueBytes, int copies) throws Exception {
     overwrite(4 * MB / valueBytes, valueBytes);
     PinnedView pin = pin();
     compact();
@@ -198,9 +198,9 @@ class PinnedViewTest {
     store.defragment().join();
     store.defragment().join();
     store.flush();
-    assertTrue(sstBytes() > 4 * MB);
+    assertTrue(sstBytes() > copies * 4L * MB);
     assertTrue(store.logicalBytes() < MB);
-    assertEquals(4.5 * MB, (double) store.pinnedBytes(), MB);
+    assertEquals(copies * 4.5 * MB, (double) store.pinnedBytes(), MB);
 
     store.setPinLimits(Duration.ofMillis(500), Integer.MAX_VALUE);
     awaitSstBytesBelow(MB);
@@ -315,7 +315,7 @@ class PinnedViewTest {
     }
   }
 
-  /** Also deletes the large values, which otherwise wait until there are enough of them. */
+  /** Also deletes the compacted changes, which otherwise wait until there are enough of them. */
   private void compact() {
     compactWithoutCollecting();
     store.defragment().join();

@@ -133,7 +133,7 @@ class QueueCostTest {
         store
             .backend()
             .newIterator(
-                ColumnFamily.LATEST,
+                ColumnFamily.KEYS,
                 snapshot,
                 utf8(first).toByteArray(),
                 utf8(last).toByteArray(),

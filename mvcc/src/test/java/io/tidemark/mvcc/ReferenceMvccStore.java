@@ -42,6 +42,11 @@ final class ReferenceMvccStore {
     return compactRevision;
   }
 
+  /** Returns the sub-revision of the current command's next change. */
+  int nextSub() {
+    return commandMutations.size();
+  }
+
   boolean hasChanges() {
     return !commandMutations.isEmpty();
   }

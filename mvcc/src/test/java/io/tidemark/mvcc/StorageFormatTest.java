@@ -36,15 +36,16 @@ import org.rocksdb.RocksDB;
 class StorageFormatTest {
   private static final String KEY_C_AT_3 = "63 0001 fffffffffffffffc";
   private static final String KEY_C_AT_3_ROW =
-      "00000001 0000000000000003 0000000000000001 0000000000000000 0000000000000004";
+      "0000000000000004 0000000000000003 00000001 0000000000000003 0000000000000001"
+          + " 0000000000000000 00000000";
+  private static final String NO_PREVIOUS = " 0000000000000000 00000000 00000000 ";
   private static final String EVENT_3_0 =
-      "02 0000000000000002 0000000000000002 0000000000000000 0000000000000002 00000035"
+      "02 0000000000000002 0000000000000002 0000000000000000 0000000000000002 00000000 00000003"
           + " 00000003 610062 74776f";
   private static final String EVENT_3_1 =
-      "00 0000000000000003 0000000000000001 0000000000000000 0000000000000000 00000000"
-          + " 00000001 63";
+      "00 0000000000000003 0000000000000001 0000000000000000" + NO_PREVIOUS + "00000001 63";
   private static final String EVENT_4_0 =
-      "03 0000000000000000 0000000000000000 0000000000000000 0000000000000003 0000002f"
+      "03 0000000000000000 0000000000000000 0000000000000000 0000000000000003 00000001 00000000"
           + " 00000001 63";
 
   @TempDir Path directory;
@@ -55,27 +56,28 @@ class StorageFormatTest {
       fill(store);
       assertRows(
           store,
-          ColumnFamily.LATEST,
+          ColumnFamily.KEYS,
           row(
               "610062",
               "0000000000000003 00000000 0000000000000002 0000000000000002 0000000000000000"
-                  + " 74776f"));
-      assertRows(store, ColumnFamily.KEYS, row("610062", ""));
+                  + " 00000003 74776f"));
+      assertRows(store, ColumnFamily.VALUES);
       assertRows(
           store,
           ColumnFamily.HISTORY,
           row(
               "6100ff62 0001 fffffffffffffffd",
-              "00000000 0000000000000002 0000000000000001 0000000000001234 0000000000000003"
-                  + " 6f6e65"),
+              "0000000000000003 0000000000000002 00000000 0000000000000002 0000000000000001"
+                  + " 0000000000001234 00000003 6f6e65"),
           row(KEY_C_AT_3, KEY_C_AT_3_ROW));
       assertRows(
           store,
           ColumnFamily.EVENTS,
           row(
               "0000000000000002 00000000",
-              "00 0000000000000002 0000000000000001 0000000000001234 0000000000000000 00000000"
-                  + " 00000003 610062 6f6e65"),
+              "00 0000000000000002 0000000000000001 0000000000001234"
+                  + NO_PREVIOUS
+                  + "00000003 610062 6f6e65"),
           row("0000000000000003 00000000", EVENT_3_0),
           row("0000000000000003 00000001", EVENT_3_1),
           row("0000000000000004 00000000", EVENT_4_0));
@@ -85,71 +87,89 @@ class StorageFormatTest {
           ColumnFamily.COUNT,
           row("01", "0000000000000001"),
           row("02", "0000000000000001 00000001"),
-          row("10 0000000000000002 610062", "0000000000000000 01"),
-          row("10 0000000000000003 63", "0000000000000000 01"),
-          row("10 0000000000000004 63", "0000000000000000 ff"));
+          row("10 0000000000000002 00000000 610062", "0000000000000000 01"),
+          row("10 0000000000000003 00000000 63", "0000000000000000 01"),
+          row("10 0000000000000004 00000000 63", "0000000000000000 ff"));
       assertRows(
           store,
           ColumnFamily.META,
-          row(ascii("format"), "07"),
+          row(ascii("format"), "08"),
           row(
               ascii("state"),
               "0000000000000002 0000000000000008 0000000000000004 ffffffffffffffff"
-                  + " 000000000000016d"));
+                  + " 00000000000000d6"));
     }
   }
 
   @Test
-  void encodesSeparatedValues() {
-    String medium = "61".repeat(2048);
-    String large = "62".repeat(8192);
+  void encodesValuesOfEverySize() {
+    String small = "61".repeat(512);
+    String medium = "62".repeat(513);
+    String longestMedium = "63".repeat(8191);
+    String large = "64".repeat(8192);
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
       try (WriteTxn txn = store.begin(1, 1)) {
-        txn.put(utf8("c"), ByteString.fromHex(large), 0);
-        txn.put(utf8("d"), ByteString.fromHex(large), 0);
-        txn.finishCommand();
+        txn.put(utf8("a"), ByteString.fromHex(small), 0);
+        txn.put(utf8("b"), ByteString.fromHex(medium), 0);
+        txn.put(utf8("c"), ByteString.fromHex(longestMedium), 0);
         txn.put(utf8("d"), ByteString.fromHex(medium), 0);
+        txn.finishCommand();
+        txn.put(utf8("d"), ByteString.fromHex(large), 0);
         txn.finishCommand();
         txn.commit();
       }
       String created = " 0000000000000002 0000000000000001 0000000000000000 ";
       String updated = " 0000000000000002 0000000000000002 0000000000000000 ";
+      assertRows(store, ColumnFamily.VALUES, row("62", medium), row("63", longestMedium));
       assertRows(
           store,
-          ColumnFamily.VALUES,
-          row("0000000000000002 00000000", large),
-          row("0000000000000002 00000001", large),
-          row("0000000000000003 00000000", medium));
-      assertRows(
-          store,
-          ColumnFamily.LATEST,
-          row("63", "0000000000000002 80000000" + created + "00002000"),
-          row("64", "0000000000000003 80000000" + updated + "00000800" + medium));
+          ColumnFamily.KEYS,
+          row("61", "0000000000000002 00000000" + created + "00000200" + small),
+          row("62", "0000000000000002 00000001" + created + "00000201"),
+          row("63", "0000000000000002 00000002" + created + "00001fff"),
+          row("64", "0000000000000003 00000000" + updated + "00002000"));
       assertRows(
           store,
           ColumnFamily.HISTORY,
-          row("64 0001 fffffffffffffffd", "80000001" + created + "0000000000000003 00002000"));
+          row(
+              "64 0001 fffffffffffffffd",
+              "0000000000000003 0000000000000002 00000003" + created + "00000201"));
+      String creation = "00" + created + NO_PREVIOUS + "00000001";
+      assertRows(
+          store,
+          ColumnFamily.EVENTS,
+          row("0000000000000002 00000000", creation + "61" + small),
+          row("0000000000000002 00000001", creation + "62" + medium),
+          row("0000000000000002 00000002", creation + "63" + longestMedium),
+          row("0000000000000002 00000003", creation + "64" + medium),
+          row(
+              "0000000000000003 00000000",
+              "02" + updated + "0000000000000002 00000003 00000201 00000001 64" + large));
+    }
+  }
+
+  @Test
+  void encodesAChangeThatReplacesAPutOfItsRevision() {
+    try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
+      try (WriteTxn txn = store.begin(1, 1)) {
+        txn.put(utf8("a"), utf8("one"), 0);
+        txn.put(utf8("a"), utf8("2"), 0);
+        txn.finishCommand();
+        txn.commit();
+      }
       assertRows(
           store,
           ColumnFamily.EVENTS,
           row(
               "0000000000000002 00000000",
-              "04" + created + "0000000000000000 00000000 00000001 63 00002000"),
+              "00 0000000000000002 0000000000000001 0000000000000000"
+                  + NO_PREVIOUS
+                  + "00000001 61 6f6e65"),
           row(
               "0000000000000002 00000001",
-              "04" + created + "0000000000000000 00000000 00000001 64 00002000"),
-          row(
-              "0000000000000003 00000000",
-              "0e" + updated + "0000000000000002 0000202f 00000001 64 00000001 00000800"));
-      StoreTestUtils.compact(store, 2, 3);
-      store.physicalCompaction(3).join();
-      assertEquals(
-          List.of(
-              row(ascii("format"), "07"),
-              row(
-                  ascii("garbage/") + "000000000000000200000001",
-                  "000000000000202f0000000000000002000000010000202f")),
-          StoreInspector.hexRows(store, ColumnFamily.META).subList(1, 3));
+              "04 0000000000000002 0000000000000002 0000000000000000"
+                  + NO_PREVIOUS
+                  + "00000001 61 00000000 00000003 32"));
     }
   }
 
@@ -168,31 +188,30 @@ class StorageFormatTest {
           ColumnFamily.COUNT,
           row("01", "0000000000000001"),
           row("02", "0000000000000001 00000001"),
-          row("10 0000000000000004 63", "0000000000000000 ff"));
+          row("10 0000000000000004 00000000 63", "0000000000000000 ff"));
       assertRows(store, ColumnFamily.HISTORY, row(KEY_C_AT_3, KEY_C_AT_3_ROW));
       assertRows(
           store,
-          ColumnFamily.RETAINED,
-          row("0000000000000003 610062", ""),
-          row("0000000000000003 63", ""));
+          ColumnFamily.META,
+          row(
+              ascii("compaction"),
+              "0000000000000003 0000000000000003 0000000000000003 00000000 0000000000000039"),
+          row(ascii("format"), "08"),
+          row(
+              ascii("garbage/") + "0000000000000002 00000000",
+              "0000000000000039 0000000000000002 00000000 00000039"),
+          row(
+              ascii("state"),
+              "0000000000000003 0000000000000009 0000000000000004 0000000000000003"
+                  + " 00000000000000d6"));
+
+      store.defragment().join();
       assertRows(
           store,
           ColumnFamily.EVENTS,
           row("0000000000000003 00000000", EVENT_3_0),
           row("0000000000000003 00000001", EVENT_3_1),
           row("0000000000000004 00000000", EVENT_4_0));
-      assertRows(
-          store,
-          ColumnFamily.META,
-          row(
-              ascii("compaction"),
-              "0000000000000003 0000000000000003 0000000000000004 00000000 000000000000006d"
-                  + " 0000000000000000 000000000000006e"),
-          row(ascii("format"), "07"),
-          row(
-              ascii("state"),
-              "0000000000000003 0000000000000009 0000000000000004 0000000000000003"
-                  + " 000000000000016d"));
     }
   }
 
@@ -223,10 +242,10 @@ class StorageFormatTest {
           ColumnFamily.COUNT,
           row("01", "0000000000000002"),
           row("02", "0000000000000002 00000001"),
-          row("10 0000000000000002 61", "0000000000000000 01 00000001 62 01"),
-          row("10 0000000000000003 6162", "0000000000000000 01"),
-          row("10 0000000000000004 6162", "0000000000000000 ff"),
-          row("11 0000000000000000 61", "0000000000000000 01 00000001 62 01"));
+          row("10 0000000000000002 00000000 61", "0000000000000000 01 00000001 62 01"),
+          row("10 0000000000000003 00000000 6162", "0000000000000000 01"),
+          row("10 0000000000000004 00000000 6162", "0000000000000000 ff"),
+          row("11 0000000000000000 00000000 61", "0000000000000000 01 00000001 62 01"));
       String rollupProgress = "0000000000000040 0000000000000000 0000000000000000 0000000000000000";
       assertTrue(
           StoreInspector.hexRows(store, ColumnFamily.META)
@@ -236,7 +255,7 @@ class StorageFormatTest {
 
   /** The store has none of this format's column families, which a read-write open would add. */
   @ParameterizedTest
-  @ValueSource(strings = {"00", "06", "08", "0701", "none"})
+  @ValueSource(strings = {"00", "07", "09", "0801", "none"})
   void rejectsOtherFormatsWithoutChangingAFile(String format) throws Exception {
     RocksDB.loadLibrary();
     try (Options options = new Options().setCreateIfMissing(true);
@@ -253,7 +272,7 @@ class StorageFormatTest {
         assertThrows(
             StorageException.class, () -> MvccStore.open(directory, MvccLimits.defaults()));
     assertEquals(
-        "the store in %s has format %s, and this build reads only format 07; use the build that wrote it"
+        "the store in %s has format %s, and this build reads only format 08; use the build that wrote it"
             .formatted(directory, format),
         failure.getMessage());
     assertEquals(before, files());

@@ -35,18 +35,15 @@ public final class StoreInspector {
     return rows;
   }
 
-  /** Returns the total size of the rows that count toward the logical database size. */
+  /** Deletes the compacted changes, and returns the logical size of those that remain. */
   public static long accountedBytes(MvccStore store) {
+    store.defragment().join();
     long[] sum = {0};
-    for (ColumnFamily family :
-        List.of(
-            ColumnFamily.LATEST, ColumnFamily.KEYS, ColumnFamily.HISTORY, ColumnFamily.EVENTS)) {
-      forEachRow(store, family, (key, value) -> sum[0] += key.length + value.length);
-    }
     forEachRow(
         store,
         ColumnFamily.EVENTS,
-        (key, value) -> sum[0] -= RevisionRow.decode(key, value).version().value().size());
+        (key, row) ->
+            sum[0] += 48 + 2L * RevisionRow.key(row).size() + RevisionRow.value(row).size());
     return sum[0];
   }
 

@@ -88,7 +88,7 @@ public final class StoreTestUtils {
   /** Puts a key and returns the replaced key-value, like a put with {@code prev_kv}. */
   static @Nullable KeyValue putWithPrevKv(
       WriteTxn txn, ByteString key, ByteString value, long lease) {
-    KeyValue previous = txn.peek(key);
+    KeyValue previous = txn.get(key, true);
     txn.put(key, value, lease);
     return previous;
   }

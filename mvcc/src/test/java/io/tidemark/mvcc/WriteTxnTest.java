@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class WriteTxnTest {
   private static final ByteString KEY = utf8("k");
   private static final ByteString LARGE_VALUE =
-      utf8("v".repeat(VersionedValue.MIN_SEPARATED_BYTES));
+      utf8("v".repeat(VersionedValue.MAX_INLINE_BYTES + 1));
 
   @TempDir Path directory;
   private MvccStore store;
@@ -143,6 +143,7 @@ class WriteTxnTest {
       }
       loaded.defragment().join();
       assertEquals(0, StoreInspector.rowCount(loaded, ColumnFamily.VALUES));
+      ModelRunner.checkNoRowLeaks(loaded);
     }
   }
 

@@ -10,11 +10,12 @@ import java.util.List;
 /**
  * Serializes the results of one batch for deduplication. The format is big-endian: a 4-byte count,
  * then for each result either {@code 0x01}, revision (8 bytes), length (4) and response, or {@code
- * 0x02} and the error ID (1).
+ * 0x02} and the error ID (1). An incomplete response has {@code 0x03} in place of {@code 0x01}.
  */
 final class CommandResultCodec {
   private static final byte SUCCESS = 1;
   private static final byte REJECTED = 2;
+  private static final byte INCOMPLETE = 3;
 
   private CommandResultCodec() {}
 
@@ -44,7 +45,7 @@ final class CommandResultCodec {
     for (int i = 0; i < count; i++) {
       byte kind = in.get();
       switch (kind) {
-        case SUCCESS -> results.add(readSuccess(in));
+        case SUCCESS, INCOMPLETE -> results.add(readSuccess(in, kind == SUCCESS));
         case REJECTED -> results.add(new CommandResult.Rejected(EtcdError.byId(in.get())));
         default -> throw new IllegalStateException("unknown command result type: " + kind);
       }
@@ -52,12 +53,12 @@ final class CommandResultCodec {
     return results;
   }
 
-  private static CommandResult readSuccess(ByteBuffer in) {
+  private static CommandResult readSuccess(ByteBuffer in, boolean complete) {
     long revision = in.getLong();
     int length = in.getInt();
     ByteBuffer response = in.slice(in.position(), length);
     in.position(in.position() + length);
-    return new CommandResult.Success(ByteString.copyFrom(response), revision);
+    return new CommandResult.Success(ByteString.copyFrom(response), revision, complete);
   }
 
   private enum SizeVisitor implements CommandResult.Visitor<Integer> {
@@ -77,7 +78,8 @@ final class CommandResultCodec {
   private record WriteVisitor(ByteBuffer out) implements CommandResult.Visitor<ByteBuffer> {
     @Override
     public ByteBuffer success(CommandResult.Success success) {
-      out.put(SUCCESS).putLong(success.revision()).putInt(success.response().size());
+      out.put(success.complete() ? SUCCESS : INCOMPLETE);
+      out.putLong(success.revision()).putInt(success.response().size());
       return out.put(success.response().asReadOnlyByteBuffer());
     }
 

@@ -131,17 +131,7 @@ public final class KvStateMachine {
    * @throws IllegalStateException if the entry raises the feature level beyond the supported range
    */
   public AppliedEntry apply(long term, long index, ByteString entry) {
-    return apply(term, index, entry, /* responds= */ true);
-  }
-
-  /**
-   * Applies an entry like {@link #apply(long, long, ByteString)}.
-   *
-   * @param responds whether a client of this member waits for the results. If not, the reads of
-   *     several keys that serve only a response may be skipped. The store is the same either way.
-   */
-  public AppliedEntry apply(long term, long index, ByteString entry, boolean responds) {
-    return tryApply(term, index, entry, Long.MAX_VALUE, responds);
+    return tryApply(term, index, entry, Long.MAX_VALUE);
   }
 
   /**
@@ -152,7 +142,7 @@ public final class KvStateMachine {
    * @return whether all commands were applied
    */
   public boolean applyUpTo(long term, long index, ByteString entry, long revision) {
-    AppliedEntry attempt = tryApply(term, index, entry, revision, /* responds= */ false);
+    AppliedEntry attempt = tryApply(term, index, entry, revision);
     if (store.applied().index() >= index) {
       return true;
     }
@@ -168,8 +158,7 @@ public final class KvStateMachine {
   /**
    * Changes nothing if a command exceeds {@code revision}; the results then end with that command.
    */
-  private AppliedEntry tryApply(
-      long term, long index, ByteString entry, long revision, boolean responds) {
+  private AppliedEntry tryApply(long term, long index, ByteString entry, long revision) {
     BatchId id = EntryCodec.peekId(entry);
     if (index <= store.applied().index()) {
       return AppliedEntry.unchanged(id, List.of());
@@ -200,16 +189,14 @@ public final class KvStateMachine {
       ClusterVersionApplier versionApplier =
           new ClusterVersionApplier(txn, supportedLevels, clusterVersion);
       CommandApplier applier =
-          new CommandApplier(
-              term, txn, leaseTxn, auth, alarmApplier, versionApplier, counters, responds);
+          new CommandApplier(term, txn, leaseTxn, auth, alarmApplier, versionApplier, counters);
       List<CommandResult> results =
           applyCommands(txn, applier, decoded.commands(), timeMillis, revision);
       if (txn.revision() > revision) {
         return AppliedEntry.unchanged(id, results);
       }
       Set<Long> removed = applier.members().removedIds();
-      ProposalDeduplicator.persist(
-          txn, id, applier.hasReplicatedResponses() ? results : null, limits);
+      ProposalDeduplicator.persist(txn, id, results, limits);
       removed.forEach(member -> ProposalDeduplicator.deleteMemberRows(txn, member));
       storeDigest(txn, nextDigest);
       auth.publish(authStore);

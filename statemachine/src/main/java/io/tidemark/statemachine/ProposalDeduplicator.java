@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Deduplicates proposals. Tracks recently applied batches and their results, so that a batch with
@@ -94,19 +93,16 @@ public final class ProposalDeduplicator {
 
   /**
    * Writes the batch's ID and, unless they are too large, its results in the entry's transaction.
-   *
-   * @param results null if they must not be stored
    */
-  static void persist(
-      WriteTxn txn, BatchId id, @Nullable List<CommandResult> results, ApplyLimits limits) {
+  static void persist(WriteTxn txn, BatchId id, List<CommandResult> results, ApplyLimits limits) {
     if (id.sequence() < 0) {
       return;
     }
-    int size = results == null ? 0 : CommandResultCodec.size(results);
+    int size = CommandResultCodec.size(results);
     boolean resultsFit = size <= limits.maxStoredResultBytes();
     ByteBuffer row = ByteBuffer.allocate(ROW_HEADER_BYTES + (resultsFit ? size : 0));
     row.putLong(id.incarnation()).putLong(id.sequence());
-    if (results != null && resultsFit) {
+    if (resultsFit) {
       CommandResultCodec.write(results, row);
     }
     txn.tablePut(SystemTable.BATCH, key(id), UnsafeByteOperations.unsafeWrap(row.array()));

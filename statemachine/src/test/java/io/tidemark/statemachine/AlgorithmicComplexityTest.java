@@ -5,11 +5,11 @@ import static io.tidemark.statemachine.testing.TestRequests.delete;
 import static io.tidemark.statemachine.testing.TestRequests.op;
 import static io.tidemark.statemachine.testing.TestRequests.put;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.authpb.Permission;
-import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
@@ -17,10 +17,12 @@ import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.LeaseKeyLookup;
 import io.tidemark.statemachine.auth.PermissionChecker;
 import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.testing.TestAuthCommands;
 import io.tidemark.statemachine.testing.TestRequests;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;
@@ -41,6 +43,9 @@ final class AlgorithmicComplexityTest {
 
   private static final int ATTEMPTS = 3;
   private static final int COUNT = 4000;
+
+  /** The commands that use up an entry's work if each passes {@link #COUNT} changes. */
+  private static final int FEW = 33;
 
   @Test
   void keysWithEqualHashCodes() {
@@ -70,11 +75,31 @@ final class AlgorithmicComplexityTest {
   @Test
   void repeatedDeletesOfKeysThatTheTxnCreated() {
     assertSimilarCost(
-        fixture -> fixture.txn(putThenDelete("l")),
-        fixture ->
-            assertEquals(
-                EtcdError.TXN_SCANS_TOO_MUCH,
-                fixture.applyExpectingError(new Command.Txn(putThenDelete("k")))));
+        fixture -> fixture.txn(putThenDelete("l")), fixture -> fixture.txn(putThenDelete("k")));
+  }
+
+  @Test
+  void repeatedDeletesOfKeysThatTheTxnDeletedOneByOne() {
+    assertSimilarCost(fixture -> deleteTwice(fixture, "l"), fixture -> deleteTwice(fixture, "k"));
+  }
+
+  @Test
+  void comparesOfARangeThatAnEarlierEntryDeleted() {
+    assertSimilarCost(
+        fixture -> deleteThenCompare(fixture, "l"), fixture -> deleteThenCompare(fixture, "k"));
+  }
+
+  @Test
+  void comparesAcrossTheRangesThatTheEntryDeleted() {
+    assertSimilarCost(
+        fixture -> compareAcrossDeletions(fixture, FEW),
+        fixture -> compareAcrossDeletions(fixture, COUNT / 8));
+  }
+
+  @Test
+  void permissionChecksOfALeaseThatTheEntryFilled() {
+    assertSimilarCost(
+        fixture -> attachThenPut(fixture, FEW), fixture -> attachThenPut(fixture, COUNT / 8));
   }
 
   @Test
@@ -94,14 +119,7 @@ final class AlgorithmicComplexityTest {
   @Test
   void theKeysOfALeaseAreAuthorizedOncePerTxn() {
     try (StateMachineFixture fixture = new StateMachineFixture()) {
-      fixture.apply(
-          TestAuthCommands.userWithoutPassword("root"),
-          TestAuthCommands.grantRole("root", "root"),
-          TestAuthCommands.userWithoutPassword("alice"),
-          TestAuthCommands.roleAdd("writer"),
-          TestAuthCommands.grant("writer", Permission.Type.WRITE, "k", "l"),
-          TestAuthCommands.grantRole("alice", "writer"),
-          TestAuthCommands.enable());
+      enableAuthWithAWriter(fixture);
       var state = fixture.authStore().state();
       List<Long> scanned = new ArrayList<>();
       PermissionChecker permissionChecker =
@@ -146,6 +164,55 @@ final class AlgorithmicComplexityTest {
             checker.checkTxn(TestRequests.txn(op(put("k" + i, "")))) == null);
       }
     }
+  }
+
+  private static void enableAuthWithAWriter(StateMachineFixture fixture) {
+    fixture.apply(
+        TestAuthCommands.userWithoutPassword("root"),
+        TestAuthCommands.grantRole("root", "root"),
+        TestAuthCommands.userWithoutPassword("alice"),
+        TestAuthCommands.roleAdd("writer"),
+        TestAuthCommands.grant("writer", Permission.Type.WRITE, "k", "l"),
+        TestAuthCommands.grantRole("alice", "writer"),
+        TestAuthCommands.enable());
+  }
+
+  private static void attachThenPut(StateMachineFixture fixture, int puts) {
+    fixture.apply(ApplyCorpusCommands.grantLease(7, 60));
+    enableAuthWithAWriter(fixture);
+    AuthInfo alice = new AuthInfo("alice", fixture.authStore().state().revision());
+    TxnRequest attach = nested(COUNT, i -> op(put("k" + i, "").toBuilder().setLease(7).build()));
+    List<Command> commands = new ArrayList<>(List.of(new Command.Txn(attach)));
+    commands.addAll(Collections.nCopies(puts, ApplyCorpusCommands.attach("k", 7)));
+    commands.replaceAll(command -> new Command.Authenticated(alice, command));
+    assertInstanceOf(CommandResult.Success.class, fixture.apply(commands).results().get(1));
+  }
+
+  private static void deleteTwice(StateMachineFixture fixture, String from) {
+    fixture.txn(nested(COUNT, i -> op(put("k" + i, ""))));
+    fixture.txn(
+        TestRequests.txn(
+            op(nested(COUNT, i -> op(delete("k" + i)))),
+            op(nested(COUNT, i -> op(delete(from, OPEN_END))))));
+  }
+
+  private static void deleteThenCompare(StateMachineFixture fixture, String from) {
+    fixture.txn(nested(COUNT, i -> op(put("k" + i, ""))));
+    fixture.delete(delete("k", "l"));
+    fixture.txn(nested(COUNT, i -> op(isEmptyFrom(from))));
+  }
+
+  private static void compareAcrossDeletions(StateMachineFixture fixture, int compares) {
+    List<Command> commands = new ArrayList<>();
+    commands.add(new Command.Txn(nested(COUNT, i -> op(delete("k" + i + "a", "k" + i + "b")))));
+    commands.addAll(Collections.nCopies(compares, new Command.Txn(isEmptyFrom("k"))));
+    assertInstanceOf(CommandResult.Success.class, fixture.apply(commands).results().get(1));
+  }
+
+  private static TxnRequest isEmptyFrom(String key) {
+    return TxnRequest.newBuilder()
+        .addCompare(TestRequests.absent(key).toBuilder().setRangeEnd(TestRequests.bytes(OPEN_END)))
+        .build();
   }
 
   private static void putReadAndDelete(StateMachineFixture fixture, IntFunction<String> key) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.mvcc.CompactionHold;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.history.EventFilter;
@@ -13,7 +14,9 @@ import io.tidemark.mvcc.history.RevisionFragment;
 import io.tidemark.mvcc.model.Change;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.mvcc.model.SystemTable;
+import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.command.EntryFormatException;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.feature.SupportedLevels;
@@ -42,14 +45,12 @@ import java.util.zip.CRC32C;
  *   <li>{@code >} for bytes of the entry in hex, where {@code 0a0b*3} stands for {@code
  *       0a0b0a0b0a0b}. The entry's header and each command start a new line;
  *   <li>{@code <} for an outcome: one line per command, followed by the entry's other effects. Long
- *       data is given as {@code size/CRC32C}.
+ *       data is given as {@code size/CRC32C}. An incomplete response is followed by the one that is
+ *       read from the history.
  * </ul>
  */
 final class ApplyCorpus {
   static final String HEADER = "header.txt";
-
-  /** The section that writes more than a gigabyte. */
-  static final String REPLACED_BYTES = "max-replaced-bytes";
 
   static final String CHANGED =
       "A change of apply behavior needs a new feature level: members of different releases would"
@@ -167,14 +168,23 @@ final class ApplyCorpus {
   /** Applies an entry and describes its outcome. */
   static List<String> apply(StateMachineFixture fixture, long index, ByteString entry) {
     AppliedEntry applied;
-    try {
+    List<String> lines = new ArrayList<>();
+    try (CompactionHold hold = fixture.store().holdCompaction()) {
       applied = fixture.stateMachine().apply(1, index, entry);
+      for (CommandResult result : applied.results()) {
+        String line = describe(result);
+        if (result instanceof CommandResult.Success success && !success.complete()) {
+          Command command = EntryCodec.decode(entry).commands().get(lines.size());
+          CommandResult completed =
+              StateMachineFixture.complete(command, result, fixture.store(), hold);
+          line += " completed=" + describe(((CommandResult.Success) completed).response());
+        }
+        lines.add(line);
+      }
     } catch (EntryFormatException e) {
       fixture.reopen();
       return List.of("malformed");
     }
-    List<String> lines = new ArrayList<>();
-    applied.results().forEach(result -> lines.add(describe(result)));
     if (lines.isEmpty()) {
       lines.add("no results");
     }
@@ -202,13 +212,13 @@ final class ApplyCorpus {
     if (!(result instanceof CommandResult.Success success)) {
       return "rejected " + StateMachineFixture.error(result).name();
     }
-    ByteString response = success.response();
-    return "ok revision=%d response=%s"
-        .formatted(
-            success.revision(),
-            response.size() <= MAX_LITERAL_RESPONSE_BYTES
-                ? HEX.formatHex(response.toByteArray())
-                : new Hash().add(response));
+    return "ok revision=%d response=%s".formatted(success.revision(), describe(success.response()));
+  }
+
+  private static String describe(ByteString response) {
+    return response.size() <= MAX_LITERAL_RESPONSE_BYTES
+        ? HEX.formatHex(response.toByteArray())
+        : new Hash().add(response).toString();
   }
 
   /** Whether a batch is loaded depends on caches, so a watcher's view of it is hashed instead. */

@@ -3,9 +3,7 @@ package io.tidemark.statemachine;
 import static io.tidemark.api.errors.EtcdError.EMPTY_KEY;
 import static io.tidemark.api.errors.EtcdError.TOO_MANY_REQUESTS;
 import static io.tidemark.api.errors.EtcdError.TXN_KEEPS_TOO_MUCH;
-import static io.tidemark.api.errors.EtcdError.TXN_REPLACES_TOO_MUCH;
 import static io.tidemark.api.errors.EtcdError.TXN_SCANS_TOO_MUCH;
-import static io.tidemark.api.errors.EtcdError.WRITE_RESPONSE_TOO_LARGE;
 import static io.tidemark.statemachine.ApplyCorpusCommands.attach;
 import static io.tidemark.statemachine.ApplyCorpusCommands.expire;
 import static io.tidemark.statemachine.ApplyCorpusCommands.grantLease;
@@ -20,6 +18,7 @@ import static io.tidemark.statemachine.ApplyCorpusSection.MALFORMED;
 import static io.tidemark.statemachine.ApplyCorpusSection.NO_RESULTS;
 import static io.tidemark.statemachine.ApplyCorpusSection.OK;
 import static io.tidemark.statemachine.testing.TestRequests.OPEN_END;
+import static io.tidemark.statemachine.testing.TestRequests.absent;
 import static io.tidemark.statemachine.testing.TestRequests.bytes;
 import static io.tidemark.statemachine.testing.TestRequests.delete;
 import static io.tidemark.statemachine.testing.TestRequests.exists;
@@ -27,11 +26,12 @@ import static io.tidemark.statemachine.testing.TestRequests.op;
 import static io.tidemark.statemachine.testing.TestRequests.put;
 import static io.tidemark.statemachine.testing.TestRequests.range;
 import static io.tidemark.statemachine.testing.TestRequests.txn;
+import static io.tidemark.statemachine.testing.TestRequests.value;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.AlarmType;
+import io.tidemark.api.etcdserverpb.Compare;
 import io.tidemark.api.etcdserverpb.PutRequest;
-import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.statemachine.cluster.MemberChange;
@@ -46,16 +46,13 @@ import java.util.stream.IntStream;
 
 /**
  * The scenarios from which {@link ApplyCorpusGenerator} records each limit, exactly at its bound
- * and one unit beyond it. They assume that the limits on bytes are multiples of 4 MiB.
+ * and one unit beyond it. They assume that the limits on bytes are multiples of 1 MiB.
  */
 final class ApplyCorpusLimits {
   static final Map<String, Consumer<ApplyCorpusSection>> SECTIONS =
       Map.ofEntries(
           Map.entry("max-response-bytes", ApplyCorpusLimits::responseBytes),
-          Map.entry("max-range-bytes", ApplyCorpusLimits::rangeBytes),
-          Map.entry("ranges-after-writes", ApplyCorpusLimits::rangesAfterWrites),
           Map.entry("max-superseded-bytes", ApplyCorpusLimits::supersededBytes),
-          Map.entry(ApplyCorpus.REPLACED_BYTES, ApplyCorpusLimits::replacedBytes),
           Map.entry("max-kept-value-bytes", ApplyCorpusLimits::keptValueBytes),
           Map.entry("max-scanned-keys", ApplyCorpusLimits::scannedKeys),
           Map.entry("max-expired-keys", ApplyCorpusLimits::expiredKeys),
@@ -67,123 +64,33 @@ final class ApplyCorpusLimits {
 
   private static final int MIB = 1 << 20;
 
-  /** The size in a response of a one-byte key with a value of about 1 MiB, without the value. */
-  private static final int ENCODED_KV_BYTES = 17;
-
   private ApplyCorpusLimits() {}
 
+  /** No command is rejected: beyond the limit, its response is incomplete. */
   private static void responseBytes(ApplyCorpusSection log) {
-    int mebibytes = (int) (log.limits().maxResponseBytes() / MIB);
-    RequestOp exact = op(range("a"));
-    RequestOp larger = op(range("b"));
+    int limit = (int) log.limits().maxResponseBytes();
+    Command exact = transaction(op(range("a")));
+    Command larger = transaction(op(range("b")));
     log.accept(
-        "a takes 1 MiB in a response, and b one byte more",
-        write(sized("a", MIB - ENCODED_KV_BYTES)),
-        write(sized("b", MIB - ENCODED_KV_BYTES + 1)),
+        "a and its value are at the limit, and b has one byte more",
+        write(sized("a", limit - 1)),
+        write(sized("b", limit)),
         write("c", "1"));
-    log.reject(
-        "a transaction over the limit",
-        WRITE_RESPONSE_TOO_LARGE,
-        transaction(repeat(exact, mebibytes - 1, larger)));
-    log.entry(
-        "a transaction at the limit leaves no byte for prev_kv",
-        List.of(OK, TOO_MANY_REQUESTS, TOO_MANY_REQUESTS, OK),
-        transaction(repeat(exact, mebibytes)),
+    log.accept("a response over the limit leaves the room to the next", larger, exact);
+    log.accept(
+        "a response at the limit leaves no byte for prev_kv",
+        exact,
         write(key("c").setPrevKv(true)),
         remove(delete("c").toBuilder().setPrevKv(true).build()),
         write("c", "2"));
-    log.entry(
-        "an entry over the limit, a transaction over it, and the entry at it",
-        List.of(OK, TOO_MANY_REQUESTS, TOO_MANY_REQUESTS, TOO_MANY_REQUESTS),
-        transaction(repeat(exact, mebibytes - 1)),
-        transaction(larger),
-        transaction(repeat(larger, mebibytes)),
-        transaction(exact));
-
-    log.entry(
-        "two transactions at the limit",
-        List.of(OK, OK),
-        transaction(repeat(exact, mebibytes - 1)),
-        transaction(exact));
-    log.entry(
-        "a transaction over the limit is the last one",
-        List.of(WRITE_RESPONSE_TOO_LARGE, TOO_MANY_REQUESTS),
-        transaction(repeat(larger, mebibytes)),
-        transaction(exact));
-
-    // A read is charged for the transaction's own puts: key, value and 200 bytes each.
-    for (RangeRequest read : List.of(range("p"), range("x", "y"))) {
-      String name =
-          read.getRangeEnd().isEmpty() ? "reads of an own put" : "ranges after an own put";
-      List<RequestOp> reads = repeat(op(read.toBuilder().setCountOnly(true).build()), mebibytes);
-      reads.add(0, op(sized("p", MIB - 200).build()));
-      log.reject(name + ", over the limit", WRITE_RESPONSE_TOO_LARGE, transaction(reads));
-      reads.set(0, op(sized("p", MIB - 201).build()));
-      log.accept(name + ", at the limit", transaction(reads));
-    }
-  }
-
-  /** Each pair of ranges shares its large keys, and differs in a key at one end. */
-  private static void rangeBytes(ApplyCorpusSection log) {
-    int half = (int) (log.limits().maxResponseBytes() / MIB / 2);
-    int value = MIB - ENCODED_KV_BYTES - 1;
-    fill(log, "m", half - 1, value, 0);
-    // The sorter charges 128 bytes per row besides its key and value.
-    int sorted = half * MIB - (half - 1) * (128 + 2 + value) - (128 + 1);
     log.accept(
-        "the ends of the sorted ranges", write(sized("l", sorted)), write(sized("n", sorted + 1)));
-    log.reject(
-        "a sorted range over half the limit",
-        WRITE_RESPONSE_TOO_LARGE,
-        transaction(descending("m", "o")));
-    log.accept("a sorted range at half the limit", transaction(descending("l", "n")));
-
-    fill(log, "o", half - 2, value, 0);
-    // The encoder keeps 60 bytes in reserve.
-    int last = 3 * MIB - (2 * sorted + 1) - 3 * ENCODED_KV_BYTES - 60;
-    log.accept(
-        "the ends of the unsorted ranges", write(sized("k", last)), write(sized("p", last + 1)));
-    log.reject(
-        "one range over the limit", WRITE_RESPONSE_TOO_LARGE, transaction(op(range("l", "q"))));
-    log.reject(
-        "one deletion with prev_kv over the limit",
-        WRITE_RESPONSE_TOO_LARGE,
-        remove(delete("l", "q").toBuilder().setPrevKv(true).build()));
-    log.accept("one range at the limit", transaction(op(range("k", "p"))));
-  }
-
-  /** Each range alone returns little before the transaction, and 1 MiB after its first step. */
-  private static void rangesAfterWrites(ApplyCorpusSection log) {
-    int over = (int) (log.limits().maxResponseBytes() / MIB) + 1;
-    log.accept("a small key before a large one", write("a", "1"), write(sized("b", MIB)));
-    RangeRequest first = range("a", "c").toBuilder().setLimit(1).build();
-    RangeRequest oldest = first.toBuilder().setSortTarget(RangeRequest.SortTarget.MOD).build();
-    RangeRequest changed = range("a", "c").toBuilder().setMinModRevision(1_000).build();
-    log.accept("writes outside the range", transaction(after(op(delete("c", "d")), first, over)));
-    log.reject(
-        "a deletion moves the large key into the limit",
-        WRITE_RESPONSE_TOO_LARGE,
-        transaction(after(op(delete("a")), first, over)));
-    log.reject(
-        "a put changes the order",
-        WRITE_RESPONSE_TOO_LARGE,
-        transaction(after(op(put("a", "2")), oldest, over)));
-    log.reject(
-        "a kept value may pass the filter",
-        WRITE_RESPONSE_TOO_LARGE,
-        transaction(after(op(key("b").setIgnoreValue(true).build()), changed, over)));
-    log.accept("below the limit", transaction(after(op(delete("a")), first, over - 2)));
-  }
-
-  private static List<RequestOp> after(RequestOp write, RangeRequest read, int reads) {
-    List<RequestOp> operations = repeat(op(read), reads);
-    operations.add(0, write);
-    return operations;
+        "a transaction reads no further keys after one that does not fit",
+        transaction(op(range("c")), op(range("a")), op(put("d", "1")), op(range("d"))));
   }
 
   /** The branch that does not run counts too. */
   private static void operations(ApplyCorpusSection log) {
-    List<RequestOp> unused = repeat(op(range("a")), log.limits().maxOperations() - 2);
+    List<RequestOp> unused = Collections.nCopies(log.limits().maxOperations() - 2, op(range("a")));
     log.entry(
         "a transaction reaches the limit; the next must wait, but a put need not",
         List.of(OK, OK, TOO_MANY_REQUESTS, OK),
@@ -227,18 +134,6 @@ final class ApplyCorpusLimits {
         write("d", ""));
   }
 
-  private static void replacedBytes(ApplyCorpusSection log) {
-    List<RequestOp> puts = new ArrayList<>();
-    for (String key :
-        fill(log, "a", (int) (log.limits().maxReplacedBytes() / (8 * MIB)), 8 * MIB, 0)) {
-      puts.add(op(put(key, "")));
-    }
-    log.accept("one more byte", write("b", "1"));
-    puts.add(op(put("b", "")));
-    log.reject("over the limit", TXN_REPLACES_TOO_MUCH, transaction(puts));
-    log.accept("at the limit", transaction(puts.subList(0, puts.size() - 1)));
-  }
-
   /** The value that crosses the limit is still allowed, so it takes one more put to be rejected. */
   private static void keptValueBytes(ApplyCorpusSection log) {
     List<RequestOp> puts = new ArrayList<>();
@@ -252,40 +147,49 @@ final class ApplyCorpusLimits {
     log.accept("a put at the limit", transaction(puts.subList(0, puts.size() - 1)));
   }
 
-  /** Each kind of read contributes to a transaction that is exactly at the limit. */
+  /** Each kind of compare contributes to a transaction that is exactly at the limit. */
   private static void scannedKeys(ApplyCorpusSection log) {
-    log.accept(
-        "keys to scan", write("a", "1"), write("a", "2"), write("b", ""), write(sized("m", MIB)));
-    List<RequestOp> operations =
+    log.accept("keys to scan", write("a", "1"), write("b", ""), write(sized("m", MIB)));
+    Compare missing = absent("x").toBuilder().setRangeEnd(bytes("y")).build();
+    List<Compare> compares =
         new ArrayList<>(
             List.of(
-                op(
-                    range("a", "c").toBuilder()
-                        .setRevision(2)
-                        .build()), // 32 + 2 keys + a version at 2
-                op(range("a", "c").toBuilder().setCountOnly(true).build()), // 48 + 2 keys
-                op(delete("x")), // 8
-                op(range("x", "y")))); // 16, and 16 for the deleted part
-    long remaining = log.limits().maxScannedKeys() - (36 + 50 + 8 + 32) - 8;
-    operations.addAll(repeat(countOf("m"), (int) (remaining / (8 + 1024))));
-    int rest = (int) (remaining % (8 + 1024));
+                exists("a").toBuilder().setRangeEnd(bytes("c")).build(), // 2 keys
+                exists("m"), // 1 key, without its value
+                missing));
+    long remaining = log.limits().maxScannedKeys() - 3 - 1;
+    compares.addAll(Collections.nCopies((int) (remaining / (1 + 1024)), hasValue("m")));
+    int rest = (int) (remaining % (1 + 1024));
     log.accept(
         "the remainder, and one more",
         write(sized("r", rest << 10)),
         write(sized("s", (rest + 1) << 10)));
-    operations.add(countOf("s"));
-    log.reject("over the limit", TXN_SCANS_TOO_MUCH, transaction(operations));
-    operations.set(operations.size() - 1, countOf("r"));
+    compares.add(hasValue("s"));
+    log.reject("over the limit", TXN_SCANS_TOO_MUCH, comparing(compares));
+    compares.set(compares.size() - 1, hasValue("r"));
     log.entry(
-        "at the limit; the next read must wait, but a put need not",
+        "at the limit; the next compare must wait, but a put need not",
         List.of(OK, TOO_MANY_REQUESTS, OK),
-        transaction(operations),
-        transaction(countOf("a")),
+        comparing(compares),
+        comparing(List.of(exists("a"))),
+        write("c", ""));
+    int changes = 100;
+    int scans = (int) (log.limits().maxScannedKeys() / 16 / changes);
+    log.entry(
+        "scans may pass the changes of their entry until a sixteenth of the limit",
+        List.of(OK, OK, TOO_MANY_REQUESTS, OK),
+        transaction(IntStream.range(0, changes).mapToObj(i -> op(put("d" + i, ""))).toList()),
+        comparing(Collections.nCopies(scans, missing)),
+        comparing(List.of(missing)),
         write("c", ""));
   }
 
-  private static RequestOp countOf(String key) {
-    return op(range(key).toBuilder().setCountOnly(true).build());
+  private static Compare hasValue(String key) {
+    return value(key, Compare.CompareResult.NOT_EQUAL, "");
+  }
+
+  private static Command comparing(List<Compare> compares) {
+    return new Command.Txn(txn(compares, List.of(), List.of()));
   }
 
   private static void expiredKeys(ApplyCorpusSection log) {
@@ -343,7 +247,7 @@ final class ApplyCorpusLimits {
     log.entry("duplicate over the limit", new BatchId(5, 1, 1), List.of(NO_RESULTS), overLimit);
     Command ranged = transaction(op(put("c", "")), op(range("c", "d")));
     log.entry("results with a range", new BatchId(5, 1, 2), List.of(OK), ranged);
-    log.entry("duplicate with a range", new BatchId(5, 1, 2), List.of(NO_RESULTS), ranged);
+    log.entry("duplicate with a range", new BatchId(5, 1, 2), List.of(OK), ranged);
   }
 
   private static void messageDepth(ApplyCorpusSection log) {
@@ -415,15 +319,5 @@ final class ApplyCorpusLimits {
 
   private static PutRequest.Builder sized(String key, int valueBytes) {
     return key(key).setValue(bytes("v".repeat(valueBytes)));
-  }
-
-  private static RequestOp descending(String key, String end) {
-    return op(range(key, end).toBuilder().setSortOrder(RangeRequest.SortOrder.DESCEND).build());
-  }
-
-  private static List<RequestOp> repeat(RequestOp operation, int count, RequestOp... more) {
-    List<RequestOp> operations = new ArrayList<>(Collections.nCopies(count, operation));
-    operations.addAll(List.of(more));
-    return operations;
   }
 }

@@ -38,7 +38,6 @@ final class ApplyCorpusTest {
       List.of(
           "max-response-bytes",
           "max-superseded-bytes",
-          ApplyCorpus.REPLACED_BYTES,
           "max-kept-value-bytes",
           "max-scanned-keys",
           "max-expired-keys",
@@ -48,15 +47,10 @@ final class ApplyCorpusTest {
           "max-visited-keys");
 
   /** The sections that write tens of megabytes or more. */
-  private static final Set<String> LARGE =
-      Set.of(
-          "max-range-bytes",
-          "max-superseded-bytes",
-          "max-kept-value-bytes",
-          ApplyCorpus.REPLACED_BYTES);
+  private static final Set<String> LARGE = Set.of("max-superseded-bytes", "max-kept-value-bytes");
 
-  static List<Arguments> gateSections() throws IOException {
-    return sections(section -> !section.equals(ApplyCorpus.REPLACED_BYTES));
+  static List<Arguments> allSections() throws IOException {
+    return sections(section -> true);
   }
 
   static List<Arguments> smallSections() throws IOException {
@@ -78,7 +72,7 @@ final class ApplyCorpusTest {
   }
 
   @ParameterizedTest(name = "level {0}, {1}")
-  @MethodSource("gateSections")
+  @MethodSource("allSections")
   @Tag("large")
   void entriesHaveTheRecordedOutcomes(int level, String section) throws IOException {
     ApplyCorpus.replay(BUILD.find(level).orElseThrow(), section, BUILD, false);
@@ -137,9 +131,6 @@ final class ApplyCorpusTest {
       Set<Integer> accepted = new TreeSet<>(Set.of(RAISE_KIND));
       Set<Integer> rejected = new TreeSet<>();
       for (String section : ApplyCorpus.sections(level)) {
-        if (section.equals(ApplyCorpus.REPLACED_BYTES)) {
-          continue;
-        }
         for (ApplyCorpus.Block block : ApplyCorpus.read(level, section)) {
           ByteString entry = block.bytes();
           int at = EntryCodec.overheadBytes();
@@ -182,14 +173,13 @@ final class ApplyCorpusTest {
           new ApplyLimits(
               limits.maxResponseBytes() + deltas[0],
               limits.maxSupersededBytes() + deltas[1],
-              limits.maxReplacedBytes() + deltas[2],
-              limits.maxKeptValueBytes() + deltas[3],
-              limits.maxScannedKeys() + deltas[4],
-              limits.maxExpiredKeys() + deltas[5],
-              limits.maxStoredResultBytes() + deltas[6],
-              limits.maxLeaseTtlSeconds() + deltas[7],
-              limits.maxOperations() + deltas[8],
-              limits.maxVisitedKeys() + deltas[9]);
+              limits.maxKeptValueBytes() + deltas[2],
+              limits.maxScannedKeys() + deltas[3],
+              limits.maxExpiredKeys() + deltas[4],
+              limits.maxStoredResultBytes() + deltas[5],
+              limits.maxLeaseTtlSeconds() + deltas[6],
+              limits.maxOperations() + deltas[7],
+              limits.maxVisitedKeys() + deltas[8]);
       List<FeatureLevel> levels = new ArrayList<>(BUILD.levels());
       levels.set(
           levels.size() - 1,

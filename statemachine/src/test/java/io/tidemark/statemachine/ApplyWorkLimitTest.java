@@ -3,11 +3,12 @@ package io.tidemark.statemachine;
 import static io.tidemark.api.errors.EtcdError.LEASE_CHECK_TOO_LARGE;
 import static io.tidemark.api.errors.EtcdError.TOO_MANY_REQUESTS;
 import static io.tidemark.api.errors.EtcdError.TXN_SCANS_TOO_MUCH;
+import static io.tidemark.api.etcdserverpb.Compare.CompareTarget.VALUE;
+import static io.tidemark.api.etcdserverpb.Compare.CompareTarget.VERSION;
 import static io.tidemark.statemachine.ApplyCorpusCommands.attach;
 import static io.tidemark.statemachine.ApplyCorpusCommands.grantLease;
 import static io.tidemark.statemachine.ApplyCorpusCommands.remove;
 import static io.tidemark.statemachine.ApplyCorpusCommands.revokeLease;
-import static io.tidemark.statemachine.ApplyCorpusCommands.transaction;
 import static io.tidemark.statemachine.ApplyCorpusCommands.write;
 import static io.tidemark.statemachine.testing.TestRequests.bytes;
 import static io.tidemark.statemachine.testing.TestRequests.delete;
@@ -19,7 +20,6 @@ import static io.tidemark.statemachine.testing.TestRequests.txn;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import com.google.protobuf.ByteString;
 import io.tidemark.api.authpb.Permission;
 import io.tidemark.api.etcdserverpb.AuthRoleAddRequest;
 import io.tidemark.api.etcdserverpb.AuthRoleGrantPermissionRequest;
@@ -27,14 +27,15 @@ import io.tidemark.api.etcdserverpb.AuthUserAddRequest;
 import io.tidemark.api.etcdserverpb.AuthUserGrantRoleRequest;
 import io.tidemark.api.etcdserverpb.Compare;
 import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.etcdserverpb.RequestOp;
+import io.tidemark.api.etcdserverpb.ResponseOp;
+import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.auth.AuthInfo;
-import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
-import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.kv.KvCounters;
@@ -44,7 +45,6 @@ import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -59,7 +59,6 @@ final class ApplyWorkLimitTest {
 
   private final StateMachineFixture responding = new StateMachineFixture(levels());
   private final StateMachineFixture other = new StateMachineFixture(levels());
-  private long index;
 
   private static SupportedLevels levels() {
     FeatureLevel real = FeatureLevel.BASELINE;
@@ -85,17 +84,13 @@ final class ApplyWorkLimitTest {
 
   /** Returns the outcomes, after asserting that both members have the same. */
   private List<Object> apply(Command... commands) {
-    index++;
-    ByteString entry =
-        EntryCodec.encode(
-            new BatchId(9, 1, index), Stream.of(commands).map(Command::encode).toList());
-    List<Object> outcomes = outcomes(responding.stateMachine().apply(1, index, entry, true));
-    assertEquals(outcomes, outcomes(other.stateMachine().apply(1, index, entry, false)));
+    List<Object> outcomes = outcomes(responding.apply(commands).results());
+    assertEquals(outcomes, outcomes(other.applyWithoutResponding(commands)));
     return outcomes;
   }
 
-  private static List<Object> outcomes(AppliedEntry entry) {
-    return entry.results().stream()
+  private static List<Object> outcomes(List<CommandResult> results) {
+    return results.stream()
         .<Object>map(
             result -> result instanceof CommandResult.Rejected rejected ? rejected.error() : OK)
         .toList();
@@ -105,51 +100,46 @@ final class ApplyWorkLimitTest {
     apply(IntStream.range(0, keys).mapToObj(n -> attach(prefix + n, 1)).toArray(Command[]::new));
   }
 
-  private static Command putAnd(RequestOp operation, int times) {
-    return transaction(
-        op(put("p", "v")), op(txn(List.of(), Collections.nCopies(times, operation), List.of())));
+  private static Command.Txn putAnd(RequestOp operation, int times) {
+    return new Command.Txn(
+        txn(
+            op(put("p", "v")),
+            op(txn(List.of(), Collections.nCopies(times, operation), List.of()))));
   }
 
   private static RangeRequest.Builder prefix(String prefix) {
     return range(prefix, prefix + "~").toBuilder();
   }
 
-  private static List<RequestOp> expensiveOperations() {
-    Stream<RangeRequest.Builder> ranges =
-        Stream.of(
-            prefix("k"),
-            prefix("k").setLimit(1),
-            prefix("k").setCountOnly(true),
-            prefix("wide").setCountOnly(true),
-            prefix("k").setMinModRevision(1L << 40),
-            prefix("k").setLimit(1).setSortOrder(RangeRequest.SortOrder.DESCEND),
-            prefix("k").setLimit(1).setRevision(1),
-            prefix("k").setCountOnly(true).setRevision(1),
-            prefix("deleted").setRevision(1),
-            prefix("deleted")
-                .setLimit(1)
-                .setRevision(KEYS)
-                .setSortOrder(RangeRequest.SortOrder.DESCEND),
-            prefix("versions").setRevision(1),
-            range("large").toBuilder().setCountOnly(true),
-            range("large").toBuilder().setKeysOnly(true),
-            prefix("large").setKeysOnly(true).setSortTarget(RangeRequest.SortTarget.VALUE));
-    return Stream.concat(
-            ranges.map(range -> op(range.build())),
-            Stream.of(
-                op(txn(List.of(exists("large")), List.of(), List.of())),
-                op(
-                    txn(
-                        List.of(exists("k").toBuilder().setRangeEnd(bytes("l")).build()),
-                        List.of(),
-                        List.of())),
-                op(delete("k", "l")),
-                op(delete("x", "y").toBuilder().setPrevKv(true).build())))
-        .toList();
+  private static RequestOp compare(String key, String rangeEnd, Compare.CompareTarget target) {
+    Compare compare =
+        exists(key).toBuilder().setRangeEnd(bytes(rangeEnd)).setTarget(target).build();
+    return op(txn(List.of(compare), List.of(), List.of()));
+  }
+
+  private static List<RangeRequest.Builder> expensiveRanges() {
+    return List.of(
+        prefix("k"),
+        prefix("k").setLimit(1),
+        prefix("k").setCountOnly(true),
+        prefix("wide").setCountOnly(true),
+        prefix("k").setMinModRevision(1L << 40),
+        prefix("k").setLimit(1).setSortOrder(RangeRequest.SortOrder.DESCEND),
+        prefix("k").setLimit(1).setRevision(1),
+        prefix("k").setCountOnly(true).setRevision(1),
+        prefix("deleted").setRevision(1),
+        prefix("deleted")
+            .setLimit(1)
+            .setRevision(KEYS)
+            .setSortOrder(RangeRequest.SortOrder.DESCEND),
+        prefix("versions").setRevision(1),
+        range("large").toBuilder().setCountOnly(true),
+        range("large").toBuilder().setKeysOnly(true),
+        prefix("large").setKeysOnly(true).setSortTarget(RangeRequest.SortTarget.VALUE));
   }
 
   @Test
-  void eachShapeIsServedOnceAndFailsWithoutEffectWhenRepeated() {
+  void ofAllRepeatedOperationsOnlyComparesReachTheLimit() throws Exception {
     List.of("deleted", "k", "x").forEach(prefix -> fill(prefix, KEYS));
     for (int version = 0; version < 12; version++) {
       fill("versions", 100);
@@ -157,11 +147,35 @@ final class ApplyWorkLimitTest {
     apply(remove(delete("deleted", "e")), write("large", "v".repeat(1 << 20)));
     fill("wide" + "w".repeat(60_000), 10);
     other.reopen();
-    for (RequestOp operation : expensiveOperations()) {
+    for (RequestOp compare :
+        List.of(
+            compare("large", "", VALUE),
+            compare("large", "m", VALUE),
+            compare("k", "l", VERSION),
+            compare("wide", "x", VERSION))) {
       long revision = other.store().revision();
-      assertEquals(List.of(TXN_SCANS_TOO_MUCH), apply(putAnd(operation, 25)), operation::toString);
+      assertEquals(List.of(TXN_SCANS_TOO_MUCH), apply(putAnd(compare, 40)));
       assertEquals(revision, other.store().revision());
-      assertEquals(List.of(OK), apply(putAnd(operation, 1)), operation::toString);
+      assertEquals(List.of(OK), apply(putAnd(compare, 1)));
+    }
+    for (RangeRequest.Builder range : expensiveRanges()) {
+      Command.Txn command = putAnd(op(range.build()), 25);
+      TxnResponse ranges = responding.txn(command.request()).getResponses(1).getResponseTxn();
+      assertEquals(List.of(OK), outcomes(other.applyWithoutResponding(command)));
+      try (ReadView view = other.store().view()) {
+        assertEquals(
+            Collections.nCopies(
+                25, RangeResponse.parseFrom(KvReader.rangeResponse(view, range.build()))),
+            ranges.getResponsesList().stream().map(ResponseOp::getResponseRange).toList(),
+            range::toString);
+      }
+    }
+    for (RequestOp operation :
+        List.of(
+            compare("large", "", VERSION),
+            op(delete("k", "l")),
+            op(delete("x", "y").toBuilder().setPrevKv(true).build()))) {
+      assertEquals(List.of(OK), apply(putAnd(operation, 25)), operation::toString);
     }
   }
 
@@ -169,13 +183,11 @@ final class ApplyWorkLimitTest {
   void commandsBelowTheLimitDoNotAddUpInOneEntry() {
     fill("k", KEYS);
     apply(write("large", "v".repeat(1 << 20)));
-    for (RangeRequest.Builder read :
-        List.of(prefix("k").setRevision(1), range("large").toBuilder().setKeysOnly(true))) {
-      Command command = putAnd(op(read.build()), 18);
+    for (RequestOp read : List.of(compare("k", "l", VERSION), compare("large", "", VALUE))) {
+      Command command = putAnd(read, 18);
       assertEquals(List.of(OK, TOO_MANY_REQUESTS, OK), apply(command, command, write("a", "")));
       assertEquals(
-          List.of(TXN_SCANS_TOO_MUCH, TOO_MANY_REQUESTS),
-          apply(putAnd(op(read.build()), 20), command));
+          List.of(TXN_SCANS_TOO_MUCH, TOO_MANY_REQUESTS), apply(putAnd(read, 21), command));
     }
   }
 
@@ -240,7 +252,7 @@ final class ApplyWorkLimitTest {
         assertThrows(
             CancellationException.class,
             () ->
-                KvReader.readOnlyTxnResponse(
+                KvReader.readOnlyTxn(
                     view,
                     txn(read, read, read),
                     new KvCounters(),

@@ -24,12 +24,11 @@ import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.CompactedException;
 import io.tidemark.mvcc.model.FutureRevisionException;
-import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.RevisionException;
+import io.tidemark.mvcc.read.RangeScan;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.kv.KvReader;
-import io.tidemark.statemachine.kv.RangeChunkIterator;
 import io.tidemark.statemachine.kv.RangeEvaluator;
 import io.tidemark.statemachine.kv.ResponseEncoder;
 import java.util.ArrayList;
@@ -37,7 +36,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests ranges, streamed ranges and read-only transactions on a view of a real store. */
+/** Tests ranges, their chunks and read-only transactions on a view of a real store. */
 final class KvReaderTest {
   private final StateMachineFixture fixture = new StateMachineFixture();
 
@@ -112,7 +111,9 @@ final class KvReaderTest {
   private static TxnResponse readOnlyTxn(ReadView view, TxnRequest request)
       throws InvalidProtocolBufferException {
     return TxnResponse.parseFrom(
-        KvReader.readOnlyTxnResponse(view, request, new KvCounters(), () -> false));
+        ResponseEncoder.headerOnly(view.revision())
+            .concat(
+                KvReader.readOnlyTxn(view, request, new KvCounters(), () -> false).readAll(view)));
   }
 
   @Test
@@ -164,37 +165,31 @@ final class KvReaderTest {
     }
   }
 
-  private List<RangeResponse> stream(RangeRequest request, int chunkBytes) {
-    List<RangeResponse> chunks = new ArrayList<>();
+  private static RangeScan measure(ReadView view, RangeRequest request) {
+    view.measureOnly();
+    return view.scan(RangeEvaluator.toQuery(request), List.of(), RangeResponse.KVS_FIELD_NUMBER);
+  }
+
+  /** Reads a range in chunks as RangeStream does, and returns the number of keys in each. */
+  private List<Integer> chunkSizes(RangeRequest request, int maxKeys, int targetBytes) {
+    List<Integer> sizes = new ArrayList<>();
     try (ReadView view = fixture.store().view()) {
-      RangeChunkIterator stream = new RangeChunkIterator(view, request, chunkBytes, 16 << 20);
+      RangeScan scan = measure(view, request);
       ByteString all = ByteString.EMPTY;
-      while (stream.hasNext()) {
-        ByteString chunk = next(stream, view);
+      while (all.size() < scan.bytes()) {
+        ByteString chunk = view.read(scan, all.size(), maxKeys, targetBytes);
+        assertEquals(chunk, view.read(scan, all.size(), maxKeys, targetBytes), "read again");
         all = all.concat(chunk);
-        chunks.add(parse(chunk));
+        sizes.add(parse(chunk).getKvsCount());
       }
-      assertEquals(parse(KvReader.rangeResponse(view, request)), parse(all), "merged");
-    }
-    for (RangeResponse chunk : chunks.subList(0, chunks.size() - 1)) {
       assertEquals(
-          RangeResponse.newBuilder().addAllKvs(chunk.getKvsList()).build(),
-          chunk,
-          "chunks before the last contain only kvs");
+          read(request),
+          parse(
+              ResponseEncoder.headerOnly(view.revision())
+                  .concat(all)
+                  .concat(ResponseEncoder.rangeTail(scan.more(), scan.count()))));
     }
-    assertTrue(chunks.get(chunks.size() - 1).hasHeader());
-    return chunks;
-  }
-
-  /** Returns the next chunk as RangeStream sends it. */
-  private static ByteString next(RangeChunkIterator stream, ReadView view) {
-    RangeResult chunk = stream.copy(view).next();
-    assertEquals(chunk, stream.next());
-    return stream.hasNext() ? chunk.kvs() : ResponseEncoder.range(view.revision(), chunk);
-  }
-
-  private static List<Integer> sizes(List<RangeResponse> chunks) {
-    return chunks.stream().map(RangeResponse::getKvsCount).toList();
+    return sizes;
   }
 
   private void fill(int count, int valueBytes) {
@@ -206,15 +201,12 @@ final class KvReaderTest {
   }
 
   @Test
-  void smallChunksGrow() {
+  void chunksEndAtTheirNumberOfKeysAndAtTheLimit() {
     fill(100, 1);
-    assertEquals(List.of(10, 20, 40, 30), sizes(stream(range("k", OPEN_END), 1 << 20)));
-    assertEquals(List.of(10, 20, 5), sizes(stream(limited(35), 1 << 20)));
-    assertEquals(List.of(10, 20), sizes(stream(limited(30), 1 << 20)));
-    assertEquals(List.of(10), sizes(stream(limited(10), 1 << 20)));
-    assertEquals(List.of(3), sizes(stream(limited(3), 1 << 20)));
-    assertTrue(stream(limited(30), 1 << 20).get(1).getMore());
-    assertEquals(100, stream(limited(30), 1 << 20).get(1).getCount());
+    assertEquals(List.of(40, 40, 20), chunkSizes(range("k", OPEN_END), 40, 1 << 20));
+    assertEquals(List.of(15, 15, 5), chunkSizes(limited(35), 15, 1 << 20));
+    assertEquals(List.of(15, 15), chunkSizes(limited(30), 15, 1 << 20));
+    assertEquals(List.of(3), chunkSizes(limited(3), 15, 1 << 20));
   }
 
   private static RangeRequest limited(long limit) {
@@ -222,61 +214,44 @@ final class KvReaderTest {
   }
 
   @Test
-  void largeChunksShrink() {
+  void chunksEndWithTheKeyThatReachesTheirSize() {
     fill(30, 1000);
-    // Ten key-value pairs are about 10 kB. The limit halves while chunks exceed twice the target
-    // size.
-    assertEquals(List.of(10, 5, 2), sizes(stream(range("k", OPEN_END), 1000)).subList(0, 3));
-    assertEquals(List.of(10, 5, 2, 1, 1), sizes(stream(range("k", OPEN_END), 100)).subList(0, 5));
-    // The limit is unchanged while chunks are between half and twice the target size.
-    assertEquals(List.of(10, 10, 10), sizes(stream(range("k", OPEN_END), 10_000)));
+    assertEquals(List.of(10, 10, 10), chunkSizes(range("k", OPEN_END), 100, 10_000));
+    assertEquals(List.of(1, 1, 1), chunkSizes(limited(3), 100, 100));
   }
 
   @Test
-  void streamAlwaysHasFinalChunk() {
+  void aRangeWithoutKeyValuesHasNoChunks() {
     fixture.put("k", "1");
-    assertEquals(List.of(0), sizes(stream(range("x"), 1000)));
-    assertEquals(List.of(1), sizes(stream(range("k"), 1000)));
-    assertEquals(List.of(0), sizes(stream(range("z", "a"), 1000)));
-    fill(20, 1);
-    List<RangeResponse> count =
-        stream(range("k", OPEN_END).toBuilder().setCountOnly(true).build(), 1000);
-    assertEquals(List.of(0), sizes(count));
-    assertEquals(21, count.get(0).getCount());
+    assertEquals(List.of(), chunkSizes(range("x"), 10, 1000));
+    assertEquals(List.of(1), chunkSizes(range("k"), 10, 1000));
+    assertEquals(List.of(), chunkSizes(range("z", "a"), 10, 1000));
+    assertEquals(
+        List.of(),
+        chunkSizes(range("k", OPEN_END).toBuilder().setCountOnly(true).build(), 10, 1000));
   }
 
   @Test
-  void aStreamStaysAtItsRevision() {
+  void chunksStayAtTheirRevision() {
     fill(40, 1);
     long revision = fixture.store().revision();
     try (ReadView view = fixture.store().view()) {
-      RangeChunkIterator stream =
-          new RangeChunkIterator(view, range("k", OPEN_END), 1 << 20, 16 << 20);
-      ByteString all = next(stream, view);
+      RangeScan scan = measure(view, range("k", OPEN_END));
+      ByteString first = view.read(scan, 0, 10, 1 << 20);
       fixture.put("k0039", "changed");
       fixture.put("k9", "new");
-      while (stream.hasNext()) {
-        all = all.concat(next(stream, view));
-      }
-      RangeResponse merged = parse(all);
+      RangeResponse merged = parse(first.concat(view.read(scan, first.size(), 100, 1 << 20)));
       assertEquals(40, merged.getKvsCount());
       assertEquals(bytes("v"), merged.getKvs(39).getValue());
-      assertEquals(revision, merged.getHeader().getRevision());
     }
     assertEquals(
-        40,
-        stream(range("k", OPEN_END).toBuilder().setRevision(revision).build(), 1000).stream()
-            .mapToInt(RangeResponse::getKvsCount)
-            .sum());
+        List.of(30, 10),
+        chunkSizes(range("k", OPEN_END).toBuilder().setRevision(revision).build(), 30, 1 << 20));
   }
 
   @Test
-  void aStreamOutOfBoundsFailsAtItsFirstChunk() {
+  void aRangeOutOfBoundsFailsBeforeItsFirstChunk() {
     fixture.put("k", "1");
-    try (ReadView view = fixture.store().view()) {
-      RangeChunkIterator stream = new RangeChunkIterator(view, rangeAt("k", 9), 1000, 16 << 20);
-      assertTrue(stream.hasNext());
-      assertThrows(FutureRevisionException.class, stream::next);
-    }
+    assertThrows(FutureRevisionException.class, () -> chunkSizes(rangeAt("k", 9), 10, 1000));
   }
 }

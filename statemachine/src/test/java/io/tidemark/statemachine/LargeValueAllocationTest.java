@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
 import com.sun.management.ThreadMXBean;
+import io.tidemark.api.etcdserverpb.Compare;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.statemachine.command.BatchId;
@@ -30,7 +31,6 @@ final class LargeValueAllocationTest {
     assertEquals(1, copies(new Command.Put(PUT), /* prevKvWatched= */ true));
   }
 
-  /** With this many puts, the validation sums the sizes of the replaced values. */
   @Test
   void txnAllocatesOnlyTheDecodedValue() {
     RequestOp[] puts =
@@ -42,12 +42,11 @@ final class LargeValueAllocationTest {
 
   @Test
   void comparesAndWatchersShareThePreviousValue() {
+    Compare notEmpty = TestRequests.value("k", Compare.CompareResult.NOT_EQUAL, "");
     Command txn =
         new Command.Txn(
             TestRequests.txn(
-                List.of(TestRequests.exists("k"), TestRequests.exists("k")),
-                List.of(TestRequests.op(PUT)),
-                List.of()));
+                List.of(notEmpty, notEmpty), List.of(TestRequests.op(PUT)), List.of()));
     assertEquals(2, copies(txn, /* prevKvWatched= */ true));
   }
 

@@ -12,8 +12,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.Compare;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
@@ -23,7 +23,6 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
-import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import java.util.List;
 import java.util.Optional;
@@ -64,11 +63,9 @@ final class ScanApplyTest {
   }
 
   private List<CommandResult> apply(StateMachineFixture member, Command... commands) {
-    ByteString entry = EntryCodec.encode(ID, Stream.of(commands).map(Command::encode).toList());
-    return member
-        .stateMachine()
-        .apply(1, member.index() + 1, entry, member == responding)
-        .results();
+    return member == responding
+        ? member.applyWithId(ID, List.of(commands)).results()
+        : member.applyWithoutResponding(ID, List.of(commands)).results();
   }
 
   private static Optional<List<CommandResult>> storedResults(StateMachineFixture member) {
@@ -93,10 +90,11 @@ final class ScanApplyTest {
   void onlyTheRespondingMemberComputesRangeResponses(Command command) {
     fill();
     assertTrue(responseBytes(apply(responding, command)) > 1000);
-    assertTrue(responseBytes(apply(other, command)) < 100);
+    List<CommandResult> incomplete = apply(other, command);
+    assertTrue(responseBytes(incomplete) < 100);
     assertEquals(responding.store().revision(), other.store().revision());
-    assertEquals(Optional.of(List.of()), storedResults(responding));
-    assertEquals(Optional.of(List.of()), storedResults(other));
+    assertEquals(Optional.of(incomplete), storedResults(responding));
+    assertEquals(Optional.of(incomplete), storedResults(other));
   }
 
   @Test
@@ -130,19 +128,25 @@ final class ScanApplyTest {
     for (int i = 1; i <= 2; i++) {
       assertEquals(bytes("k999"), response.getResponses(i).getResponseRange().getKvs(0).getKey());
     }
-    assertTrue(responseBytes(apply(other, search)) < 30);
+    assertEquals(34, responseBytes(apply(other, search)), "the headers and the outcome");
     assertEquals(responding.store().revision(), other.store().revision());
   }
 
   @ParameterizedTest
-  @CsvSource({"k, l, false", "big, '', false", "k1, '', true"})
-  void comparesOfATransactionAreLimited(String key, String rangeEnd, boolean succeeds) {
+  @CsvSource({
+    "k, l, VERSION, false",
+    "big, '', VALUE, false",
+    "big, '', VERSION, true",
+    "k1, '', VALUE, true"
+  })
+  void comparesOfATransactionAreLimited(
+      String key, String rangeEnd, Compare.CompareTarget target, boolean succeeds) {
     fill();
     responding.apply(new Command.Put(put("big", "v".repeat(2 << 20))));
     TxnRequest.Builder nested = TxnRequest.newBuilder();
     TxnRequest.Builder all = txn(op(put("a", "v"))).toBuilder();
     for (int i = 0; i < 23; i++) {
-      nested.addCompare(exists(key).toBuilder().setRangeEnd(bytes(rangeEnd)));
+      nested.addCompare(exists(key).toBuilder().setTarget(target).setRangeEnd(bytes(rangeEnd)));
     }
     for (int i = 0; i < 23; i++) {
       all.addSuccess(op(nested.build()));
@@ -157,15 +161,19 @@ final class ScanApplyTest {
     }
   }
 
+  @Test
+  void rangesDoNotEndTheScansOfAnEntry() {
+    fill();
+    Command list = new Command.Txn(txn(op(put("a", "v")), op(range("k", "l"))));
+
+    for (CommandResult result :
+        apply(other, list, list, new Command.DeleteRange(delete("k", "l")))) {
+      assertInstanceOf(CommandResult.Success.class, result);
+    }
+  }
+
   static Stream<Command> longScans() {
-    RangeRequest last =
-        range("k", "l").toBuilder()
-            .setLimit(1)
-            .setSortOrder(RangeRequest.SortOrder.DESCEND)
-            .build();
     return Stream.of(
-        new Command.Txn(txn(op(put("a", "v")), op(last))),
-        new Command.Txn(txn(op(put("a", "v")), op(range("k", "l")))),
         new Command.Txn(
             txn(
                 List.of(exists("k").toBuilder().setRangeEnd(bytes("l")).build()),

@@ -1,5 +1,6 @@
 package io.tidemark.statemachine;
 
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
@@ -16,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -118,8 +120,14 @@ final class SimulatedLog {
             model == null ? null : List.copyOf(model.eventsAfter(before).values())));
   }
 
-  /** Compares an entry's result with the model's prediction and with the first replica's result. */
-  void check(long index, AppliedEntry actual) {
+  /**
+   * Compares an entry's result with the model's prediction and with the first replica's result.
+   *
+   * @param respond completes a result from the replica's history
+   */
+  void check(
+      long index, AppliedEntry actual, BiFunction<Command, CommandResult, CommandResult> respond) {
+    List<Command> batch = EntryCodec.decode(requireNonNull(bytes(index))).commands();
     ExpectedEntry expectedEntry = entries.get((int) index);
     if (expectedEntry.changes() != null) {
       assertEquals(
@@ -128,7 +136,7 @@ final class SimulatedLog {
     for (int i = 0; i < expectedEntry.results().size(); i++) {
       CommandResult expected = expectedEntry.results().get(i);
       if (expected != null) {
-        assertEquals(expected, actual.results().get(i));
+        assertEquals(expected, respond.apply(batch.get(i), actual.results().get(i)));
       }
     }
     AppliedEntry first = applied.putIfAbsent(index, actual);

@@ -3,6 +3,7 @@ package io.tidemark.statemachine;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.mvcc.CompactionHold;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.history.KvHash;
@@ -58,7 +59,12 @@ final class SimulatedReplica implements AutoCloseable {
       if (bytes == null) {
         stateMachine.advance(1, index);
       } else {
-        log.check(index, stateMachine.apply(1, index, bytes));
+        try (CompactionHold hold = store.holdCompaction()) {
+          log.check(
+              index,
+              stateMachine.apply(1, index, bytes),
+              (command, result) -> StateMachineFixture.complete(command, result, store, hold));
+        }
       }
       assertEquals(index, store.applied().index());
     }

@@ -13,7 +13,9 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.PutResponse;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
+import io.tidemark.mvcc.CompactionHold;
 import io.tidemark.mvcc.MvccStore;
+import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.RevisionBatch;
@@ -25,6 +27,7 @@ import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.kv.KvCounters;
+import io.tidemark.statemachine.kv.WriteResponse;
 import io.tidemark.statemachine.testing.TestRequests;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -116,13 +119,53 @@ final class StateMachineFixture implements AutoCloseable {
     return applied;
   }
 
+  /** Applies an entry as the member that responds to it, so that all its results are complete. */
   AppliedEntry applyWithId(BatchId id, List<Command> commands) {
+    try (CompactionHold hold = store.holdCompaction()) {
+      AppliedEntry applied = applyWithoutResponding(id, commands);
+      List<CommandResult> results = new ArrayList<>();
+      for (CommandResult result : applied.results()) {
+        results.add(complete(commands.get(results.size()), result, store, hold));
+      }
+      return new AppliedEntry(
+          applied.id(),
+          results,
+          applied.batches(),
+          applied.compactRevision(),
+          applied.leases(),
+          applied.membersChanged());
+    }
+  }
+
+  /** Applies an entry, and returns the results that every member has. */
+  List<CommandResult> applyWithoutResponding(Command... commands) {
+    return applyWithoutResponding(new BatchId(1, 2, index + 1), List.of(commands)).results();
+  }
+
+  AppliedEntry applyWithoutResponding(BatchId id, List<Command> commands) {
     index++;
     AppliedEntry applied =
         stateMachine.apply(
             1, index, EntryCodec.encode(id, commands.stream().map(Command::encode).toList()));
     published.addAll(applied.batches());
     return applied;
+  }
+
+  /**
+   * Reads the response of an incomplete result from the history, and returns any other unchanged.
+   *
+   * @param hold was taken before the command was applied
+   */
+  static CommandResult complete(
+      Command command, CommandResult result, MvccStore store, CompactionHold hold) {
+    if (!(result instanceof CommandResult.Success success) || success.complete()) {
+      return result;
+    }
+    Command write = command instanceof Command.Authenticated user ? user.command() : command;
+    try (ReadView view = store.view(hold)) {
+      return new CommandResult.Success(
+          new WriteResponse(write, success).readAll(view), success.revision());
+    }
   }
 
   /** Applies an entry with a time, or without one if it is 0. */

@@ -70,52 +70,54 @@ final class TxnApplyTest {
     return fixture.applyExpectingError(new Command.Txn(request));
   }
 
-  /**
-   * Every member would hold the whole response in memory, and would replay the entry after
-   * crashing.
-   */
   @Test
-  void rejectsOversizedResponseBeforeWriting() {
-    fixture.put("large", "v".repeat(1 << 20));
-    List<RequestOp> reads = new ArrayList<>(List.of(op(put("k", "1"))));
-    reads.addAll(Collections.nCopies(70, op(range("large"))));
-    assertEquals(
-        EtcdError.WRITE_RESPONSE_TOO_LARGE, txnError(txn(reads.toArray(RequestOp[]::new))));
-    List<RequestOp> readsBack = new ArrayList<>(List.of(op(put("k", "v".repeat(1 << 20)))));
-    readsBack.addAll(Collections.nCopies(70, op(range("k"))));
-    assertEquals(
-        EtcdError.WRITE_RESPONSE_TOO_LARGE, txnError(txn(readsBack.toArray(RequestOp[]::new))));
-    assertEquals(2, fixture.store().revision());
+  void respondsWithMoreThanAnEntryMayHold() {
+    String stored = "s".repeat(1 << 20);
+    String own = "o".repeat(1 << 20);
+    fixture.put("large", stored);
+    List<RequestOp> reads = new ArrayList<>(List.of(op(put("k", own))));
+    reads.addAll(Collections.nCopies(10, op(range("large"))));
+    reads.addAll(Collections.nCopies(10, op(range("k"))));
+    TxnResponse response = fixture.txn(txn(reads.toArray(RequestOp[]::new)));
+    for (int i = 1; i <= 20; i++) {
+      assertEquals(List.of(i <= 10 ? stored : own), values(response.getResponses(i)));
+    }
   }
 
-  /** Sorting by value buffers all values, even those that are not returned. */
   @Test
-  void rejectsOversizedSortBeforeWriting() {
-    for (int key = 0; key < 50; key++) {
-      fixture.put("large" + key, "v".repeat(1_400_000));
+  void sortsByValuesThatDoNotFitIntoMemoryTogether() {
+    String sorted = "mlkjihgfedcba";
+    for (char key : sorted.toCharArray()) {
+      fixture.put("large" + key, "v".repeat(1_400_000) + (char) ('a' + 'z' - key));
     }
     RangeRequest byValue =
         range("large", OPEN_END).toBuilder()
             .setKeysOnly(true)
             .setSortTarget(RangeRequest.SortTarget.VALUE)
             .build();
-    assertEquals(EtcdError.WRITE_RESPONSE_TOO_LARGE, txnError(txn(op(put("k", "1")), op(byValue))));
-    assertEquals(51, fixture.store().revision());
+    TxnResponse response = fixture.txn(txn(op(put("k", "1")), op(byValue)));
+    assertEquals(
+        sorted.chars().mapToObj(key -> bytes("large" + (char) key)).toList(),
+        response.getResponses(1).getResponseRange().getKvsList().stream()
+            .map(KeyValue::getKey)
+            .toList());
   }
 
   /** All responses of an entry stay in memory until its transaction commits. */
   @Test
   void commandsOfOneEntryShareResponseBudget() {
-    String large = "v".repeat(1 << 20);
-    fixture.put("k", large);
+    fixture.put("k", "v".repeat(400_000));
     Command request = new Command.Txn(txn(op(put("other", "")), op(range("k"))));
-    List<CommandResult> results = fixture.apply(Collections.nCopies(17, request)).results();
-    assertEquals(17, fixture.store().revision());
-    for (int i = 0; i < 15; i++) {
-      assertEquals(i + 3, ((CommandResult.Success) results.get(i)).revision());
+
+    List<CommandResult> results =
+        fixture.applyWithoutResponding(request, request, request, request);
+
+    for (int i = 0; i < 4; i++) {
+      CommandResult.Success result = (CommandResult.Success) results.get(i);
+      assertEquals(i + 3, result.revision());
+      assertEquals(i < 2, result.complete());
+      assertEquals(i < 2 ? 1 : 0, result.response().size() / 400_000);
     }
-    assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(15)));
-    assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(16)));
   }
 
   /** The request is tiny, but its puts hold the stored values. */

@@ -212,7 +212,7 @@ final class WatchReplayFromDiskTest {
         });
     write(new Random(5), 60);
     compact(3);
-    store.physicalCompaction(3).get();
+    store.defragment().get(); // also deletes the compacted events
     List<Event> seen = replay(spec(KeyRange.single(key), 3, false));
     assertEquals(1, seen.size());
     assertEquals(Event.EventType.DELETE, seen.get(0).getType());

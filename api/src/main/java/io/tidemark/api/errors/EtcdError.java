@@ -1,5 +1,9 @@
 package io.tidemark.api.errors;
 
+import java.util.Arrays;
+import java.util.Map;
+import java.util.stream.Collectors;
+
 /**
  * The errors that clients can distinguish, each with its gRPC status code and message. Mirrors
  * etcd's {@code rpctypes} package.
@@ -105,22 +109,14 @@ public enum EtcdError {
       64,
       Code.FAILED_PRECONDITION,
       "etcdserver: a read replica cannot be promoted; remove it and add a voter or a learner"),
-  WRITE_RESPONSE_TOO_LARGE(
-      65,
-      Code.INVALID_ARGUMENT,
-      "etcdserver: request is too large: it would return too much data; omit prev_kv, or read the ranges separately"),
   TXN_KEEPS_TOO_MUCH(
       66,
       Code.INVALID_ARGUMENT,
       "etcdserver: request is too large: it keeps too much data with ignore_value; split the transaction"),
-  TXN_REPLACES_TOO_MUCH(
-      67,
-      Code.INVALID_ARGUMENT,
-      "etcdserver: request is too large: it overwrites too much data; split the transaction"),
   TXN_SCANS_TOO_MUCH(
       68,
       Code.INVALID_ARGUMENT,
-      "etcdserver: request is too large: its ranges scan too many keys; read them separately"),
+      "etcdserver: request is too large: its comparisons read too many keys; compare fewer"),
   LEASE_CHECK_TOO_LARGE(
       69,
       Code.INVALID_ARGUMENT,
@@ -142,7 +138,8 @@ public enum EtcdError {
       Code.RESOURCE_EXHAUSTED,
       "etcdserver: memory quota for keys above 1 KiB exceeded; delete some, compact and defragment, or give the members more memory");
 
-  private static final EtcdError[] BY_ID = index();
+  private static final Map<Integer, EtcdError> BY_ID =
+      Arrays.stream(values()).collect(Collectors.toUnmodifiableMap(EtcdError::id, error -> error));
 
   private final int id;
   private final int code;
@@ -175,20 +172,11 @@ public enum EtcdError {
    * @throws IllegalArgumentException if this version defines no error with that ID
    */
   public static EtcdError byId(int id) {
-    if (id < 1 || id >= BY_ID.length) {
+    EtcdError error = BY_ID.get(id);
+    if (error == null) {
       throw new IllegalArgumentException("unknown error ID " + id);
     }
-    return BY_ID[id];
-  }
-
-  private static EtcdError[] index() {
-    EtcdError[] values = values();
-    EtcdError[] index = new EtcdError[values.length + 1];
-    index[0] = values[0]; // placeholder: byId rejects ID 0 before the lookup
-    for (EtcdError error : values) {
-      index[error.id] = error;
-    }
-    return index;
+    return error;
   }
 
   /** The gRPC status codes in use, duplicated so that this package does not depend on gRPC. */

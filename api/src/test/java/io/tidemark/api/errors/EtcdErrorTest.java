@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 final class EtcdErrorTest {
   @Test
   void definesEveryEtcdError() {
-    assertEquals(73, EtcdError.values().length);
+    assertEquals(71, EtcdError.values().length);
   }
 
   @Test
@@ -38,8 +38,7 @@ final class EtcdErrorTest {
   void rejectsUnknownIds() {
     assertThrows(IllegalArgumentException.class, () -> EtcdError.byId(0));
     assertThrows(IllegalArgumentException.class, () -> EtcdError.byId(-1));
-    assertThrows(
-        IllegalArgumentException.class, () -> EtcdError.byId(EtcdError.values().length + 1));
+    assertThrows(IllegalArgumentException.class, () -> EtcdError.byId(Byte.MAX_VALUE + 1));
   }
 
   @Test

@@ -219,11 +219,6 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
       return Math.min(bytes / 32, 8 * MIB);
     }
 
-    /** Returns the number of values that may be read together before their sizes are known. */
-    public int multiGetKeys() {
-      return (int) Math.max(2, Math.min(bytes / 16 / messageBytes, 16));
-    }
-
     /** Returns the quota for leases, and the equal one for users and roles. */
     public long storedStateBytes() {
       return bytes / 16;

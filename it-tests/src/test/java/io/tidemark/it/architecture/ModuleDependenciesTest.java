@@ -175,7 +175,8 @@ final class ModuleDependenciesTest {
           .should()
           .dependOnClassesThat(
               resideInAPackage("io.tidemark.mvcc.[schema|rocksdb|count|read|txn]")
-                  .and(not(simpleName("RocksDbLibrary"))));
+                  .and(not(simpleName("RocksDbLibrary")))
+                  .and(not(simpleName("RangeScan"))));
 
   @ArchTest
   static final ArchRule NO_CYCLES =

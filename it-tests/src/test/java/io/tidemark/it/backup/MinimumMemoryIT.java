@@ -14,6 +14,7 @@ import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.WatchCreateRequest;
@@ -71,7 +72,13 @@ final class MinimumMemoryIT {
 
   private static final ApplyLimits LIMITS = FeatureLevel.BASELINE.limits();
   private static final int REQUEST_BYTES = 1_550_000;
-  private static final int MAX_WORK_PER_SORTED_KEY = 3;
+
+  /** Far more than the member builds on its heap, and little enough for this JVM to parse. */
+  private static final int RESPONSE_BYTES = 64 << 20;
+
+  /** The keys that a sorted range returns. The member keeps twice as many while it sorts. */
+  private static final int SORTED_KEY_BYTES = 4 << 20;
+
   private static final long LEASE = 7;
   private static final String OK = "OK";
 
@@ -186,9 +193,8 @@ final class MinimumMemoryIT {
   private void applyAndReplay() throws Exception {
     int puts = Math.min(keys, Math.min(LIMITS.maxOperations(), REQUEST_BYTES / (keyBytes + 16)));
     long pair = keyBytes + valueBytes + 200L;
-    int returned = (int) Math.min(keys / 2, LIMITS.maxResponseBytes() / pair);
+    int returned = (int) Math.min(keys / 2, RESPONSE_BYTES / pair);
     int kept = (int) Math.min(puts, LIMITS.maxKeptValueBytes() / valueBytes + 1);
-    String tooLarge = EtcdError.WRITE_RESPONSE_TOO_LARGE.message();
     CompletableFuture<Long> deletions = watchUntilDeleted(2 * keys);
 
     RangeRequest.Builder all = RangeRequest.newBuilder().setKey(utf8("a")).setRangeEnd(utf8("d"));
@@ -196,15 +202,9 @@ final class MinimumMemoryIT {
         all.clone()
             .setSortTarget(RangeRequest.SortTarget.VALUE)
             .setSortOrder(RangeRequest.SortOrder.DESCEND);
-    assertEquals(tooLarge, write(reading(all)));
-    assertEquals(tooLarge, write(reading(sorted)));
-    assertEquals(OK, write(reading(all.clone().setLimit(returned))));
-    sorted.setLimit(returned / 2);
-    if (3L * keys * MAX_WORK_PER_SORTED_KEY > LIMITS.maxScannedKeys()) {
-      assertEquals(EtcdError.TXN_SCANS_TOO_MUCH.message(), write(reading(sorted)));
-      sorted.setRangeEnd(utf8("b"));
-    }
-    assertEquals(OK, write(reading(sorted)));
+    assertWriteReturns(all.clone().setLimit(returned));
+    assertWriteReturns(
+        sorted.setLimit(Math.min(returned / 2, SORTED_KEY_BYTES / (keyBytes + 200))));
     Compare.Builder compare =
         Compare.newBuilder()
             .setKey(utf8("a"))
@@ -227,7 +227,6 @@ final class MinimumMemoryIT {
     assertEquals(OK, write(txn(LIMITS.maxOperations(), tiny)));
     assertEquals(EtcdError.TOO_MANY_OPS.message(), write(txn(LIMITS.maxOperations() + 1, tiny)));
 
-    assertEquals(tooLarge, write(deleting(utf8("a"), utf8("d"), true)));
     assertEquals(OK, write(deleting(utf8("b"), key("b", returned), true)));
     assertEquals(OK, write(deleting(utf8("b"), utf8("c"), false)));
     try {
@@ -301,6 +300,13 @@ final class MinimumMemoryIT {
     }
     Await.until("the write to be applied", TIMEOUT, () -> client.get("z").isSuccess());
     return OK;
+  }
+
+  private void assertWriteReturns(RangeRequest.Builder range) {
+    RangeResponse response =
+        client.txn(reading(range).build()).orThrow().getResponses(0).getResponseRange();
+    assertEquals(range.getLimit(), response.getKvsCount());
+    assertEquals(3L * keys, response.getCount());
   }
 
   private long revision() {

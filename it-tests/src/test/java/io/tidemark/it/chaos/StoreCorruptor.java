@@ -17,12 +17,15 @@ import org.rocksdb.WriteOptions;
 
 /** Corrupts the store of a stopped member by writing to RocksDB directly. */
 final class StoreCorruptor {
-  /** The column family with each key's latest version. The value is at the end of the row. */
-  private static final String LATEST_COLUMN_FAMILY = "latest";
+  /** The column family with each key's latest version. A small value ends its row. */
+  private static final String KEYS_COLUMN_FAMILY = "keys";
 
   private StoreCorruptor() {}
 
-  /** Flips one bit of a key's value while keeping RocksDB's checksums valid (silent corruption). */
+  /**
+   * Flips one bit of a key's small value while keeping RocksDB's checksums valid (silent
+   * corruption).
+   */
   static void flipBit(Path dataDirectory, String key) throws IOException, RocksDBException {
     Path home = dataDirectory.resolve("member").resolve("kv");
     String store = home.resolve(Files.readString(home.resolve("CURRENT")).trim()).toString();
@@ -50,10 +53,10 @@ final class StoreCorruptor {
   private static int currentColumnFamilyIndex(List<ColumnFamilyDescriptor> columnFamilies) {
     for (int i = 0; i < columnFamilies.size(); i++) {
       if (new String(columnFamilies.get(i).getName(), StandardCharsets.US_ASCII)
-          .equals(LATEST_COLUMN_FAMILY)) {
+          .equals(KEYS_COLUMN_FAMILY)) {
         return i;
       }
     }
-    throw new AssertionError("no column family " + LATEST_COLUMN_FAMILY);
+    throw new AssertionError("no column family " + KEYS_COLUMN_FAMILY);
   }
 }

@@ -70,7 +70,6 @@ class LargeDeletionIT {
     deletesInOneRevision(Deletion.RANGE, 5_000, 12_000);
   }
 
-  /** The responses with previous values are just below their limit of 16 MiB. */
   @Tag("long")
   @ParameterizedTest
   @CsvSource({
@@ -78,7 +77,7 @@ class LargeDeletionIT {
     "LEASE_REVOKE, 1000000, 64",
     "RANGE, 600, 1100000",
     "RANGE_WITH_PREV_KV, 175000, 8",
-    "RANGE_WITH_PREV_KV, 15, 1100000"
+    "RANGE_WITH_PREV_KV, 40, 1100000"
   })
   void deletesInOneRevision(Deletion deletion, int keys, int valueBytes) throws Exception {
     ProcessCluster cluster = start(keys < 100_000 ? MemberProcess.JVM_FLAGS : "");
@@ -160,19 +159,19 @@ class LargeDeletionIT {
     load(client, 0, 256, 1_100_000);
     KVGrpc.KVBlockingStub kv =
         KVGrpc.newBlockingStub(client.channel()).withMaxInboundMessageSize(Integer.MAX_VALUE);
-    String tooLarge = EtcdError.WRITE_RESPONSE_TOO_LARGE.message();
     RangeRequest.Builder range = RangeRequest.newBuilder().setKey(PREFIX);
-    assertEquals("OK", txn(kv, 1, i -> op().setRequestRange(range.setRangeEnd(key(15)))));
+    assertEquals("OK", txn(kv, 1, i -> op().setRequestRange(range.setRangeEnd(key(64)))));
     range.setSortTarget(RangeRequest.SortTarget.VALUE).setSortOrder(RangeRequest.SortOrder.DESCEND);
-    assertEquals(tooLarge, txn(kv, 1, i -> op().setRequestRange(range.setRangeEnd(key(15)))));
-    assertEquals("OK", txn(kv, 1, i -> op().setRequestRange(range.setRangeEnd(key(7)))));
+    assertEquals("OK", txn(kv, 1, i -> op().setRequestRange(range.setRangeEnd(key(64)))));
+    range.setRangeEnd(PREFIX_END).setLimit(7);
+    assertEquals("OK", txn(kv, 1, i -> op().setRequestRange(range)));
     PutRequest.Builder keep = PutRequest.newBuilder().setIgnoreValue(true);
     assertEquals(
         EtcdError.TXN_KEEPS_TOO_MUCH.message(),
         txn(kv, 128, i -> op().setRequestPut(keep.setKey(key(i)))));
     assertEquals("OK", txn(kv, 4, i -> op().setRequestPut(keep.setKey(key(i)))));
     PutRequest.Builder put = PutRequest.newBuilder().setPrevKv(true);
-    assertEquals("OK", txn(kv, 15, i -> op().setRequestPut(put.setKey(key(i)))));
+    assertEquals("OK", txn(kv, 64, i -> op().setRequestPut(put.setKey(key(i)))));
     put.setPrevKv(false);
     assertEquals("OK", txn(kv, 128, i -> op().setRequestPut(put.setKey(key(i)))));
     DeleteRangeRequest.Builder delete = DeleteRangeRequest.newBuilder();

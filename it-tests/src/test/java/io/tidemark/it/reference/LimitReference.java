@@ -48,7 +48,7 @@ final class LimitReference {
         + "|---".repeat(BUDGETS.size() + 1)
         + "|\n"
         + row(
-            "Response to a sorted range or a read-only transaction, or a list of leases or their keys",
+            "Keys that a range sorts, or a list of leases or their keys",
             heap -> bytes(heap.largestReadBytes()))
         + row(
             "Connections, streams, watchers and requests together",

@@ -7,14 +7,11 @@ import io.tidemark.member.store.LocalReplica;
 import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.ReplicatedStateMachine;
 import io.tidemark.statemachine.AppliedEntry;
-import io.tidemark.statemachine.command.BatchId;
-import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.watch.WatchableStore;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,7 +27,6 @@ public final class MemberStateMachine implements ReplicatedStateMachine {
   private final LocalReplica store;
   private final List<Member> initialMembers;
   private final WatchableStore watchableStore;
-  private final Predicate<BatchId> awaitsResponses;
   private final List<ApplyListener> listeners;
 
   /**
@@ -38,19 +34,16 @@ public final class MemberStateMachine implements ReplicatedStateMachine {
    *
    * @param initialMembers the configuration of an empty store; empty unless this member bootstraps
    *     a new cluster
-   * @param awaitsResponses whether a client of this member waits for the responses of a batch
    * @param listeners are notified in this order, after the watchable store
    */
   public MemberStateMachine(
       LocalReplica store,
       List<Member> initialMembers,
       WatchableStore watchableStore,
-      Predicate<BatchId> awaitsResponses,
       List<ApplyListener> listeners) {
     this.store = store;
     this.initialMembers = List.copyOf(initialMembers);
     this.watchableStore = watchableStore;
-    this.awaitsResponses = awaitsResponses;
     this.listeners = List.copyOf(listeners);
   }
 
@@ -61,8 +54,7 @@ public final class MemberStateMachine implements ReplicatedStateMachine {
 
   private void applyAndNotify(long term, long index, ByteString bytes) {
     long startNanos = System.nanoTime();
-    AppliedEntry entry =
-        store.apply(term, index, bytes, awaitsResponses.test(EntryCodec.peekId(bytes)));
+    AppliedEntry entry = store.apply(term, index, bytes);
     Failpoint.AFTER_APPLY_ENTRY.hit();
     long endNanos = System.nanoTime();
 

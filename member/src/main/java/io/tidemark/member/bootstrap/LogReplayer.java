@@ -56,7 +56,7 @@ final class LogReplayer implements OfflineLog.EntryVisitor {
     if (removesSurvivor(entry)) {
       replica.advance(term, index);
     } else {
-      replica.apply(term, index, entry, /* responds= */ false);
+      replica.apply(term, index, entry);
     }
   }
 

@@ -117,7 +117,7 @@ public final class StatusReporter {
         replica.revision(),
         watchableStore.notifiedRevision(),
         replica.logicalBytes() + replica.pinnedBytes(),
-        replica.logicalBytesInUse());
+        replica.logicalBytes());
   }
 
   /** Returns this member's current Raft term. */

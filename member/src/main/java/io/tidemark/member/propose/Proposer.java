@@ -238,19 +238,6 @@ public final class Proposer implements Proposals {
     }
   }
 
-  /** Returns whether a batch is this proposer's, and a caller still waits for it. */
-  public boolean isInFlight(BatchId id) {
-    if (!isOwn(id)) {
-      return false;
-    }
-    lock.lock();
-    try {
-      return inFlight.get(id.sequence()) != null;
-    } finally {
-      lock.unlock();
-    }
-  }
-
   private boolean isOwn(BatchId id) {
     return id.memberId() == memberId && id.incarnation() == incarnation;
   }

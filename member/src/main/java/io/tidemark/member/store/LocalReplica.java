@@ -12,6 +12,7 @@ import io.tidemark.common.metrics.BucketHistogram;
 import io.tidemark.common.metrics.LabeledMetric;
 import io.tidemark.common.metrics.OperationHistograms;
 import io.tidemark.member.lease.LeaseState;
+import io.tidemark.mvcc.CompactionHold;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.MvccLimits;
@@ -42,6 +43,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -110,13 +112,11 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
   /**
    * Applies an entry; its effects are visible to reads on return. Must be called on the apply
    * thread. Any exception is fatal for the member.
-   *
-   * @param responds whether a client of this member waits for the results
    */
-  public AppliedEntry apply(long term, long index, ByteString entry, boolean responds) {
+  public AppliedEntry apply(long term, long index, ByteString entry) {
     ActiveAlarms before = alarms();
     ClusterVersion versionBefore = clusterVersion();
-    AppliedEntry applied = stateMachine.apply(term, index, entry, responds);
+    AppliedEntry applied = stateMachine.apply(term, index, entry);
     logVersionChanges(versionBefore);
     logAlarmChanges(before);
     if (applied.membersChanged()) {
@@ -294,10 +294,19 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
 
   @Override
   public ReadView view() {
+    return openView(MvccStore::view);
+  }
+
+  @Override
+  public ReadView view(CompactionHold hold) {
+    return openView(current -> current.view(hold));
+  }
+
+  private ReadView openView(Function<MvccStore, ReadView> open) {
     while (true) {
       MvccStore current = store;
       try {
-        return current.view();
+        return open.apply(current);
       } catch (IllegalStateException e) {
         if (current == store) {
           throw e;
@@ -323,8 +332,8 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
   }
 
   @Override
-  public long logicalBytesInUse() {
-    return store.logicalBytesInUse();
+  public CompactionHold holdCompaction() {
+    return store.holdCompaction();
   }
 
   @Override

@@ -1,6 +1,8 @@
 package io.tidemark.member.store;
 
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.mvcc.CompactionHold;
+import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.StorageStats;
 import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.statemachine.cluster.ActiveAlarms;
@@ -16,11 +18,14 @@ import java.util.concurrent.CompletableFuture;
  * the store. Thread-safe; only {@link #storageStats} blocks.
  */
 public interface LocalStore extends HistorySource {
-  /** Returns the allocated size of the store in bytes. */
+  /** Returns the logical size of the store in bytes. */
   long logicalBytes();
 
-  /** Returns how many of the allocated bytes are in use. */
-  long logicalBytesInUse();
+  /** Holds back physical compaction until the caller closes the hold. */
+  CompactionHold holdCompaction();
+
+  /** Opens a view with the history that a hold keeps, unless a snapshot has replaced the store. */
+  ReadView view(CompactionHold hold);
 
   /** Returns RocksDB's statistics, which restart when a snapshot is installed. */
   StorageStats storageStats();

@@ -242,10 +242,7 @@ class WatchAcrossSnapshotRestoreTest {
     private AppliedEntry run(Command command) {
       index++;
       return replica.apply(
-          1,
-          index,
-          EntryCodec.encode(new BatchId(1, 1, index), List.of(command.encode())),
-          /* responds= */ true);
+          1, index, EntryCodec.encode(new BatchId(1, 1, index), List.of(command.encode())));
     }
   }
 

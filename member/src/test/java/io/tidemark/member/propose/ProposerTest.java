@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
@@ -167,19 +166,6 @@ class ProposerTest {
         proposer.propose(grant, Flow.INTERNAL, Runnable::run, cancelled).get(5, TimeUnit.SECONDS));
     proposer.stop();
     assertEquals(new ProposerStats(0, 0), proposer.stats());
-  }
-
-  @Test
-  void onlyItsOwnUnfinishedBatchesAreInFlight() throws Exception {
-    Proposer proposer = start(Duration.ofSeconds(30));
-    var unused = proposer.propose(put("k"));
-    SentEntry entry = fakeLeader.next();
-    BatchId id = entry.commandBatch.id();
-    assertTrue(proposer.isInFlight(id));
-    assertFalse(proposer.isInFlight(new BatchId(7, id.incarnation(), id.sequence())));
-    assertFalse(proposer.isInFlight(new BatchId(id.memberId(), 1, id.sequence())));
-    entry.applyAndRespond(proposer);
-    assertFalse(proposer.isInFlight(id));
   }
 
   @Test

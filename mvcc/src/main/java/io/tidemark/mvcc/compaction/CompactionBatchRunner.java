@@ -1,11 +1,12 @@
 package io.tidemark.mvcc.compaction;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.compaction.ValueGarbageCollector.Garbage;
+import io.tidemark.mvcc.compaction.EventGarbageCollector.Garbage;
 import io.tidemark.mvcc.count.CountKeyCodec;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.SystemTable;
+import io.tidemark.mvcc.read.EventReader;
 import io.tidemark.mvcc.rocksdb.LongKeyCounter;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.rocksdb.RowBatch;
@@ -14,21 +15,25 @@ import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CompactionState;
 import io.tidemark.mvcc.schema.KeyCodec;
 import io.tidemark.mvcc.schema.RevisionRow;
+import io.tidemark.mvcc.schema.RevisionRow.Ref;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ObjLongConsumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs one batch of physical compaction: scans a bounded number of {@code events} rows and deletes
- * the versions that they superseded. The last batch of a compaction also deletes the {@code events}
- * rows below the target revision with one range deletion. The rows of the target revision are kept,
- * because a watch may start there.
+ * the versions that they superseded. It lists the rows of those versions as garbage, and so those
+ * of tombstones below the target revision. The changes of the target revision are kept, because a
+ * watch may start there.
  *
  * <p>As with etcd's {@code keyIndex.compact}, each key keeps the version that is visible at the
  * target revision, if any, and all later versions.
@@ -45,6 +50,7 @@ public final class CompactionBatchRunner {
   private final int maxRows;
   private final CompactionListener listener;
   private final ObjLongConsumer<NavigableMap<Long, Long>> onBatchWritten;
+  private final EventReader eventReader = new EventReader();
   private long freedBytes;
   private final AtomicLong removedVersions = new AtomicLong();
 
@@ -52,7 +58,7 @@ public final class CompactionBatchRunner {
    * Creates a runner.
    *
    * @param onBatchWritten receives the bytes that a batch removes, by the revision that wrote them,
-   *     without separated values, and the size of the batch in bytes; may block to apply
+   *     without those of {@code events}, and the size of the batch in bytes; may block to apply
    *     backpressure
    */
   public CompactionBatchRunner(
@@ -74,61 +80,51 @@ public final class CompactionBatchRunner {
   }
 
   private CompactionState run(CompactionState state, RowBatch batch) {
-    RetainedVersionsWriter retained = new RetainedVersionsWriter(batch, state.nextMain());
     Map<ByteString, List<Long>> superseded = new TreeMap<>(KeyComparator::compare);
     List<Garbage> garbage = new ArrayList<>();
     NavigableMap<Long, Long> removedByRevision = new TreeMap<>();
-    long removed = 0;
     long versions = 0;
-    long pendingDelete = 0;
-    long kept = 0;
-    int rows = 0;
     long keyBytes = 0;
-    CompactionState next;
+    byte[] resumeKey = null;
     byte[] end = KeyCodec.eventKey(state.targetRevision() + 1, 0);
     byte[] from = KeyCodec.eventKey(state.nextMain(), state.nextSub());
     try (RowIterator iterator = backend.newIterator(ColumnFamily.EVENTS, null, from, end, false)) {
-      for (;
-          iterator.isValid() && rows < maxRows && keyBytes < MAX_KEY_BYTES;
-          iterator.next(), rows++) {
-        byte[] value = iterator.value();
-        RevisionRow row = RevisionRow.decode(iterator.key(), value);
-        ByteString key = RevisionRow.copyOfKey(value);
-        keyBytes += key.size();
-        retained.add(key, row);
-        if (row.supersedes()) {
-          superseded.computeIfAbsent(key, first -> new ArrayList<>(1)).add(row.prevRevision());
-          removed += row.prevRowBytes();
+      for (int rows = 0; iterator.isValid(); iterator.next(), rows++) {
+        if (rows == maxRows || keyBytes >= MAX_KEY_BYTES) {
+          resumeKey = iterator.key();
+          break;
         }
-        removedByRevision.merge(row.version().modRevision(), (long) row.bytes(), Long::sum);
-        // Count the versions removed: the one that this change replaced, and the change itself if
-        // it is a tombstone. A later put does not count that tombstone again.
-        versions += (row.hasPrevKv() ? 1 : 0) + (row.version().tombstone() ? 1 : 0);
-        freedBytes += row.bytes() + row.version().value().size();
-        if (row.prevValueSub() >= 0) {
-          garbage.add(new Garbage(row.prevRevision(), row.prevValueSub(), row.prevRowBytes()));
-          freedBytes += VersionedValue.HISTORY_HEADER_BYTES + key.size();
-        } else {
-          freedBytes += row.prevRowBytes();
-          removedByRevision.merge(row.prevRevision(), (long) row.prevRowBytes(), Long::sum);
+        RevisionRow row = eventReader.withoutValue(iterator);
+        VersionedValue change = row.version();
+        keyBytes += row.key().size();
+        if (change.modRevision() > state.finishedRevision()) {
+          // Count the versions removed: the one that this change replaced, and the change itself if
+          // it is a tombstone. A later put does not count that tombstone again.
+          versions += (row.prevKv() == null ? 0 : 1) + (change.tombstone() ? 1 : 0);
+          Ref previous = row.previous();
+          if (previous != null && row.supersedes()) {
+            superseded.computeIfAbsent(row.key(), first -> new ArrayList<>(1)).add(previous.main());
+            garbage.add(Garbage.of(row.key(), previous));
+            long bytes = historyRowBytes(row.key(), previous);
+            removedByRevision.merge(previous.main(), bytes, Long::sum);
+            freedBytes += bytes;
+          }
         }
-        if (row.version().modRevision() < state.targetRevision()) {
-          pendingDelete += row.bytes();
-        } else {
-          kept += row.bytes();
+        if (change.modRevision() < state.targetRevision()) {
+          Stream.of(row.replaced(), change.tombstone() ? Ref.to(change) : null)
+              .filter(Objects::nonNull)
+              .forEach(obsolete -> garbage.add(Garbage.of(row.key(), obsolete)));
         }
       }
-      next = nextState(state, iterator, removed, pendingDelete, kept);
     }
-    retained.finish();
+    CompactionState next =
+        nextState(state, resumeKey, garbage.stream().mapToLong(Garbage::bytes).sum());
     if (!garbage.isEmpty()) {
-      ValueGarbageCollector.list(batch, garbage);
+      EventGarbageCollector.list(batch, garbage);
     }
     superseded.forEach((key, revisions) -> deleteVersions(batch, key, revisions));
     removedVersions.addAndGet(versions);
     if (!next.isInProgress()) {
-      byte[] oldest = KeyCodec.eventKey(0, 0);
-      batch.deleteRange(ColumnFamily.EVENTS, oldest, KeyCodec.eventKey(state.targetRevision(), 0));
       deleteRollups(batch, state.targetRevision());
       deleteRevisionRows(batch, state);
     }
@@ -140,10 +136,7 @@ public final class CompactionBatchRunner {
     return next;
   }
 
-  /**
-   * Returns the bytes deleted since the last call, including the values in {@code events} but not
-   * separated values.
-   */
+  /** Returns the bytes deleted from {@code history} since the last call. */
   long getAndResetFreedBytes() {
     long freed = freedBytes;
     freedBytes = 0;
@@ -161,20 +154,21 @@ public final class CompactionBatchRunner {
         .sum();
   }
 
+  private static long historyRowBytes(ByteString key, Ref version) {
+    int valueBytes =
+        version.valueBytes() > VersionedValue.MAX_INLINE_BYTES ? 0 : version.valueBytes();
+    return (long) key.size() + VersionedValue.HEADER_BYTES + valueBytes;
+  }
+
   private static CompactionState nextState(
-      CompactionState state, RowIterator iterator, long removed, long pendingDelete, long kept) {
-    boolean more = iterator.isValid();
-    byte[] at = more ? iterator.key() : KeyCodec.eventKey(state.targetRevision() + 1, 0);
-    CompactionState updated =
-        new CompactionState(
-            state.finishedRevision(),
-            state.targetRevision(),
-            KeyCodec.mainRevision(at),
-            KeyCodec.subRevision(at),
-            state.removedBytes() + removed,
-            state.pendingDeleteBytes() + pendingDelete,
-            state.targetRevisionBytes() + kept);
-    return more ? updated : updated.finish();
+      CompactionState state, byte @Nullable [] resumeKey, long removedBytes) {
+    long target = state.targetRevision();
+    return new CompactionState(
+        resumeKey == null ? target : state.finishedRevision(),
+        target,
+        resumeKey == null ? target : KeyCodec.mainRevision(resumeKey),
+        resumeKey == null ? 0 : KeyCodec.subRevision(resumeKey),
+        state.removedBytes() + removedBytes);
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.tidemark.mvcc.compaction;
 
+import com.google.common.collect.TreeMultiset;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.common.concurrent.DaemonThreads;
@@ -43,6 +44,10 @@ public final class HistoryCompactor implements AutoCloseable {
   @GuardedBy("lock")
   private long requestedRevision;
 
+  /** The compact revisions that physical compaction must not pass, one for each hold. */
+  @GuardedBy("lock")
+  private final TreeMultiset<Long> holds = TreeMultiset.create();
+
   /** The failure or close that stopped the compactor, or null while it runs. */
   @GuardedBy("lock")
   private @Nullable Throwable stopCause;
@@ -72,6 +77,7 @@ public final class HistoryCompactor implements AutoCloseable {
             limits.reclaimThresholdBytes(),
             logicalBytes,
             onRemoved,
+            onBatchWritten,
             memberName,
             failureHandler);
     this.limits = limits;
@@ -111,6 +117,27 @@ public final class HistoryCompactor implements AutoCloseable {
     }
   }
 
+  /** Returns a revision that physical compaction will not pass until it is released. */
+  public long hold() {
+    synchronized (lock) {
+      holds.add(requestedRevision);
+      return requestedRevision;
+    }
+  }
+
+  public void release(long heldRevision) {
+    synchronized (lock) {
+      if (holds.remove(heldRevision, 1) == 1 && heldRevision < requestedRevision) {
+        lock.notifyAll();
+      }
+    }
+  }
+
+  @GuardedBy("lock")
+  private long allowedRevision() {
+    return holds.isEmpty() ? requestedRevision : holds.elementSet().first();
+  }
+
   /**
    * Returns a future that completes on the compaction thread when physical compaction has reached
    * {@code revision}. It fails if the compaction fails or the store is closed first.
@@ -145,11 +172,11 @@ public final class HistoryCompactor implements AutoCloseable {
     synchronized (lock) {
       while (stopCause == null
           && !state.isInProgress()
-          && requestedRevision <= state.finishedRevision()) {
+          && allowedRevision() <= state.finishedRevision()) {
         lock.wait();
       }
       if (stopCause == null && !state.isInProgress()) {
-        state = state.begin(requestedRevision);
+        state = state.begin(allowedRevision());
       }
       return stopCause == null;
     }
@@ -184,7 +211,8 @@ public final class HistoryCompactor implements AutoCloseable {
 
   /**
    * Returns a future that completes when physical compaction has reached {@code revision} and the
-   * separated values that it made obsolete have been deleted. Fails like {@link #whenCompacted}.
+   * rows of {@code events} that it made obsolete have been deleted. Fails like {@link
+   * #whenCompacted}.
    */
   public CompletableFuture<Void> defragment(long revision) {
     return whenCompacted(revision).thenCompose(compacted -> manualCompactions.collectGarbage());

@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -22,7 +23,7 @@ import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
 
 /**
- * Reclaims the disk space of deleted rows and of the garbage in {@code values}, with manual RocksDB
+ * Reclaims the disk space of deleted rows and of the garbage in {@code events}, with manual RocksDB
  * compactions ({@code compactRange}). This can take long, and only Defragment waits for it.
  *
  * <p>Thread-safe. Owns the thread {@code tidemark-<member>-compact-range}. Requests that arrive
@@ -33,7 +34,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
   private static final int SPACE_TIMEOUT_SECONDS = 60;
 
   private final RocksDbBackend backend;
-  private final ValueGarbageCollector garbage;
+  private final EventGarbageCollector garbage;
   private final long thresholdBytes;
   private final LongSupplier logicalBytes;
   private final ToLongFunction<NavigableMap<Long, Long>> onRemoved;
@@ -74,10 +75,11 @@ final class ManualCompactionScheduler implements AutoCloseable {
       long thresholdBytes,
       LongSupplier logicalBytes,
       ToLongFunction<NavigableMap<Long, Long>> onRemoved,
+      LongConsumer onBatchWritten,
       String memberName,
       Consumer<Throwable> failureHandler) {
     this.backend = backend;
-    this.garbage = new ValueGarbageCollector(backend);
+    this.garbage = new EventGarbageCollector(backend, onBatchWritten);
     this.thresholdBytes = thresholdBytes;
     this.logicalBytes = logicalBytes;
     this.onRemoved = onRemoved;
@@ -174,12 +176,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
     boolean due = garbage.undeletedBytes() >= minGarbageBytes;
     // Most views close at once. One that stays open must not keep what was written after it.
     boolean despiteViews = (due && force) || mostlyUnpinned;
-    mostlyUnpinned = false;
-    if (due) {
-      NavigableMap<Long, Long> deleted = garbage.delete();
-      long pinned = onRemoved.applyAsLong(deleted);
-      mostlyUnpinned = pinned < deleted.values().stream().mapToLong(bytes -> bytes).sum() / 2;
-    }
+    mostlyUnpinned = due && garbage.delete(onRemoved);
     return garbage.reclaim(despiteViews, options, logicalBytes, this::awaitSpace);
   }
 
@@ -210,7 +207,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
     if (freed >= thresholdBytes) {
       freedBytes.addAndGet(-freed);
       rewrite(
-          EnumSet.of(ColumnFamily.EVENTS, ColumnFamily.HISTORY, ColumnFamily.COUNT),
+          EnumSet.of(ColumnFamily.HISTORY, ColumnFamily.COUNT),
           BottommostLevelCompaction.kIfHaveCompactionFilter);
     }
   }
@@ -237,7 +234,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
     freedBytes.addAndGet(-freed);
     // A file of tombstones may have been moved to the last level as it is.
     rewrite(
-        EnumSet.complementOf(EnumSet.of(ColumnFamily.VALUES)),
+        EnumSet.complementOf(EnumSet.of(ColumnFamily.EVENTS)),
         BottommostLevelCompaction.kForceOptimized);
     backend.fileBoundaries().measure();
   }

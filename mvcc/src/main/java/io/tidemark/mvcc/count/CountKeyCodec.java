@@ -8,13 +8,18 @@ import java.util.Arrays;
  * Encodes the row keys of the {@code count} column family.
  *
  * <p>The key of a bucket or group is its type code followed by its start key. The key of a rollup
- * row is one byte for type and level, the rollup's first revision, and the first user key in the
- * row.
+ * row is one byte for type and level, the rollup's first revision, its run, and the first user key
+ * in the row. The rows of a run are sorted and have running sums. A rollup has only run 0, except
+ * that a revision has another for each deferred deletion.
  */
 public final class CountKeyCodec {
   public static final byte BUCKET = 1;
   public static final byte GROUP = 2;
-  static final int ROLLUP_PREFIX_BYTES = 9;
+
+  /** The run of rows that each have one key and no running sum, because they may be replaced. */
+  public static final int UNSUMMED_RUN = -1;
+
+  static final int ROLLUP_PREFIX_BYTES = 13;
   private static final int ROLLUP = 0x10;
 
   private CountKeyCodec() {}
@@ -45,7 +50,7 @@ public final class CountKeyCodec {
     return new byte[] {(byte) (code + 1)};
   }
 
-  /** Returns the prefix of all row keys of the rollup with this level and start revision. */
+  /** Returns the lower bound of the row keys of the rollup with this level and start revision. */
   public static byte[] rollupKey(int level, long startRevision) {
     byte[] out = new byte[ROLLUP_PREFIX_BYTES];
     out[0] = (byte) (ROLLUP + level);
@@ -53,10 +58,20 @@ public final class CountKeyCodec {
     return out;
   }
 
-  public static byte[] rollupKey(int level, long startRevision, byte[] key) {
+  public static byte[] rollupKey(int level, long startRevision, int run, byte[] key) {
     byte[] out = Arrays.copyOf(rollupKey(level, startRevision), ROLLUP_PREFIX_BYTES + key.length);
+    BigEndian.putInt(out, ROLLUP_PREFIX_BYTES - Integer.BYTES, run);
     System.arraycopy(key, 0, out, ROLLUP_PREFIX_BYTES, key.length);
     return out;
+  }
+
+  public static int run(byte[] rollupKey) {
+    return BigEndian.getInt(rollupKey, ROLLUP_PREFIX_BYTES - Integer.BYTES);
+  }
+
+  public static boolean isSameRun(byte[] rollupKey, byte[] other) {
+    return other.length >= ROLLUP_PREFIX_BYTES
+        && Arrays.equals(rollupKey, 0, ROLLUP_PREFIX_BYTES, other, 0, ROLLUP_PREFIX_BYTES);
   }
 
   public static boolean hasLevel(int level, byte[] rollupKey) {

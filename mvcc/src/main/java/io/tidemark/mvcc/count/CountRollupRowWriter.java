@@ -14,6 +14,7 @@ public final class CountRollupRowWriter {
   private static final int MAX_ROW_BYTES = 8 * 1024;
 
   private final int level;
+  private final int run;
   private final BiConsumer<byte[], byte[]> sink;
   private byte[] rowKey = {};
   private byte[] value = new byte[CountRollupRowReader.VALUE_HEADER_BYTES + 1];
@@ -23,7 +24,14 @@ public final class CountRollupRowWriter {
 
   /** Creates a writer that passes the key and value of each completed row to {@code sink}. */
   public CountRollupRowWriter(int level, BiConsumer<byte[], byte[]> sink) {
+    this(level, 0, 0, sink);
+  }
+
+  /** Creates a writer that continues a run, whose running sum is {@code sum} so far. */
+  public CountRollupRowWriter(int level, int run, long sum, BiConsumer<byte[], byte[]> sink) {
     this.level = level;
+    this.run = run;
+    this.sum = sum;
     this.sink = sink;
   }
 
@@ -32,7 +40,7 @@ public final class CountRollupRowWriter {
       finishRow();
     }
     if (keys == 0) {
-      rowKey = CountKeyCodec.rollupKey(level, rollupStart, key);
+      rowKey = CountKeyCodec.rollupKey(level, rollupStart, run, key);
       BigEndian.putLong(value, 0, sum);
       size = CountRollupRowReader.VALUE_HEADER_BYTES;
     } else {

@@ -16,8 +16,8 @@ public final class KeyCountDeltas {
   private final NavigableMap<ByteString, Integer> deltas = new TreeMap<>(KeyComparator::compare);
   private long revision;
 
-  public KeyCountDeltas(BiConsumer<byte[], byte[]> rows) {
-    this.rows = new CountRollupRowWriter(0, rows);
+  public KeyCountDeltas(int run, BiConsumer<byte[], byte[]> rows) {
+    this.rows = new CountRollupRowWriter(0, run, 0, rows);
   }
 
   /**

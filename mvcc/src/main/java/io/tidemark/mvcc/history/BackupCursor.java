@@ -2,9 +2,9 @@ package io.tidemark.mvcc.history;
 
 import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.model.StoredRecord;
+import io.tidemark.mvcc.read.EventReader;
 import io.tidemark.mvcc.read.SharedSnapshot;
 import io.tidemark.mvcc.read.StoreReader;
-import io.tidemark.mvcc.read.ValueScanner;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.KeyCodec;
@@ -18,18 +18,20 @@ import org.jspecify.annotations.Nullable;
  * are visible at the compact revision, then all changes from the compact revision on, including
  * tombstones. Loading these records with {@link BulkLoader} yields an equal store.
  *
- * <p>Not thread-safe. Blocks on disk I/O. Buffers a few MB of rows, or the rows of one revision.
+ * <p>Not thread-safe. Blocks on disk I/O.
  */
 public final class BackupCursor implements AutoCloseable {
-  // Reopen the iterators after this many rows because, unlike a snapshot, they pin obsolete
+  // Reopen the iterator after this many rows because, unlike a snapshot, it pins obsolete
   // memtables and SST files.
   private static final int MAX_ROWS_PER_ITERATOR = 8_192;
   private static final long MAX_BYTES_PER_ITERATOR = 16L * 1024 * 1024;
 
+  private static final int ROWS_PER_THROTTLE = 64;
+
   private final SharedSnapshot snapshot;
   private final StoreReader reader;
-  private final ValueScanner values;
-  private final RetainedVersionsCursor retained;
+  private final EventReader events = new EventReader();
+  private final Runnable throttle;
   private @Nullable RowIterator iterator;
   private byte[] from;
   private int rows;
@@ -40,11 +42,9 @@ public final class BackupCursor implements AutoCloseable {
   public BackupCursor(
       SharedSnapshot snapshot, StoreReader reader, long main, int sub, Runnable throttle) {
     this.reader = reader;
-    this.values = new ValueScanner(reader);
-    this.retained = new RetainedVersionsCursor(reader, values, main, throttle);
-    long compacted = reader.state().compactRevision();
-    this.from = main < compacted ? KeyCodec.eventKey(compacted, 0) : KeyCodec.eventKey(main, sub);
-    this.snapshot = snapshot.share(); // last, so that a failed read leaks no reference
+    this.throttle = throttle;
+    this.from = KeyCodec.eventKey(main, sub);
+    this.snapshot = snapshot.share();
   }
 
   /** Returns the next record, or null at the end. */
@@ -52,42 +52,59 @@ public final class BackupCursor implements AutoCloseable {
     if (closed) {
       throw new IllegalStateException("the cursor is closed");
     }
-    StoredRecord older = retained.next();
-    StoredRecord record = older != null ? older : nextChange();
-    if (record != null) {
-      bytes += record.kv().getSerializedSize();
-      if (++rows >= MAX_ROWS_PER_ITERATOR || bytes >= MAX_BYTES_PER_ITERATOR) {
-        closeIterators();
+    while (true) {
+      if (rows >= MAX_ROWS_PER_ITERATOR || bytes >= MAX_BYTES_PER_ITERATOR) {
+        closeIterator();
+      }
+      iterator =
+          iterator == null ? reader.newIterator(ColumnFamily.EVENTS, from, null, false) : iterator;
+      if (!iterator.isValid()) {
+        return null;
+      }
+      if (++rows % ROWS_PER_THROTTLE == 0) {
+        throttle.run();
+      }
+      byte[] key = iterator.key();
+      boolean kept =
+          KeyCodec.mainRevision(key) >= reader.state().compactRevision()
+              || isVisibleAtCompaction(events.withoutValue(iterator));
+      RevisionRow row = kept ? RevisionRow.decode(key, iterator.value()) : null;
+      iterator.next();
+      from = Arrays.copyOf(key, key.length + 1); // The smallest key after this one.
+      if (row != null) {
+        VersionedValue version = row.version();
+        bytes += row.key().size() + version.valueBytes();
+        return new StoredRecord(
+            version.modRevision(),
+            version.sub(),
+            version.tombstone(),
+            version.toKeyValue(row.key()));
       }
     }
-    return record;
   }
 
-  private @Nullable StoredRecord nextChange() {
-    RowIterator current = iterator;
-    if (current == null) {
-      current = reader.newIterator(ColumnFamily.EVENTS, from, null, false);
-      iterator = current;
+  /** Compacted rows stay in {@code events} until enough of them are deleted together. */
+  private boolean isVisibleAtCompaction(RevisionRow row) {
+    VersionedValue change = row.version();
+    if (change.tombstone()) {
+      return false;
     }
-    if (!current.isValid()) {
-      return null;
+    VersionedValue latest = reader.findRow(row.key(), reader.state().revision());
+    if (latest != null && latest.modRevision() <= reader.state().compactRevision()) {
+      return latest.modRevision() == change.modRevision() && latest.sub() == change.sub();
     }
-    byte[] key = current.key();
-    byte[] value = current.value();
-    RevisionRow row = RevisionRow.decode(key, value);
-    VersionedValue version = values.withValue(row.version());
-    current.next();
-    from = Arrays.copyOf(key, key.length + 1); // The smallest key after this one.
-    return new StoredRecord(
-        version.modRevision(), version.sub(), version.tombstone(), version.toKeyValue(row.key()));
+    byte[] older =
+        reader.get(ColumnFamily.HISTORY, KeyCodec.historyKey(row.key(), change.modRevision()));
+    return older != null
+        && VersionedValue.supersededAt(older) > reader.state().compactRevision()
+        && VersionedValue.decodeHistoryRow(older).sub() == change.sub();
   }
 
-  private void closeIterators() {
+  private void closeIterator() {
     if (iterator != null) {
       iterator.close();
       iterator = null;
     }
-    values.close();
     rows = 0;
     bytes = 0;
   }
@@ -98,7 +115,7 @@ public final class BackupCursor implements AutoCloseable {
       return;
     }
     closed = true;
-    closeIterators();
+    closeIterator();
     snapshot.release();
   }
 }

@@ -14,8 +14,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the revisions that changed some key ranges, in {@code latest} and {@code history}, which
- * are ordered by key. A replay of a few keys then costs their own events, however many revisions it
+ * Finds the revisions that changed some key ranges, in {@code keys} and {@code history}, which are
+ * ordered by key. A replay of a few keys then costs their own events, however many revisions it
  * covers.
  *
  * <p>Costs are counted in small rows that are read in order. The search gives up once it costs half
@@ -37,7 +37,7 @@ final class ChangedRevisionFinder {
   private final StoreReader reader;
   private final long from;
   private final NavigableSet<Long> revisions = new TreeSet<>();
-  private final byte[] header = new byte[VersionedValue.HISTORY_HEADER_BYTES];
+  private final byte[] header = new byte[Long.BYTES];
   private long budget;
 
   private ChangedRevisionFinder(StoreReader reader, long from, long budget) {
@@ -76,7 +76,7 @@ final class ChangedRevisionFinder {
   private boolean addLatest(KeyRange range) {
     byte[] end = range.isUnbounded() ? null : range.exclusiveEnd().toByteArray();
     try (RowIterator rows =
-        reader.newIterator(ColumnFamily.LATEST, range.key().toByteArray(), end, true)) {
+        reader.newIterator(ColumnFamily.KEYS, range.key().toByteArray(), end, true)) {
       for (; rows.isValid() && readHeader(rows); rows.next()) {
         add(BigEndian.getLong(header, 0));
       }

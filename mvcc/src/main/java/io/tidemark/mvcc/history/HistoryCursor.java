@@ -1,19 +1,16 @@
 package io.tidemark.mvcc.history;
 
-import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.Change;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RevisionBatch;
-import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.read.SharedSnapshot;
 import io.tidemark.mvcc.read.StoreReader;
-import io.tidemark.mvcc.read.ValueScanner;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.KeyCodec;
 import io.tidemark.mvcc.schema.RevisionRow;
-import io.tidemark.mvcc.schema.VersionedValue;
+import io.tidemark.mvcc.schema.RevisionRow.Ref;
 import io.tidemark.mvcc.txn.RevisionBatchFactory;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,13 +49,12 @@ public final class HistoryCursor implements AutoCloseable {
   /**
    * A row that matches the filter.
    *
-   * @param withPrevKv whether to load its previous key-value
+   * @param prevKv the previous key-value, if it is to be loaded
    */
-  private record MatchedRow(RevisionRow row, boolean withPrevKv) {}
+  private record MatchedRow(RevisionRow row, @Nullable Ref prevKv) {}
 
   private final SharedSnapshot snapshot;
   private final StoreReader reader;
-  private final ValueScanner values;
   private final RowIterator iterator;
   private final EventFilter filter;
   private final long maxBytes;
@@ -104,7 +100,6 @@ public final class HistoryCursor implements AutoCloseable {
   public HistoryCursor(SharedSnapshot snapshot, long from, EventFilter filter, long maxBytes) {
     this.snapshot = snapshot.share();
     this.reader = snapshot.reader();
-    this.values = new ValueScanner(reader);
     // These rows are read once, so they must not evict hot blocks from the block cache.
     this.iterator =
         reader.newIterator(ColumnFamily.EVENTS, KeyCodec.eventKey(from, 0), null, false);
@@ -187,7 +182,7 @@ public final class HistoryCursor implements AutoCloseable {
     long skipped = 0;
     while (skipped < MAX_SKIPPED_BYTES && iterator.isValid()) {
       int rowBytes = iterator.value(rowPrefix);
-      if (RevisionRow.keyEnd(rowPrefix) > ROW_PREFIX_BYTES || isRowInSpan()) {
+      if (RevisionRow.valueOffset(rowPrefix) > ROW_PREFIX_BYTES || isRowInSpan()) {
         break;
       }
       skipped += rowBytes;
@@ -213,15 +208,17 @@ public final class HistoryCursor implements AutoCloseable {
       int rowBytes = iterator.value(rowPrefix);
       readBytes += rowBytes;
       byte[] start =
-          RevisionRow.keyEnd(rowPrefix) <= ROW_PREFIX_BYTES ? rowPrefix : iterator.value();
+          RevisionRow.valueOffset(rowPrefix) <= ROW_PREFIX_BYTES ? rowPrefix : iterator.value();
       if (!filter.matches(RevisionRow.key(start), RevisionRow.isTombstone(start))) {
         continue;
       }
       RevisionRow row = RevisionRow.decode(rowKey, iterator.value());
-      boolean previous = needsPrevKv(row);
-      int separatedBytes = row.version().separated() ? row.version().valueBytes() : 0;
-      readBytes += separatedBytes;
-      long bytes = (long) rowBytes + separatedBytes + (previous ? row.prevRowBytes() : 0);
+      Ref previous = needsPrevKv(row) ? row.prevKv() : null;
+      long bytes =
+          (long) rowBytes
+              + (previous == null
+                  ? 0
+                  : RevisionRow.accountedBytes(row.key(), previous.valueBytes()));
       heapBytes +=
           CHANGE_OVERHEAD_BYTES
               + (bytes < LARGE_ARRAY_BYTES ? HEAP_COPIES : 2 * HEAP_COPIES) * bytes;
@@ -258,47 +255,26 @@ public final class HistoryCursor implements AutoCloseable {
   }
 
   private List<Change> changes(List<MatchedRow> rows) {
-    List<byte @Nullable []> previous = readPreviousRows(rows);
     List<Change> changes = new ArrayList<>(rows.size());
-    int at = 0;
     for (MatchedRow matched : rows) {
       RevisionRow row = matched.row();
-      KeyValue before = matched.withPrevKv() ? decodePrevious(row, previous.get(at++)) : null;
-      VersionedValue version = values.withValue(row.version());
-      changes.add(new Change(version.tombstone(), version.toKeyValue(row.key()), before));
+      Ref prevKv = matched.prevKv();
+      KeyValue before =
+          prevKv == null
+              ? null
+              : reader.event(prevKv.main(), prevKv.sub()).version().toKeyValue(row.key());
+      changes.add(
+          new Change(row.version().tombstone(), row.version().toKeyValue(row.key()), before));
     }
     return changes;
-  }
-
-  private List<byte @Nullable []> readPreviousRows(List<MatchedRow> rows) {
-    List<byte[]> keys = new ArrayList<>();
-    for (MatchedRow matched : rows) {
-      if (matched.withPrevKv()) {
-        keys.add(KeyCodec.historyKey(matched.row().key(), matched.row().prevRevision()));
-      }
-    }
-    if (keys.isEmpty()) {
-      return List.of();
-    }
-    return reader.backend().multiGet(ColumnFamily.HISTORY, keys, reader.options());
   }
 
   // The previous key-value of a change at the compact revision is compacted, even if it is still on
   // disk.
   private boolean needsPrevKv(RevisionRow row) {
-    return row.hasPrevKv()
+    return row.prevKv() != null
         && row.version().modRevision() > reader.state().compactRevision()
         && filter.needsPrevKv(row.key(), row.version().tombstone());
-  }
-
-  private KeyValue decodePrevious(RevisionRow row, byte @Nullable [] history) {
-    ByteString key = row.key();
-    if (history == null) {
-      throw new StorageException("missing superseded version at revision " + row.prevRevision());
-    }
-    return reader
-        .withValue(VersionedValue.decodeHistoryRow(row.prevRevision(), history))
-        .toKeyValue(key);
   }
 
   @Override
@@ -306,7 +282,6 @@ public final class HistoryCursor implements AutoCloseable {
     if (!closed) {
       closed = true;
       iterator.close();
-      values.close();
       snapshot.release();
     }
   }

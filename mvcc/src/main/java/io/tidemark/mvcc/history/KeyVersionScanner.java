@@ -45,7 +45,7 @@ public final class KeyVersionScanner {
   }
 
   private void scan() {
-    byte[] row = reader.get(ColumnFamily.LATEST, key.toByteArray());
+    byte[] row = reader.get(ColumnFamily.KEYS, key.toByteArray());
     VersionedValue newest = row == null ? null : VersionedValue.decodeLatestRow(row);
     if (newest != null
         && newest.modRevision() < lastVisitedRevision
@@ -71,13 +71,14 @@ public final class KeyVersionScanner {
       return false;
     }
     // A version that was deleted in the revision that created it was never visible.
-    return main == superseded || emit(main, VersionedValue.decodeHistoryRow(main, row));
+    return main == superseded || emit(main, VersionedValue.decodeHistoryRow(row));
   }
 
   private boolean emit(long revision, @Nullable VersionedValue version) {
     lastVisitedRevision = revision;
     return visitor.test(
         new KeyVersion(
-            revision, version == null ? null : reader.withValue(version).toKeyValue(key)));
+            revision,
+            version == null ? null : reader.withValue(key.toByteArray(), version).toKeyValue(key)));
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.mvcc.model;
 
 import com.google.protobuf.ByteString;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.function.Function;
 
@@ -79,6 +80,15 @@ public record KeyRange(ByteString key, ByteString rangeEnd) {
     return isSingle() ? key.concat(OPEN_END) : rangeEnd;
   }
 
+  /** Returns the rest of this range for a scan that has passed {@code last}, which is in it. */
+  public KeyRange after(ByteString last, boolean descending) {
+    ByteString successor = last.concat(OPEN_END);
+    if (isSingle() || (descending && KeyComparator.compare(last, OPEN_END) <= 0)) {
+      return new KeyRange(successor, successor); // nothing precedes the smallest key
+    }
+    return descending ? new KeyRange(key, last) : new KeyRange(successor, rangeEnd);
+  }
+
   public boolean isSingle() {
     return rangeEnd.isEmpty();
   }
@@ -102,6 +112,13 @@ public record KeyRange(ByteString key, ByteString rangeEnd) {
         || (isSingle()
             ? KeyComparator.compare(start, key) <= 0
             : KeyComparator.compare(start, rangeEnd) < 0);
+  }
+
+  /** Returns a view of the entries in this range, of a map in the order of keys. */
+  public <V> NavigableMap<ByteString, V> partOf(NavigableMap<ByteString, V> map) {
+    return isUnbounded()
+        ? map.tailMap(key, true)
+        : map.subMap(key, true, isEmpty() ? key : exclusiveEnd(), false);
   }
 
   public boolean contains(ByteString candidate) {

@@ -32,15 +32,17 @@ public record RangeQuery(
     return !countOnly && !(isInKeyOrder() && bounds.isUnset());
   }
 
-  /** Returns whether the result is in ascending key order and so needs no sorting. */
+  /**
+   * Returns whether the result is in ascending or descending key order, and so needs no sorting.
+   */
   public boolean isInKeyOrder() {
-    return target == SortTarget.KEY && order != SortOrder.DESCEND;
+    return target == SortTarget.KEY;
   }
 
-  /** Returns a query for the current number of keys in {@code range}. */
-  public static RangeQuery count(KeyRange range) {
+  /** Returns the same query for another range and revision. */
+  public RangeQuery at(KeyRange otherRange, long otherRevision) {
     return new RangeQuery(
-        range, 0, 0, SortOrder.NONE, SortTarget.KEY, true, true, RevisionBounds.NONE);
+        otherRange, otherRevision, limit, order, target, keysOnly, countOnly, bounds);
   }
 
   /** Returns a query for all key-values in {@code range} at {@code revision}, in key order. */

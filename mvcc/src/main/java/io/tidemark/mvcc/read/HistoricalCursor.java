@@ -1,163 +1,240 @@
 package io.tidemark.mvcc.read;
 
-import io.tidemark.mvcc.model.WorkUnits;
+import com.google.protobuf.UnsafeByteOperations;
+import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.rocksdb.RowIterator;
-import io.tidemark.mvcc.schema.BigEndian;
+import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.KeyCodec;
 import io.tidemark.mvcc.schema.VersionedValue;
+import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Iterates over the keys visible at a past revision. It merges the {@code latest} rows that are
- * unchanged since then with the {@code history} rows that were superseded since then. A version is
- * in both sets while the entry that supersedes it is being written, and is returned once.
+ * Iterates over the keys that were visible at a past revision. It merges the rows of {@code keys}
+ * that are unchanged since then with the rows of {@code history} that were superseded since then.
  *
- * <p>The {@code history} rows of a key sort newest first. A hot key can have very many, so the
- * cursor seeks after stepping over a few irrelevant rows.
+ * <p>A page must not cost the rest of its range, but one step of RocksDB passes any number of
+ * compacted rows. The cursor therefore reads {@code keys} in batches, and {@code history} only up
+ * to the end of each batch. If many compacted rows are in between, it goes on one key at a time.
  */
 final class HistoricalCursor extends KeyValueCursor {
+  /** A hot key has very many versions, so the cursor seeks after it has passed a few. */
   private static final int STEPS_BEFORE_SEEK = 4;
 
-  private final StoreReader reader;
-  private final RowIterator current;
-  private final RowIterator history;
-  private final long revision;
-  private byte[] latestKey = {};
-  private byte[] latestRow = {};
-  private byte[] historyKey = {};
-  private byte[] historyRow = {};
-  private byte[] supersededKey = {};
-  private boolean started;
-  private boolean hasCurrent;
-  private boolean hasSuperseded;
+  private static final int MIN_BATCH_ROWS = 16;
+  private static final int MAX_BATCH_ROWS = 256;
+  private static final int MAX_BATCH_BYTES = 256 * 1024;
 
-  HistoricalCursor(StoreReader reader, RowIterator current, RowIterator history, long revision) {
+  /** After this many invisible keys, it is worth counting whether a visible one remains. */
+  private static final int KEYS_BEFORE_COUNT = 512;
+
+  /** This many consecutive compacted rows count as a gap. */
+  private static final int GAP_ENTRIES = 256;
+
+  private final StoreReader reader;
+  private final KeyRange range;
+  private final long revision;
+  private final boolean descending;
+  private final LatestCursor latest;
+  private final ValueScanner values;
+  private final ArrayDeque<KeyVersionRow> batch = new ArrayDeque<>();
+  private int batchRows = MIN_BATCH_ROWS;
+
+  private boolean latestEnded;
+
+  /** The rows of the batch up to which {@link #history} reaches, and whether it goes to the end. */
+  private int coveredRows;
+
+  private boolean coversRest;
+
+  /** The rows for which {@link #history} is opened one at a time, after it has met a gap. */
+  private int rowsNearGap;
+
+  private boolean metGap;
+  private boolean started;
+  private @Nullable RowIterator history;
+
+  /** The key of the row that {@link #history} is on, or null at its end. */
+  private byte @Nullable [] historyKey;
+
+  /** A row of the current key, whose other versions have yet to be passed. */
+  private byte @Nullable [] unskipped;
+
+  HistoricalCursor(StoreReader reader, KeyRange range, long revision, boolean descending) {
     this.reader = reader;
-    this.current = current;
-    this.history = history;
+    this.range = range;
     this.revision = revision;
+    this.descending = descending;
+    this.latest = new LatestCursor(reader, range, descending);
+    this.values = new ValueScanner(reader, descending);
   }
 
   @Override
   public boolean next() {
-    if (!started) {
-      started = true;
-      advanceCurrent();
-      advanceSuperseded();
-    }
-    if (!hasCurrent && !hasSuperseded) {
-      return false;
-    }
-    if (hasCurrent && hasSuperseded && Arrays.equals(latestKey, supersededKey)) {
-      advanceSuperseded();
-    }
-    if (hasCurrent && (!hasSuperseded || Arrays.compareUnsigned(latestKey, supersededKey) < 0)) {
-      set(latestKey, VersionedValue.decodeLatestRow(latestRow), reader);
-      current.next();
-      advanceCurrent();
-      return true;
-    }
-    long main = KeyCodec.historyRevision(historyKey);
-    set(supersededKey, VersionedValue.decodeHistoryRow(main, historyRow), reader);
-    advanceSuperseded();
-    return true;
-  }
-
-  private void advanceCurrent() {
-    while (current.isValid()) {
-      latestRow = current.value();
-      if (reader.meter().isStarted()) {
-        long valueBytes = VersionedValue.decodeLatestRow(latestRow).valueBytes();
-        reader.meter().add(1, current.key().length + valueBytes);
+    for (int invisible = 0; ; invisible++) {
+      if (unskipped != null) {
+        skipVersions(Objects.requireNonNull(history), unskipped);
+        unskipped = null;
       }
-      if (BigEndian.getLong(latestRow, 0) <= revision) {
-        latestKey = current.key();
-        hasCurrent = true;
-        return;
+      while (metGap || (coveredRows == 0 && historyKey == null)) {
+        if (metGap ? isRestEmpty() : coversRest || rest().isEmpty()) {
+          return false;
+        }
+        openHistory();
       }
-      current.next();
-    }
-    hasCurrent = false;
-  }
-
-  /** Advances to the next key with a superseded version that is visible at the revision. */
-  private void advanceSuperseded() {
-    if (hasSuperseded) {
-      skipToNextKey(historyKey);
-    }
-    hasSuperseded = false;
-    while (hasHistoryRow()) {
-      historyKey = history.key();
-      if (KeyCodec.historyRevision(historyKey) > revision) {
-        skipToRevision(historyKey);
-        continue;
-      }
-      historyRow = history.value();
-      if (VersionedValue.supersededAt(historyRow) > revision) {
-        hasSuperseded = true;
-        supersededKey = KeyCodec.historyUserKey(historyKey);
-        return;
-      }
-      skipToNextKey(historyKey);
-    }
-  }
-
-  /**
-   * Returns whether {@link #history} is on a row. If work is counted, it first passes the rows that
-   * only some members have: those that await physical compaction, and those that were written ahead
-   * of their entry. All members then take the same steps.
-   */
-  private boolean hasHistoryRow() {
-    while (reader.meter().isStarted() && history.isValid()) {
-      byte[] value = history.value();
-      long supersededAt = VersionedValue.supersededAt(value);
-      if (supersededAt > reader.state().revision()) {
-        history.next();
-      } else if (supersededAt <= reader.state().compactRevision()) {
-        history.reportGap();
-        history.seek(KeyCodec.historyUpperBound(history.key()));
-      } else {
-        long valueBytes = VersionedValue.decodeHistoryRow(0, value).valueBytes();
-        reader.meter().add(2, history.key().length + valueBytes);
+      if (readNextKey()) {
         return true;
       }
+      if (invisible == KEYS_BEFORE_COUNT && isRestEmpty()) {
+        return false;
+      }
     }
-    return history.isValid();
   }
 
-  /**
-   * Advances to this key's first row at or below the revision, or past the key if there is none.
-   */
-  private void skipToRevision(byte[] from) {
-    for (int i = 0; i < STEPS_BEFORE_SEEK; i++) {
-      history.next();
-      if (!hasHistoryRow()) {
-        return;
-      }
-      byte[] at = history.key();
-      if (!KeyCodec.isSameUserKey(from, at) || KeyCodec.historyRevision(at) <= revision) {
-        return;
-      }
-    }
-    reader.meter().add(WorkUnits.SEEK, 0);
-    history.seek(KeyCodec.historyKeyWithRevision(from, revision));
+  /** Returns the part of the range after the current key. */
+  private KeyRange rest() {
+    return started ? range.after(UnsafeByteOperations.unsafeWrap(key), descending) : range;
   }
 
-  /** Advances to the first row of the next key. */
-  private void skipToNextKey(byte[] from) {
-    for (int i = 0; i < STEPS_BEFORE_SEEK; i++) {
-      history.next();
-      if (!hasHistoryRow() || !KeyCodec.isSameUserKey(from, history.key())) {
-        return;
+  private boolean isRestEmpty() {
+    return reader.count(rest(), revision) == 0;
+  }
+
+  private void readBatch() {
+    for (long bytes = 0; !latestEnded && batch.size() < batchRows && bytes < MAX_BATCH_BYTES; ) {
+      latestEnded = !latest.next();
+      if (!latestEnded) {
+        batch.add(new KeyVersionRow(latest.key, latest.version));
+        bytes += batch.getLast().heapBytes();
       }
     }
-    reader.meter().add(WorkUnits.SEEK, 0);
-    history.seek(KeyCodec.historyUpperBound(from));
+    batchRows = Math.min(2 * batchRows, MAX_BATCH_ROWS);
+  }
+
+  private void openHistory() {
+    if (batch.isEmpty()) {
+      readBatch();
+    }
+    rowsNearGap = metGap ? Math.max(1, batch.size()) : rowsNearGap;
+    metGap = false;
+    boolean nearGap = rowsNearGap > 0;
+    rowsNearGap -= nearGap ? 1 : 0;
+    coveredRows = nearGap ? Math.min(1, batch.size()) : batch.size();
+    coversRest = batch.isEmpty() || (latestEnded && !nearGap);
+
+    KeyRange rest = rest();
+    byte[] from = KeyCodec.historyPrefix(rest.key());
+    byte[] end = rest.isUnbounded() ? null : KeyCodec.historyPrefix(rest.rangeEnd());
+    if (!coversRest) {
+      byte[] last = (nearGap ? batch.getFirst() : batch.getLast()).key();
+      byte[] newest = KeyCodec.historyKey(UnsafeByteOperations.unsafeWrap(last), Long.MAX_VALUE);
+      from = descending ? newest : from;
+      end = descending ? end : KeyCodec.historyUpperBound(newest);
+    }
+    closeHistory();
+    history =
+        reader.newScan(ColumnFamily.HISTORY, from, end, descending, nearGap ? 0 : GAP_ENTRIES);
+    readKey(history);
+  }
+
+  /** Moves to the next key that has any version, and returns whether one of them is visible. */
+  private boolean readNextKey() {
+    started = true;
+    KeyVersionRow newest = coveredRows == 0 ? null : batch.peek();
+    byte[] versions = historyKey;
+    int order = -1;
+    if (versions != null) {
+      key = KeyCodec.historyUserKey(versions);
+      int ascending = newest == null ? 0 : Arrays.compareUnsigned(newest.key(), key);
+      order = newest == null ? 1 : descending ? -ascending : ascending;
+    }
+    VersionedValue visible = null;
+    if (order <= 0) {
+      KeyVersionRow row = batch.remove();
+      coveredRows--;
+      key = row.key();
+      visible = row.version().modRevision() <= revision ? row.version() : null;
+    }
+    if (versions != null && order >= 0) {
+      visible = visible == null ? findVisible(Objects.requireNonNull(history), versions) : visible;
+      if (visible == null && metGap) { // the gap may be among this key's versions
+        visible = reader.findRow(UnsafeByteOperations.unsafeWrap(key), revision);
+      }
+      unskipped = versions;
+    }
+    if (visible != null) {
+      set(key, visible, values);
+    }
+    return visible != null;
+  }
+
+  /** The versions of a key come newest first, or oldest first in a descending scan. */
+  private @Nullable VersionedValue findVisible(RowIterator rows, byte[] versions) {
+    for (int steps = 0; steps <= STEPS_BEFORE_SEEK + 1 && isOn(versions); steps++) {
+      boolean tooNew = KeyCodec.historyRevision(Objects.requireNonNull(historyKey)) > revision;
+      if (!tooNew) {
+        byte[] row = rows.smallValue();
+        if (VersionedValue.supersededAt(row) > revision) {
+          return VersionedValue.decodeHistoryRow(row);
+        }
+      }
+      if (tooNew == descending) {
+        return null;
+      } else if (steps < STEPS_BEFORE_SEEK) {
+        step(rows);
+      } else if (steps == STEPS_BEFORE_SEEK) {
+        rows.seek(KeyCodec.historyKeyWithRevision(versions, revision));
+        readKey(rows);
+      }
+    }
+    return null;
+  }
+
+  private void skipVersions(RowIterator rows, byte[] versions) {
+    for (int steps = 0; steps < STEPS_BEFORE_SEEK && isOn(versions); steps++) {
+      step(rows);
+    }
+    if (isOn(versions)) {
+      if (descending) {
+        rows.seekForPrev(KeyCodec.historyKeyWithRevision(versions, Long.MAX_VALUE));
+      } else {
+        rows.seek(KeyCodec.historyUpperBound(versions));
+      }
+      readKey(rows);
+    }
+  }
+
+  private boolean isOn(byte[] versions) {
+    return historyKey != null && KeyCodec.isSameUserKey(versions, historyKey);
+  }
+
+  private void step(RowIterator rows) {
+    if (descending) {
+      rows.prev();
+    } else {
+      rows.next();
+    }
+    readKey(rows);
+  }
+
+  private void readKey(RowIterator rows) {
+    historyKey = rows.isValid() ? rows.key() : null;
+    metGap = historyKey == null && rows.isIncomplete();
+  }
+
+  private void closeHistory() {
+    if (history != null) {
+      history.close();
+      history = null;
+    }
   }
 
   @Override
   public void close() {
-    history.close();
-    current.close();
+    closeHistory();
+    values.close();
+    latest.close();
   }
 }

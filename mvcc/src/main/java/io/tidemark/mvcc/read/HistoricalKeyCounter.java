@@ -6,6 +6,7 @@ import io.tidemark.mvcc.count.CountRollupRowReader;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CountIndexConfig;
+import io.tidemark.mvcc.schema.KeyCodec;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +15,11 @@ import org.jspecify.annotations.Nullable;
  * interval), with two seeks each. Not thread-safe.
  */
 final class HistoricalKeyCounter {
+  /** Reading more rows of a run costs more than seeking to both ends of the range. */
+  private static final int ROWS_BEFORE_SEEK = 8;
+
+  private static final byte[] NO_KEY = {};
+
   private final CountIndexConfig indexConfig;
   private final CountRollupProgress progress;
   private final RowIterator iterator;
@@ -47,7 +53,7 @@ final class HistoricalKeyCounter {
         CountRollupProgress.decode(
             indexConfig, reader.get(ColumnFamily.META, CountRollupProgress.key()));
     byte[] first = CountKeyCodec.rollupKey(0, revision + 1);
-    try (RowIterator iterator = reader.newIterator(ColumnFamily.COUNT, first, null, true)) {
+    try (RowIterator iterator = reader.newScan(ColumnFamily.COUNT, first, null, false, 0)) {
       HistoricalKeyCounter counter =
           new HistoricalKeyCounter(indexConfig, progress, iterator, from, end);
       return counter.sum(revision + 1, reader.state().revision() + 1);
@@ -60,7 +66,7 @@ final class HistoricalKeyCounter {
     while (at < stop) {
       int level = progress.levelAt(indexConfig, at);
       if (level > 0) {
-        sum += sumRollup(level, at);
+        sum += sumRun(CountKeyCodec.rollupKey(level, at), level, 0);
         at += indexConfig.revisionsPerRollup(level);
       } else {
         long next =
@@ -74,48 +80,63 @@ final class HistoricalKeyCounter {
     return sum;
   }
 
-  private long sumRollup(int level, long first) {
-    // For an unbounded range, seek to this rollup's last revision, which sorts after all its rows.
-    // The next rollup's start could equal a row of that rollup, one for the empty key.
-    byte[] upperBound =
-        end == null
-            ? CountKeyCodec.rollupKey(level, first + indexConfig.revisionsPerRollup(level) - 1)
-            : CountKeyCodec.rollupKey(level, first, end);
-    if (!seekForPrev(level, first, upperBound)) {
-      return 0;
-    }
-    long belowEnd = CountRollupRowReader.sumBelow(iterator.key(), iterator.value(), end);
-    boolean hasEarlier = seekForPrev(level, first, CountKeyCodec.rollupKey(level, first, from));
-    return hasEarlier
-        ? belowEnd - CountRollupRowReader.sumBelow(iterator.key(), iterator.value(), from)
-        : belowEnd;
+  /**
+   * Sums the range in one run.
+   *
+   * @param run has the prefix of the run's row keys
+   * @param initial the running sum before its first row
+   */
+  private long sumRun(byte[] run, int level, long initial) {
+    return sumBelow(run, level, end, initial) - sumBelow(run, level, from, initial);
   }
 
-  /**
-   * Seeks to the last row at or before {@code key} and returns whether it belongs to the given
-   * rollup.
-   */
-  private boolean seekForPrev(int level, long first, byte[] key) {
-    iterator.seekForPrev(key);
-    if (!iterator.isValid()) {
-      return false;
+  private long sumBelow(byte[] run, int level, byte @Nullable [] bound, long initial) {
+    byte[] last =
+        bound == null ? KeyCodec.prefixEnd(rowKey(run, level, NO_KEY)) : rowKey(run, level, bound);
+    iterator.seekForPrev(last);
+    if (bound == null && iterator.isAt(last)) {
+      iterator.prev(); // the next run's row for the empty key
     }
-    byte[] found = iterator.key();
-    return CountKeyCodec.hasLevel(level, found)
-        && CountKeyCodec.rollupStartRevision(found) == first;
+    return iterator.isValid() && CountKeyCodec.isSameRun(run, iterator.key())
+        ? CountRollupRowReader.sumBelow(iterator.key(), iterator.value(), bound)
+        : initial;
+  }
+
+  private static byte[] rowKey(byte[] run, int level, byte[] key) {
+    return CountKeyCodec.rollupKey(
+        level, CountKeyCodec.rollupStartRevision(run), CountKeyCodec.run(run), key);
   }
 
   private long sumSingleRevisions(long first, long stop) {
     long sum = 0;
-    for (iterator.seek(CountKeyCodec.rollupKey(0, first)); iterator.isValid(); iterator.next()) {
-      byte[] key = iterator.key();
-      if (!CountKeyCodec.hasLevel(0, key) || CountKeyCodec.rollupStartRevision(key) >= stop) {
+    for (iterator.seek(CountKeyCodec.rollupKey(0, first)); iterator.isValid(); ) {
+      byte[] run = iterator.key();
+      if (!CountKeyCodec.hasLevel(0, run) || CountKeyCodec.rollupStartRevision(run) >= stop) {
+        break;
+      }
+      sum += sumSingleRun(run);
+    }
+    return sum;
+  }
+
+  /** Sums the run on whose first row the iterator is, and moves past it. */
+  private long sumSingleRun(byte[] run) {
+    long initial = 0;
+    long sum = 0;
+    byte[] key = run;
+    for (int rows = 0; key != null && CountKeyCodec.isSameRun(run, key); rows++) {
+      if (rows == ROWS_BEFORE_SEEK && CountKeyCodec.run(run) != CountKeyCodec.UNSUMMED_RUN) {
+        sum = sumRun(run, 0, initial);
+        iterator.seek(KeyCodec.prefixEnd(rowKey(run, 0, NO_KEY)));
         break;
       }
       byte[] value = iterator.value();
+      initial = rows == 0 ? CountRollupRowReader.sumBelow(key, value, NO_KEY) : initial;
       sum +=
           CountRollupRowReader.sumBelow(key, value, end)
               - CountRollupRowReader.sumBelow(key, value, from);
+      iterator.next();
+      key = iterator.isValid() ? iterator.key() : null;
     }
     return sum;
   }

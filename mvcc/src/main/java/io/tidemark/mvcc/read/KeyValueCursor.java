@@ -1,25 +1,20 @@
 package io.tidemark.mvcc.read;
 
-import com.google.protobuf.UnsafeByteOperations;
-import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Iterates in ascending order over the keys visible at one revision. The current key-value is
- * exposed through fields, so that a range query allocates no message per key. The key and the
- * version remain valid after {@link #next()}. Not thread-safe.
+ * Iterates in key order over the keys of one state, and reads a value only when it is asked for.
+ * The current key-value is exposed through fields, so that a range query allocates no message per
+ * key. The key and the version remain valid after {@link #next()}. Not thread-safe.
  */
 public abstract class KeyValueCursor implements AutoCloseable {
   private static final VersionedValue NONE = VersionedValue.newTombstone(0, 0);
 
   public byte[] key = {};
-
-  /** The current version. A separated value is read only when {@link #toVersion()} needs it. */
-  VersionedValue version = NONE;
-
-  private @Nullable StoreReader source;
+  public VersionedValue version = NONE;
+  private @Nullable ValueReader values;
 
   /** Advances to the next visible key, or returns false at the end. */
   public abstract boolean next();
@@ -27,30 +22,33 @@ public abstract class KeyValueCursor implements AutoCloseable {
   @Override
   public abstract void close();
 
-  final KeyValue toKeyValue() {
-    return toVersion().toKeyValue(UnsafeByteOperations.unsafeWrap(key));
-  }
-
   /** Returns the current version with its value. May block on disk I/O. */
-  public final VersionedValue toVersion() {
+  public final VersionedValue withValue() {
     if (!version.isValueLoaded()) {
-      version = Objects.requireNonNull(source).withValue(version);
+      version = Objects.requireNonNull(values).withValue(key, version);
     }
     return version;
+  }
+
+  /** Copies the current value. May block on disk I/O. */
+  final void copyValue(byte[] into, int offset) {
+    if (version.isValueLoaded() || values == null || !values.copy(key, version, into, offset)) {
+      withValue().value().copyTo(into, offset);
+    }
   }
 
   /**
    * Sets the current key-value.
    *
-   * @param reader reads the value; may be null if it is loaded
+   * @param reader may be null if the value is loaded
    */
-  protected final void set(byte[] newKey, VersionedValue newVersion, @Nullable StoreReader reader) {
+  protected final void set(byte[] newKey, VersionedValue newVersion, @Nullable ValueReader reader) {
     key = newKey;
     version = newVersion;
-    source = reader;
+    values = reader;
   }
 
   protected final void copyFrom(KeyValueCursor other) {
-    set(other.key, other.version, other.source);
+    set(other.key, other.version, other.values);
   }
 }

@@ -1,69 +1,87 @@
 package io.tidemark.mvcc.read;
 
+import com.google.protobuf.ByteString;
+import io.tidemark.mvcc.model.EarlierWrite;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.KeyRangeSet;
+import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Iterator;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
 
-/**
- * Reads the state in the middle of a revision, as an operation of a transaction saw it.
- *
- * @param changed the keys that are read at the revision; all others are read at the one before
- */
-public record PartialRevisionReader(RevisionReader source, KeyRangeSet changed)
-    implements RevisionReader {
-  private record Part(KeyRange range, long revision) {}
+/** Reads the state in the middle of a revision, as an operation of its transaction saw it. */
+public final class PartialRevisionReader implements RevisionReader {
+  private final StoreReader store;
+  private final long revisionBefore;
+  private final KeyRangeSet changed = new KeyRangeSet();
 
-  @Override
-  public long resolve(long requested) {
-    source.resolve(requested - 1);
-    return source.resolve(requested);
+  /** The sub-revision of each key that is put, and not deleted again. */
+  private final NavigableMap<ByteString, Integer> puts = new TreeMap<>(KeyComparator::compare);
+
+  private PartialRevisionReader(StoreReader store, long revisionBefore) {
+    this.store = store;
+    this.revisionBefore = revisionBefore;
   }
 
-  private List<Part> split(KeyRange range, long revision) {
-    List<Part> parts = new ArrayList<>();
-    changed.intersection(range).forEach(part -> parts.add(new Part(part, revision)));
-    changed.complementIn(range).forEach(part -> parts.add(new Part(part, revision - 1)));
-    parts.sort(Comparator.comparing(part -> part.range.key(), KeyComparator::compare));
-    return parts;
-  }
-
-  @Override
-  public long count(KeyRange range, long resolved) {
-    return split(range, resolved).stream().mapToLong(p -> source.count(p.range, p.revision)).sum();
-  }
-
-  @Override
-  public KeyValueCursor cursor(KeyRange range, long resolved) {
-    Iterator<Part> parts = split(range, resolved).iterator();
-    return new KeyValueCursor() {
-      private @Nullable KeyValueCursor current;
-
-      @Override
-      public boolean next() {
-        while (current == null || !current.next()) {
-          close();
-          if (!parts.hasNext()) {
-            return false;
-          }
-          Part part = parts.next();
-          current = source.cursor(part.range, part.revision);
-        }
-        copyFrom(current);
-        return true;
+  /**
+   * Returns a reader of {@code range} at a revision, after the first writes of the next one.
+   *
+   * @param revision from {@link StoreReader#resolve}
+   */
+  public static RevisionReader of(
+      StoreReader store, long revision, List<EarlierWrite> writes, KeyRange range) {
+    PartialRevisionReader reader = null;
+    for (EarlierWrite write : writes) {
+      if (!range.isEmpty() && range.intersects(write.range())) {
+        reader = reader == null ? new PartialRevisionReader(store, revision) : reader;
+        reader.add(write);
       }
+    }
+    return reader == null ? store.at(revision) : reader;
+  }
 
-      @Override
-      public void close() {
-        if (current != null) {
-          current.close();
-          current = null;
-        }
-      }
-    };
+  private void add(EarlierWrite write) {
+    changed.add(write.range());
+    if (write.sub() == EarlierWrite.DELETION) {
+      write.range().partOf(puts).clear();
+    } else {
+      puts.put(write.range().key(), write.sub());
+    }
+  }
+
+  @Override
+  public long count(KeyRange range) {
+    long count = range.partOf(puts).size();
+    for (KeyRange unchanged : changed.complementIn(range)) {
+      count += store.count(unchanged, revisionBefore);
+    }
+    return count;
+  }
+
+  @Override
+  public KeyValueCursor cursor(KeyRange range, boolean descending) {
+    List<KeyRange> parts = new ArrayList<>(changed.complementIn(range));
+    range.partOf(puts).keySet().forEach(key -> parts.add(KeyRange.single(key)));
+    Comparator<KeyRange> ascending = Comparator.comparing(KeyRange::key, KeyComparator::compare);
+    parts.sort(descending ? ascending.reversed() : ascending);
+    return new ConcatenatedCursor(
+        parts,
+        part ->
+            part.isSingle()
+                ? ListCursor.of(part.key(), readPut(part.key()), this)
+                : store.at(revisionBefore).cursor(part, descending));
+  }
+
+  private VersionedValue readPut(ByteString key) {
+    return store.event(revisionBefore + 1, Objects.requireNonNull(puts.get(key))).version();
+  }
+
+  @Override
+  public VersionedValue withValue(byte[] key, VersionedValue version) {
+    return store.withValue(key, version);
   }
 }

@@ -3,72 +3,71 @@ package io.tidemark.mvcc.read;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
 import io.tidemark.mvcc.model.ChunkedBytes;
-import io.tidemark.mvcc.model.ResponseTooLargeException;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.Arrays;
 
 /**
- * Encodes the {@code kvs} field of a {@code RangeResponse} directly from stored bytes, without
- * intermediate messages. A large result is built in chunks, so that it is never copied as a whole.
- * Not thread-safe.
+ * Encodes a repeated {@code KeyValue} field directly from stored bytes, without intermediate
+ * messages. A large result is built in chunks, so that it is never copied as a whole. Not
+ * thread-safe.
  */
 final class RangeKvsEncoder {
-  private static final int KVS_TAG = 0x12;
   private static final int KEY_TAG = 0x0A;
   private static final int CREATE_TAG = 0x10;
   private static final int MOD_TAG = 0x18;
   private static final int VERSION_TAG = 0x20;
   private static final int VALUE_TAG = 0x2A;
   private static final int LEASE_TAG = 0x30;
-  private static final int MAX_OVERHEAD_BYTES = 64;
-  private static final int INITIAL_CAPACITY = 512;
 
-  private static final long MAX_PROTOBUF_BYTES = 1L << 30;
-
-  private final long maxBytes;
+  private final int tag;
+  private final boolean withValues;
   private ByteString chunks = ByteString.EMPTY;
-  private byte[] buffer = new byte[INITIAL_CAPACITY];
+  private byte[] buffer = {};
   private int size;
 
-  /**
-   * Creates an encoder whose {@link #append} throws if the result would exceed {@code maxBytes}.
-   */
-  RangeKvsEncoder(long maxBytes) {
-    this.maxBytes = Math.min(maxBytes, MAX_PROTOBUF_BYTES);
+  RangeKvsEncoder(int fieldNumber, boolean withValues) {
+    this.tag = fieldNumber << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
+    this.withValues = withValues;
   }
 
-  /**
-   * Checks that {@code bytes} more would fit, for callers that buffer key-values before appending
-   * them.
-   *
-   * @throws ResponseTooLargeException if they would exceed the limit
-   */
-  void checkSizeLimit(long bytes) {
-    if (chunks.size() + (long) size + bytes > maxBytes) {
-      throw new ResponseTooLargeException(maxBytes);
-    }
+  /** Returns the bytes that {@link #append} would add, without reading the value. */
+  int sizeOf(KeyValueCursor entry) {
+    return bytesFieldSize(messageSize(entry));
   }
 
-  void append(KeyValueCursor entry, boolean withValue) {
+  private int messageSize(KeyValueCursor entry) {
     VersionedValue version = entry.version;
-    int valueLength = withValue ? version.valueBytes() : 0;
-    int length =
-        bytesFieldSize(entry.key.length)
-            + varintFieldSize(version.createRevision())
-            + varintFieldSize(version.modRevision())
-            + varintFieldSize(version.version())
-            + bytesFieldSize(valueLength)
-            + varintFieldSize(version.lease());
-    ensureCapacity(Math.addExact(length, MAX_OVERHEAD_BYTES));
-    buffer[size++] = KVS_TAG;
-    writeVarint(length);
-    writeBytesField(KEY_TAG, UnsafeByteOperations.unsafeWrap(entry.key));
+    return bytesFieldSize(entry.key.length)
+        + varintFieldSize(version.createRevision())
+        + varintFieldSize(version.modRevision())
+        + varintFieldSize(version.version())
+        + bytesFieldSize(withValues ? version.valueBytes() : 0)
+        + varintFieldSize(version.lease());
+  }
+
+  void append(KeyValueCursor entry) {
+    VersionedValue version = entry.version;
+    int length = messageSize(entry);
+    int valueBytes = withValues ? version.valueBytes() : 0;
+    boolean sharesValue = valueBytes >= ChunkedBytes.CHUNK_BYTES;
+    ensureCapacity(bytesFieldSize(length) - (sharesValue ? valueBytes : 0));
+    writeVarintField(tag, length);
+    writeVarintField(KEY_TAG, entry.key.length);
+    System.arraycopy(entry.key, 0, buffer, size, entry.key.length);
+    size += entry.key.length;
     writeVarintField(CREATE_TAG, version.createRevision());
     writeVarintField(MOD_TAG, version.modRevision());
     writeVarintField(VERSION_TAG, version.version());
-    if (withValue) {
-      writeBytesField(VALUE_TAG, entry.toVersion().value());
+    writeVarintField(VALUE_TAG, valueBytes);
+    if (sharesValue) {
+      chunks = finish().concat(ChunkedBytes.splitIfHumongous(entry.withValue().value()));
+      buffer = new byte[varintFieldSize(version.lease())];
+      size = 0;
+    } else if (valueBytes > 0) {
+      entry.copyValue(buffer, size);
+      size += valueBytes;
     }
     writeVarintField(LEASE_TAG, version.lease());
   }
@@ -90,19 +89,10 @@ final class RangeKvsEncoder {
     return length == 0 ? 0 : 1 + CodedOutputStream.computeUInt32SizeNoTag(length) + length;
   }
 
-  private void writeVarintField(int tag, long value) {
+  private void writeVarintField(int fieldTag, long value) {
     if (value != 0) {
-      buffer[size++] = (byte) tag;
+      buffer[size++] = (byte) fieldTag;
       writeVarint(value);
-    }
-  }
-
-  private void writeBytesField(int tag, ByteString bytes) {
-    if (!bytes.isEmpty()) {
-      buffer[size++] = (byte) tag;
-      writeVarint(bytes.size());
-      bytes.copyTo(buffer, size);
-      size += bytes.size();
     }
   }
 
@@ -116,11 +106,10 @@ final class RangeKvsEncoder {
   }
 
   private void ensureCapacity(int bytes) {
-    checkSizeLimit(bytes);
     if (size + bytes <= buffer.length) {
       return;
     }
-    if (size >= ChunkedBytes.CHUNK_BYTES) {
+    if (size >= ChunkedBytes.CHUNK_BYTES / 2) {
       chunks = finish();
       buffer = new byte[Math.max(bytes, ChunkedBytes.CHUNK_BYTES)];
       size = 0;

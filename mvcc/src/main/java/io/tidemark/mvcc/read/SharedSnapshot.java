@@ -12,32 +12,19 @@ import org.rocksdb.Snapshot;
  * cursors of that state share it, and the last one releases it. Thread-safe.
  */
 public final class SharedSnapshot {
-  private final RocksDbBackend backend;
-  private final Snapshot snapshot;
   private final long sequence;
-  private final ReadOptions options;
   private final StoreReader reader;
+  private final Runnable free;
   private final AtomicInteger refCount = new AtomicInteger(1);
 
-  private SharedSnapshot(
-      RocksDbBackend backend, Snapshot snapshot, ReadOptions options, StoreState state) {
-    this.backend = backend;
-    this.snapshot = snapshot;
-    this.sequence = snapshot.getSequenceNumber();
-    this.options = options;
-    this.reader = new StoreReader(backend, snapshot, options, state);
+  private SharedSnapshot(long sequence, StoreReader reader, Runnable free) {
+    this.sequence = sequence;
+    this.reader = reader;
+    this.free = free;
   }
 
   /** Takes a snapshot with one reference, which the caller owns. The backend must be open. */
   public static SharedSnapshot create(RocksDbBackend backend) {
-    return create(backend, Long.MAX_VALUE);
-  }
-
-  /**
-   * Takes a snapshot that reads with {@code maxCompactRevision} if the stored compact revision is
-   * later. Physical compaction must not have passed that revision.
-   */
-  public static SharedSnapshot create(RocksDbBackend backend, long maxCompactRevision) {
     if (!backend.retain()) {
       throw new IllegalStateException("the store is closed");
     }
@@ -46,20 +33,25 @@ public final class SharedSnapshot {
     try {
       StoreState state =
           StoreState.decode(backend.get(ColumnFamily.META, StoreState.key(), options));
-      if (state.compactRevision() > maxCompactRevision) {
-        state =
-            new StoreState(
-                state.term(),
-                state.index(),
-                state.revision(),
-                maxCompactRevision,
-                state.writtenBytes());
-      }
-      return new SharedSnapshot(backend, snapshot, options, state);
+      return new SharedSnapshot(
+          snapshot.getSequenceNumber(),
+          new StoreReader(backend, snapshot, options, state),
+          () -> free(backend, snapshot, options));
     } catch (RuntimeException e) {
       free(backend, snapshot, options);
       throw e;
     }
+  }
+
+  /** Returns the same snapshot with another compact revision, and with one reference. */
+  public SharedSnapshot withCompactRevision(long revision) {
+    StoreState now = reader.state();
+    StoreState state =
+        new StoreState(now.term(), now.index(), now.revision(), revision, now.writtenBytes());
+    return new SharedSnapshot(
+        sequence,
+        new StoreReader(reader.backend(), reader.snapshot(), reader.options(), state),
+        share()::release);
   }
 
   private static void free(RocksDbBackend backend, Snapshot snapshot, ReadOptions options) {
@@ -98,7 +90,7 @@ public final class SharedSnapshot {
 
   public void release() {
     if (refCount.decrementAndGet() == 0) {
-      free(backend, snapshot, options);
+      free.run();
     }
   }
 }

@@ -4,13 +4,13 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RevisionException;
+import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.model.SystemTable;
-import io.tidemark.mvcc.model.WorkUnits;
-import io.tidemark.mvcc.rocksdb.GapCache;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.KeyCodec;
+import io.tidemark.mvcc.schema.RevisionRow;
 import io.tidemark.mvcc.schema.StoreState;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.function.BiPredicate;
@@ -24,28 +24,60 @@ import org.rocksdb.Snapshot;
  *
  * @param snapshot null to read the latest data
  * @param options owned and closed by the owner of the snapshot
- * @param meter receives the work of cursors and counts; started only by a write transaction
+ * @param cachesScans whether cursors fill the block cache
  */
 public record StoreReader(
     RocksDbBackend backend,
     @Nullable Snapshot snapshot,
     ReadOptions options,
     StoreState state,
-    WorkMeter meter)
-    implements RevisionReader {
-  /** The work of counting at least this many keys. It covers two buckets of very long keys. */
-  private static final int LARGE_COUNT = 32_768;
+    boolean cachesScans) {
 
   public StoreReader(
       RocksDbBackend backend, @Nullable Snapshot snapshot, ReadOptions options, StoreState state) {
-    this(backend, snapshot, options, state, new WorkMeter());
+    this(backend, snapshot, options, state, true);
   }
 
-  @Override
+  /** Returns a reader for scans of the whole store, which must not evict the blocks in use. */
+  public StoreReader withoutCaching() {
+    return new StoreReader(backend, snapshot, options, state, false);
+  }
+
+  /**
+   * Validates a requested revision and returns the revision to read at; 0 or less requests the
+   * latest.
+   *
+   * @throws RevisionException if the revision is compacted or in the future
+   */
   public long resolve(long requested) {
     return requested <= 0
         ? state.revision()
         : RevisionException.check(requested, state.compactRevision(), state.revision());
+  }
+
+  /** Returns a reader of a revision from {@link #resolve}. */
+  public RevisionReader at(long resolved) {
+    return new RevisionReader() {
+      @Override
+      public KeyValueCursor cursor(KeyRange range, boolean descending) {
+        if (range.isSingle()) {
+          return ListCursor.of(range.key(), findRow(range.key(), resolved), this);
+        }
+        return resolved >= state.revision()
+            ? new LatestCursor(StoreReader.this, range, descending)
+            : new HistoricalCursor(StoreReader.this, range, resolved, descending);
+      }
+
+      @Override
+      public long count(KeyRange range) {
+        return StoreReader.this.count(range, resolved);
+      }
+
+      @Override
+      public VersionedValue withValue(byte[] key, VersionedValue version) {
+        return StoreReader.this.withValue(key, version);
+      }
+    };
   }
 
   /** Reads one row, or returns null if it is absent. */
@@ -54,24 +86,37 @@ public record StoreReader(
   }
 
   /**
-   * Returns the version of {@code key} at a revision from {@link #resolve}, or null if the key did
-   * not exist.
+   * Reads one change.
+   *
+   * @throws StorageException if its row is missing
    */
-  public @Nullable VersionedValue find(ByteString key, long resolved) {
-    VersionedValue found = findRow(key, resolved);
-    return found == null ? null : withValue(found);
+  public RevisionRow event(long main, int sub) {
+    byte[] key = KeyCodec.eventKey(main, sub);
+    byte[] row = get(ColumnFamily.EVENTS, key);
+    if (row == null) {
+      throw new StorageException("the change at revision %d/%d is missing".formatted(main, sub));
+    }
+    return RevisionRow.decode(key, row);
   }
 
-  /** Returns a version that was decoded from a row, after loading its value if it is separated. */
-  public VersionedValue withValue(VersionedValue stored) {
-    return stored.isValueLoaded()
-        ? stored
-        : stored.withValueRow(get(ColumnFamily.VALUES, stored.revisionKey()));
+  /** Returns a version that this reader has found, with its value. */
+  public VersionedValue withValue(byte[] key, VersionedValue stored) {
+    if (stored.isValueLoaded()) {
+      return stored;
+    }
+    if (stored.latest() && stored.isCopied()) {
+      byte[] copy = get(ColumnFamily.VALUES, key);
+      return stored.withValue(copy == null ? null : UnsafeByteOperations.unsafeWrap(copy));
+    }
+    return stored.withValue(event(stored.modRevision(), stored.sub()).version().value());
   }
 
-  /** Like {@link #find}, but does not load a separated value. */
+  /**
+   * Returns the version of {@code key} at a revision from {@link #resolve}, or null if the key did
+   * not exist. Only a small value is loaded.
+   */
   public @Nullable VersionedValue findRow(ByteString key, long resolved) {
-    byte[] row = get(ColumnFamily.LATEST, key.toByteArray());
+    byte[] row = get(ColumnFamily.KEYS, key.toByteArray());
     if (row != null) {
       VersionedValue newest = VersionedValue.decodeLatestRow(row);
       if (newest.modRevision() <= resolved) {
@@ -90,25 +135,11 @@ public record StoreReader(
       }
       byte[] row = iterator.value();
       return VersionedValue.supersededAt(row) > resolved
-          ? VersionedValue.decodeHistoryRow(KeyCodec.historyRevision(iterator.key()), row)
+          ? VersionedValue.decodeHistoryRow(row)
           : null;
     }
   }
 
-  @Override
-  public KeyValueCursor cursor(KeyRange range, long resolved) {
-    if (range.isSingle()) {
-      return new SingleKeyCursor(range.key(), find(range.key(), resolved));
-    }
-    byte[] end = range.isUnbounded() ? null : range.rangeEnd().toByteArray();
-    meter.add(resolved >= state.revision() ? WorkUnits.ITERATOR : 2 * WorkUnits.ITERATOR, 0);
-    RowIterator current = newIterator(ColumnFamily.LATEST, range.key().toByteArray(), end, true);
-    return resolved >= state.revision()
-        ? new LatestCursor(current)
-        : new HistoricalCursor(this, current, historyRows(range), resolved);
-  }
-
-  @Override
   public long count(KeyRange range, long resolved) {
     if (range.isEmpty()) {
       return 0;
@@ -116,58 +147,29 @@ public record StoreReader(
     if (range.isSingle()) {
       return findRow(range.key(), resolved) == null ? 0 : 1;
     }
-    if (meter.isStarted() && resolved < state.revision()) {
-      // The work of summing rollups depends on how many of them this member has built.
-      return countByScan(range, resolved);
-    }
     byte[] from = range.key().toByteArray();
     byte[] end = range.isUnbounded() ? null : range.rangeEnd().toByteArray();
     long now = CurrentKeyCounter.count(this, from, end);
-    if (meter.isStarted()) {
-      meterCount(now, from, end);
-    }
     return resolved >= state.revision()
         ? now
         : now - HistoricalKeyCounter.deltaSince(this, from, end, resolved);
   }
 
-  /**
-   * A count scans the partial buckets at both ends, whose keys may be of any length. The buckets
-   * differ between members, so a small range is charged for all its keys, and a large one flatly.
-   */
-  private void meterCount(long keys, byte[] from, byte @Nullable [] end) {
-    meter.add(3 * WorkUnits.ITERATOR + Math.min(keys, LARGE_COUNT), 0);
-    if (keys > 0 && keys < LARGE_COUNT) {
-      try (RowIterator rows = newIterator(ColumnFamily.KEYS, from, end, true)) {
-        for (; rows.isValid(); rows.next()) {
-          meter.add(0, 4L * rows.key().length);
-        }
-      }
-    }
-  }
-
-  private long countByScan(KeyRange range, long resolved) {
-    long keys = 0;
-    try (KeyValueCursor cursor = cursor(range, resolved)) {
-      while (cursor.next()) {
-        keys++;
-      }
-    }
-    return keys;
-  }
-
   /** Opens an iterator like {@link RocksDbBackend#newIterator}, on this reader's snapshot. */
   public RowIterator newIterator(
       ColumnFamily family, byte[] from, byte @Nullable [] end, boolean fillCache) {
-    GapCache gaps = meter.gapCache(this, family);
-    return gaps != null
-        ? gaps.newIterator(from, end)
-        : backend.newIterator(family, snapshot, from, end, fillCache);
+    return backend.newIterator(family, snapshot, from, end, fillCache);
   }
 
-  private RowIterator historyRows(KeyRange range) {
-    byte[] end = range.isUnbounded() ? null : KeyCodec.historyPrefix(range.rangeEnd());
-    return newIterator(ColumnFamily.HISTORY, KeyCodec.historyPrefix(range.key()), end, true);
+  RowIterator newScan(
+      ColumnFamily family, byte[] from, byte @Nullable [] end, boolean descending, int maxSkipped) {
+    ReadOptions scan =
+        new ReadOptions().setFillCache(cachesScans).setMaxSkippableInternalKeys(maxSkipped);
+    return backend.newScan(family, snapshot, scan, from, end, descending);
+  }
+
+  RowIterator newLookupIterator(ColumnFamily family) {
+    return backend.newLookupIterator(family, snapshot, cachesScans);
   }
 
   public @Nullable ByteString tableGet(SystemTable table, ByteString key) {
@@ -205,35 +207,6 @@ public record StoreReader(
         }
       }
       return true;
-    }
-  }
-
-  /** Iterates over the latest version of each key by scanning {@code latest}. */
-  private final class LatestCursor extends KeyValueCursor {
-    private final RowIterator iterator;
-    private boolean started;
-
-    LatestCursor(RowIterator iterator) {
-      this.iterator = iterator;
-    }
-
-    @Override
-    public boolean next() {
-      if (started) {
-        iterator.next();
-      }
-      started = true;
-      if (!iterator.isValid()) {
-        return false;
-      }
-      set(iterator.key(), VersionedValue.decodeLatestRow(iterator.value()), StoreReader.this);
-      meter.add(1, (long) key.length + version.valueBytes());
-      return true;
-    }
-
-    @Override
-    public void close() {
-      iterator.close();
     }
   }
 }

@@ -1,55 +1,102 @@
 package io.tidemark.mvcc.read;
 
+import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.schema.ColumnFamily;
+import io.tidemark.mvcc.schema.RevisionRow;
 import io.tidemark.mvcc.schema.VersionedValue;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads separated values for a scan, without filling the block cache. Consecutive revisions are
- * read sequentially; any other order costs a seek per value. Not thread-safe.
+ * Loads the values of a scan in key order. A value whose row directly follows the last one costs a
+ * step of an iterator instead of a lookup. Not thread-safe.
  */
-public final class ValueScanner implements AutoCloseable {
+final class ValueScanner implements ValueReader, AutoCloseable {
   private final StoreReader reader;
-  private @Nullable RowIterator iterator;
+  private final boolean descending;
+  private @Nullable RowIterator copies;
+  private @Nullable RowIterator events;
 
-  public ValueScanner(StoreReader reader) {
+  // Whether each iterator is on the row that was read last.
+  private boolean onCopy;
+  private boolean onEvent;
+
+  private @Nullable VersionedValue lastEvent;
+
+  ValueScanner(StoreReader reader, boolean descending) {
     this.reader = reader;
+    this.descending = descending;
   }
 
-  /** Like {@link StoreReader#withValue}. */
-  public VersionedValue withValue(VersionedValue stored) {
-    if (stored.isValueLoaded()) {
-      return stored;
+  @Override
+  public VersionedValue withValue(byte[] key, VersionedValue version) {
+    if (version.latest() && version.isCopied()) {
+      RowIterator row = findCopy(key);
+      return row == null
+          ? reader.withValue(key, version)
+          : version.withValue(UnsafeByteOperations.unsafeWrap(row.value()));
     }
-    byte[] key = stored.revisionKey();
-    RowIterator rows = iterator;
-    if (rows == null) {
-      rows = reader.newIterator(ColumnFamily.VALUES, key, null, false);
-      iterator = rows;
-    } else if (rows.isValid() && Arrays.compareUnsigned(rows.key(), key) < 0) {
+    RowIterator row = findEvent(version);
+    return row == null
+        ? reader.withValue(key, version)
+        : version.withValue(RevisionRow.value(row.value()));
+  }
+
+  @Override
+  public boolean copy(byte[] key, VersionedValue version, byte[] into, int offset) {
+    RowIterator row = version.latest() && version.isCopied() ? findCopy(key) : null;
+    return row != null && row.value(into, offset, version.valueBytes()) == version.valueBytes();
+  }
+
+  private @Nullable RowIterator findCopy(byte[] key) {
+    copies = copies == null ? reader.newLookupIterator(ColumnFamily.VALUES) : copies;
+    onCopy = moveTo(copies, key, onCopy);
+    return onCopy ? copies : null;
+  }
+
+  /** Keys that were written in order, as by a bulk load, have consecutive rows. */
+  private @Nullable RowIterator findEvent(VersionedValue version) {
+    VersionedValue last = lastEvent;
+    lastEvent = version;
+    if (last == null || !(descending ? follows(version, last) : follows(last, version))) {
+      onEvent = false;
+      return null;
+    }
+    events = events == null ? reader.newLookupIterator(ColumnFamily.EVENTS) : events;
+    onEvent = moveTo(events, version.revisionKey(), onEvent);
+    return onEvent ? events : null;
+  }
+
+  private static boolean follows(VersionedValue first, VersionedValue second) {
+    return second.sub() == 0
+        ? second.modRevision() == first.modRevision() + 1
+        : second.modRevision() == first.modRevision() && second.sub() == first.sub() + 1;
+  }
+
+  private boolean moveTo(RowIterator rows, byte[] key, boolean mayStep) {
+    if (mayStep && descending) {
+      rows.prev();
+    } else if (mayStep) {
       rows.next();
     }
-    if (!isAt(rows, key)) {
-      rows.seek(key);
-      if (!isAt(rows, key)) {
-        return stored.withValueRow(null);
-      }
+    if (mayStep && rows.isAt(key)) {
+      return true;
     }
-    return stored.withValueRow(rows.value());
+    if (descending) {
+      rows.seekForPrev(key);
+    } else {
+      rows.seek(key);
+    }
+    return rows.isAt(key);
   }
 
-  private static boolean isAt(RowIterator rows, byte[] key) {
-    return rows.isValid() && Arrays.equals(rows.key(), key);
-  }
-
-  /** Releases the memtables and files that the scan pins. The scanner can be used again. */
   @Override
   public void close() {
-    if (iterator != null) {
-      iterator.close();
-      iterator = null;
+    if (copies != null) {
+      copies.close();
+    }
+    if (events != null) {
+      events.close();
     }
   }
 }

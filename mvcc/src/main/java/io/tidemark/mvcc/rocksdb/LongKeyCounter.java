@@ -15,7 +15,7 @@ import java.nio.charset.StandardCharsets;
 public final class LongKeyCounter {
   private static final byte[] ROW_KEY = "long_keys".getBytes(StandardCharsets.US_ASCII);
 
-  /** A file has two boundaries, and a key can be in six column families. */
+  /** A file has two boundaries, and a key can be in up to six kinds of rows. */
   private static final int KEY_COPIES = 12;
 
   private final RocksDbBackend backend;
@@ -26,7 +26,7 @@ public final class LongKeyCounter {
 
   LongKeyCounter(RocksDbBackend backend, MvccLimits limits) {
     this.backend = backend;
-    this.fileBytes = RocksDbOptions.fileBytes(ColumnFamily.LATEST, limits);
+    this.fileBytes = RocksDbOptions.fileBytes(ColumnFamily.KEYS, limits);
   }
 
   /**

@@ -50,15 +50,18 @@ import org.slf4j.LoggerFactory;
  */
 public final class RocksDbBackend {
   /**
-   * Bounds the input of one RocksDB compaction of {@code values}, and so the disk space that it
+   * Bounds the input of one RocksDB compaction of {@code events}, and so the disk space that it
    * needs.
    */
-  public static final long MAX_VALUES_COMPACTION_BYTES = 128L << 20;
+  public static final long MAX_EVENTS_COMPACTION_BYTES = 128L << 20;
 
   private static final Logger LOG = LoggerFactory.getLogger(RocksDbBackend.class);
 
   /** Growing would copy the batch, whereas pages that are never written take no memory. */
   private static final int APPLY_BATCH_RESERVED_BYTES = 64 << 20;
+
+  /** Stepping over more entries costs more than a seek. */
+  private static final int MAX_SKIPPED_ENTRIES = 32;
 
   private final RocksDbOptions options;
   private final CountIndexConfig indexConfig;
@@ -320,32 +323,70 @@ public final class RocksDbBackend {
       byte[] from,
       byte @Nullable [] end,
       boolean fillCache) {
-    NavigableMap<byte[], TombstoneRange> ranges = tombstones.current();
-    RowIterator iterator = newUnpositionedIterator(family, snapshot, end, fillCache);
-    if (family == ColumnFamily.LATEST || family == ColumnFamily.KEYS) {
-      if (snapshot != null) {
-        iterator.skipTombstones(
-            snapshotTombstones.getOrDefault(snapshot, TombstoneIndex.EMPTY), end);
-      } else if (ranges == tombstones.current()) {
-        iterator.skipTombstones(ranges, end);
-      }
-    }
+    RowIterator iterator =
+        open(family, snapshot, new ReadOptions().setFillCache(fillCache), null, end);
     iterator.seek(from);
     return iterator;
   }
 
-  RowIterator newUnpositionedIterator(
-      ColumnFamily family, @Nullable Snapshot snapshot, byte @Nullable [] end, boolean fillCache) {
-    ReadOptions readOpts = new ReadOptions().setFillCache(fillCache);
+  /**
+   * Like {@link #newIterator}, for an iterator that may move backwards.
+   *
+   * @param readOpts the iterator closes them
+   */
+  public RowIterator newScan(
+      ColumnFamily family,
+      @Nullable Snapshot snapshot,
+      ReadOptions readOpts,
+      byte[] from,
+      byte @Nullable [] end,
+      boolean descending) {
+    RowIterator iterator = open(family, snapshot, readOpts, from, end);
+    if (descending) {
+      iterator.seekToLast();
+    } else {
+      iterator.seek(from);
+    }
+    return iterator;
+  }
+
+  /**
+   * Opens an iterator for rows whose keys are known, which only {@link RowIterator#isAt} may check.
+   * It gives up a step that would pass many deleted rows.
+   */
+  public RowIterator newLookupIterator(
+      ColumnFamily family, @Nullable Snapshot snapshot, boolean fillCache) {
+    ReadOptions readOpts =
+        new ReadOptions().setFillCache(fillCache).setMaxSkippableInternalKeys(MAX_SKIPPED_ENTRIES);
+    return open(family, snapshot, readOpts, null, null);
+  }
+
+  private RowIterator open(
+      ColumnFamily family,
+      @Nullable Snapshot snapshot,
+      ReadOptions readOpts,
+      byte @Nullable [] from,
+      byte @Nullable [] end) {
+    List<Slice> bounds = new ArrayList<>(2);
+    if (from != null) {
+      bounds.add(new Slice(from));
+      readOpts.setIterateLowerBound(bounds.get(0));
+    }
+    if (end != null) {
+      bounds.add(new Slice(end));
+      readOpts.setIterateUpperBound(bounds.get(bounds.size() - 1));
+    }
     if (snapshot != null) {
       readOpts.setSnapshot(snapshot);
     }
-    Slice upperBound = null;
-    if (end != null) {
-      upperBound = new Slice(end);
-      readOpts.setIterateUpperBound(upperBound);
+    NavigableMap<byte[], TombstoneRange> ranges = tombstones.current();
+    RowIterator iterator = new RowIterator(newRocksIterator(family, readOpts), readOpts, bounds);
+    if (family == ColumnFamily.KEYS && snapshot != null) {
+      iterator.skipTombstones(snapshotTombstones.getOrDefault(snapshot, TombstoneIndex.EMPTY), end);
+    } else if (family == ColumnFamily.KEYS && ranges == tombstones.current()) {
+      iterator.skipTombstones(ranges, end);
     }
-    return new RowIterator(newRocksIterator(family, readOpts), readOpts, upperBound);
+    return iterator;
   }
 
   RocksIterator newRocksIterator(ColumnFamily family, ReadOptions readOpts) {
@@ -356,7 +397,7 @@ public final class RocksDbBackend {
    * Opens an iterator over the latest data, positioned on the last row at or before {@code key}.
    */
   public RowIterator newIteratorForPrev(ColumnFamily family, byte[] key) {
-    RowIterator iterator = newUnpositionedIterator(family, null, null, true);
+    RowIterator iterator = open(family, null, new ReadOptions(), null, null);
     iterator.seekForPrev(key);
     return iterator;
   }

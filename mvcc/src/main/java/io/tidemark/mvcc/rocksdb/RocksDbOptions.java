@@ -11,6 +11,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.EnumMap;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
@@ -25,19 +26,22 @@ import org.rocksdb.HistogramType;
 import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.LRUCache;
+import org.rocksdb.Options;
 import org.rocksdb.RateLimiter;
 import org.rocksdb.RateLimiterMode;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksObject;
 import org.rocksdb.Statistics;
+import org.rocksdb.TablePropertiesCollectorFactory;
 import org.rocksdb.TickerType;
 
 /** Owns the native option objects of one RocksDB instance, and is closed with that instance. */
 final class RocksDbOptions implements AutoCloseable {
   private static final int BLOCK_BYTES = 16 * 1024;
-  private static final int KEYS_BLOCK_BYTES = 32 * 1024;
+  // A value that has no copy in key order ends its block, so that a list decompresses no other.
+  private static final int EVENTS_BLOCK_BYTES = VersionedValue.MAX_COPIED_BYTES + 1;
   // A lookup through the data block hash index scans at most this many records.
-  private static final int LATEST_BLOCK_RESTART_INTERVAL = 4;
+  private static final int KEYS_BLOCK_RESTART_INTERVAL = 4;
   private static final int BLOOM_BITS_PER_KEY = 10;
   // The size of the memtable Bloom filter as a fraction of the memtable; at least 40 bits per key
   // at flush time.
@@ -71,6 +75,9 @@ final class RocksDbOptions implements AutoCloseable {
   // compaction rewrites the whole level below.
   private static final int L0_COMPACTION_TRIGGER_HISTORY = 8;
 
+  // A file in which half of this many consecutive entries are tombstones is compacted soon.
+  private static final int TOMBSTONE_WINDOW_ENTRIES = 8192;
+
   private static final long UNLIMITED_RATE = 1L << 40;
   private static final long REFILL_MICROS = 20_000;
   private static final int FAIRNESS = 10;
@@ -101,8 +108,10 @@ final class RocksDbOptions implements AutoCloseable {
                 false));
     for (ColumnFamily family : ColumnFamily.values()) {
       BlockBasedTableConfig tableConfig = newTableConfig(family, cache, bloom);
+      ColumnFamilyOptions options =
+          register(newColumnFamilyOptions(family, limits, autoCompaction, tableConfig));
       columnFamilyOptions.put(
-          family, register(newColumnFamilyOptions(family, limits, autoCompaction, tableConfig)));
+          family, family == ColumnFamily.KEYS ? register(compactingTombstones(options)) : options);
     }
     db =
         register(
@@ -190,8 +199,23 @@ final class RocksDbOptions implements AutoCloseable {
         bytes, shardBits, /* strictCapacityLimit= */ false, HIGH_PRIORITY_POOL_RATIO);
   }
 
+  /**
+   * Returns a copy that compacts long runs of tombstones, which {@link TombstoneIndex} does not
+   * know after a restart. RocksJava has the setter only in {@link Options}.
+   */
+  private ColumnFamilyOptions compactingTombstones(ColumnFamilyOptions options) {
+    Options combined = register(new Options(register(new DBOptions()), options));
+    combined.setTablePropertiesCollectorFactory(
+        List.of(
+            register(
+                TablePropertiesCollectorFactory.NewCompactOnDeletionCollectorFactory(
+                    TOMBSTONE_WINDOW_ENTRIES, TOMBSTONE_WINDOW_ENTRIES / 2, 0))));
+    return new ColumnFamilyOptions(combined);
+  }
+
   private static boolean hasFilter(ColumnFamily family) {
-    return family == ColumnFamily.LATEST
+    return family == ColumnFamily.KEYS
+        || family == ColumnFamily.VALUES
         || family == ColumnFamily.HISTORY
         || family == ColumnFamily.SYSTEM;
   }
@@ -207,20 +231,14 @@ final class RocksDbOptions implements AutoCloseable {
   private static BlockBasedTableConfig newTableConfig(
       ColumnFamily family, Cache cache, BloomFilter bloom) {
     // Only for keys of a fixed length: each long key would get a partition, with about ten copies.
-    boolean partitioned = family == ColumnFamily.EVENTS || family == ColumnFamily.VALUES;
+    boolean partitioned = family == ColumnFamily.EVENTS;
     BlockBasedTableConfig tableConfig =
         new BlockBasedTableConfig()
             // A newer RocksDB may default to a format that the previous release cannot read after a
             // rollback.
             .setFormatVersion(7)
             .setBlockCache(cache)
-            .setBlockSize(
-                switch (family) {
-                  case KEYS -> KEYS_BLOCK_BYTES;
-                  // A value that lists look up ends its block, so that they decompress no other.
-                  case VALUES -> VersionedValue.LATEST_COPY_LIMIT_BYTES;
-                  default -> BLOCK_BYTES;
-                })
+            .setBlockSize(family == ColumnFamily.EVENTS ? EVENTS_BLOCK_BYTES : BLOCK_BYTES)
             .setCacheIndexAndFilterBlocks(true)
             .setCacheIndexAndFilterBlocksWithHighPriority(true)
             // Pinned blocks ignore the capacity, and long keys can make a top level large.
@@ -231,10 +249,10 @@ final class RocksDbOptions implements AutoCloseable {
     if (hasFilter(family)) {
       tableConfig.setFilterPolicy(bloom);
     }
-    if (family == ColumnFamily.LATEST) {
+    if (family == ColumnFamily.KEYS) {
       tableConfig
           .setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash)
-          .setBlockRestartInterval(LATEST_BLOCK_RESTART_INTERVAL);
+          .setBlockRestartInterval(KEYS_BLOCK_RESTART_INTERVAL);
     }
     return tableConfig;
   }
@@ -252,23 +270,23 @@ final class RocksDbOptions implements AutoCloseable {
     // Count a file's index towards its size. A compaction keeps that index in memory, and with long
     // keys it can be far larger than the compressed data.
     properties.setProperty("target_file_size_is_upper_bound", "true");
-    if (family == ColumnFamily.VALUES) {
+    if (family == ColumnFamily.EVENTS) {
       // RocksDB would rewrite every file that has no older data below it, only to clear its
-      // sequence numbers. ValueGarbageCollector rewrites those with garbage.
+      // sequence numbers. EventGarbageCollector rewrites those with garbage.
       properties.setProperty(
           "bottommost_file_compaction_delay", Integer.toString(Integer.MAX_VALUE));
     }
     ColumnFamilyOptions options =
         Objects.requireNonNull(ColumnFamilyOptions.getColumnFamilyOptionsFromProps(properties));
-    if (family == ColumnFamily.LATEST) {
+    if (family == ColumnFamily.KEYS) {
       // Use a memtable Bloom filter, because every overwrite looks up its key, which is usually in
       // none of the memtables.
       options
           .setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM_RATIO)
           .setMemtableWholeKeyFiltering(true);
     }
-    if (family == ColumnFamily.VALUES) {
-      options.setMaxCompactionBytes(RocksDbBackend.MAX_VALUES_COMPACTION_BYTES);
+    if (family == ColumnFamily.EVENTS) {
+      options.setMaxCompactionBytes(RocksDbBackend.MAX_EVENTS_COMPACTION_BYTES);
     }
     return options
         .setTableFormatConfig(tableConfig)
@@ -276,8 +294,8 @@ final class RocksDbOptions implements AutoCloseable {
         .setWriteBufferSize(limits.memtableBytes())
         .setMaxWriteBufferNumber(MAX_WRITE_BUFFERS)
         .setCompressionType(CompressionType.LZ4_COMPRESSION)
-        // values is exempt: it may be created at any time, and its files are only moved.
-        .setDisableAutoCompactions(!autoCompaction && family != ColumnFamily.VALUES)
+        // events is exempt, because its files are only moved.
+        .setDisableAutoCompactions(!autoCompaction && family != ColumnFamily.EVENTS)
         .setLevelCompactionDynamicLevelBytes(true)
         .setLevel0FileNumCompactionTrigger(
             family == ColumnFamily.HISTORY ? L0_COMPACTION_TRIGGER_HISTORY : L0_COMPACTION_TRIGGER)

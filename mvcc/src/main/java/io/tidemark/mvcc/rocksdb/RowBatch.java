@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
@@ -18,6 +19,7 @@ public final class RowBatch implements AutoCloseable {
   private static final int MIN_DIRECT_ROW_BYTES = 16 << 10;
   private static final int MAX_RETAINED_BYTES = 2 << 20;
   private static final ByteBuffer NO_BUFFER = ByteBuffer.allocate(0);
+  private static final byte[] NO_BYTES = {};
 
   private final RocksDbBackend backend;
   private final int reservedBytes;
@@ -40,17 +42,24 @@ public final class RowBatch implements AutoCloseable {
     }
   }
 
-  /** Adds a put whose value may be large, without copying such a value on the heap. */
   public void put(ColumnFamily family, byte[] key, ByteString value) {
-    int bytes = key.length + value.size();
+    put(family, key, NO_BYTES, value);
+  }
+
+  /** Adds a put whose value has two parts, without copying a large one on the heap. */
+  public void put(ColumnFamily family, byte[] key, byte[] start, ByteString rest) {
+    int valueBytes = start.length + rest.size();
+    int bytes = key.length + valueBytes;
     if (bytes < MIN_DIRECT_ROW_BYTES || bytes > MAX_DIRECT_ROW_BYTES || !ensureCapacity(bytes)) {
-      put(family, key, value.toByteArray());
+      byte[] value = Arrays.copyOf(start, valueBytes);
+      rest.copyTo(value, start.length);
+      put(family, key, value);
       return;
     }
-    value.copyTo(row.clear().put(key));
+    rest.copyTo(row.clear().put(key).put(start));
     try {
       batch.put(
-          backend.handle(family), row.slice(0, key.length), row.slice(key.length, value.size()));
+          backend.handle(family), row.slice(0, key.length), row.slice(key.length, valueBytes));
     } catch (RocksDBException e) {
       throw failure(e);
     }

@@ -1,25 +1,30 @@
 package io.tidemark.mvcc.rocksdb;
 
 import io.tidemark.mvcc.model.StorageException;
+import java.util.Arrays;
+import java.util.List;
 import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
+import org.rocksdb.Status;
 
 /**
- * A RocksDB iterator over one column family that also owns its read options and upper bound. Not
+ * A RocksDB iterator over one column family that also owns its read options and bounds. Not
  * thread-safe.
  */
 public final class RowIterator implements AutoCloseable {
   private final RocksIterator iterator;
   private final ReadOptions options;
-  private final @Nullable Slice upperBound;
+  private final List<Slice> bounds;
+
+  /** Allocating an array through JNI costs several times as much as copying from this one. */
+  private final byte[] scratch = new byte[128];
 
   private NavigableMap<byte[], TombstoneRange> tombstones = TombstoneIndex.EMPTY;
   private byte @Nullable [] end;
-  private @Nullable GapCache gapCache;
 
   /** The key after which the next range of tombstones starts, or null if none is ahead. */
   private byte @Nullable [] keyBeforeTombstones;
@@ -30,29 +35,18 @@ public final class RowIterator implements AutoCloseable {
   /** Whether only tombstones remain, so that RocksDB's iterator was not moved. */
   private boolean exhausted;
 
-  RowIterator(RocksIterator iterator, ReadOptions options, @Nullable Slice upperBound) {
+  private boolean incomplete;
+
+  RowIterator(RocksIterator iterator, ReadOptions options, List<Slice> bounds) {
     this.iterator = iterator;
     this.options = options;
-    this.upperBound = upperBound;
+    this.bounds = bounds;
   }
 
-  /** Makes forward iteration up to {@code end} seek past the given ranges. */
+  /** Makes iteration up to {@code end} seek past the given ranges. */
   void skipTombstones(NavigableMap<byte[], TombstoneRange> tombstones, byte @Nullable [] end) {
     this.tombstones = tombstones;
     this.end = end;
-  }
-
-  /** Like {@link #skipTombstones}, and adds the gaps that are slow to cross to the cache. */
-  void skipGaps(GapCache cache, byte @Nullable [] end) {
-    gapCache = cache;
-    skipTombstones(cache.gaps, end);
-  }
-
-  /** Tells the {@link GapCache}, if there is one, that the current row is not live. */
-  public void reportGap() {
-    if (gapCache != null) {
-      gapCache.add(key());
-    }
   }
 
   /**
@@ -70,13 +64,39 @@ public final class RowIterator implements AutoCloseable {
     try {
       iterator.status();
     } catch (RocksDBException e) {
-      throw RocksDbBackend.storageException("scan", e);
+      incomplete =
+          options.maxSkippableInternalKeys() > 0
+              && e.getStatus() != null
+              && e.getStatus().getCode() == Status.Code.Incomplete;
+      if (!incomplete) {
+        throw RocksDbBackend.storageException("scan", e);
+      }
     }
     return false;
   }
 
+  /**
+   * Returns whether {@link #isValid} has been false because the iterator reached its limit on
+   * deleted rows ({@code max_skippable_internal_keys}), and not its end.
+   */
+  public boolean isIncomplete() {
+    return incomplete;
+  }
+
+  /** Returns whether the iterator is on {@code key}; false, too, after an error. */
+  public boolean isAt(byte[] key) {
+    if (exhausted || !iterator.isValid()) {
+      return false;
+    }
+    return key.length > scratch.length
+        ? Arrays.equals(iterator.key(), key)
+        : iterator.key(scratch) == key.length
+            && Arrays.equals(scratch, 0, key.length, key, 0, key.length);
+  }
+
   public byte[] key() {
-    byte[] key = iterator.key();
+    int length = iterator.key(scratch);
+    byte[] key = length <= scratch.length ? Arrays.copyOf(scratch, length) : iterator.key();
     currentKey = key;
     return key;
   }
@@ -90,9 +110,20 @@ public final class RowIterator implements AutoCloseable {
     return iterator.value();
   }
 
+  /** Like {@link #value()}, but faster if most rows have few bytes. */
+  public byte[] smallValue() {
+    int length = iterator.value(scratch);
+    return length <= scratch.length ? Arrays.copyOf(scratch, length) : iterator.value();
+  }
+
   /** Copies as much of the value as fits into {@code start} and returns the value's full length. */
   public int value(byte[] start) {
     return iterator.value(start);
+  }
+
+  /** Copies the value if it has {@code length} bytes, and returns its real length. */
+  public int value(byte[] into, int offset, int length) {
+    return iterator.value(into, offset, length);
   }
 
   public void next() {
@@ -103,14 +134,7 @@ public final class RowIterator implements AutoCloseable {
         return;
       }
     }
-    if (gapCache == null) {
-      iterator.next();
-    } else {
-      byte[] from = currentKey == null ? iterator.key() : currentKey;
-      long startNanos = System.nanoTime();
-      iterator.next();
-      gapCache.onMoved(from, startNanos + GapCache.SLOW_STEP_NANOS);
-    }
+    iterator.next();
     currentKey = null;
   }
 
@@ -125,16 +149,28 @@ public final class RowIterator implements AutoCloseable {
     exhausted = false;
     byte[] next = tombstones.ceilingKey(target);
     keyBeforeTombstones = next != null && TombstoneRange.isBelow(next, end) ? next : null;
-    long startNanos = gapCache == null ? 0 : System.nanoTime();
     iterator.seek(target);
-    if (gapCache != null) {
-      gapCache.onMoved(target, startNanos + GapCache.SLOW_SEEK_NANOS);
-    }
   }
 
   public void prev() {
-    currentKey = null;
-    iterator.prev();
+    if (tombstones.isEmpty() || !skipTombstonesBefore(currentKey == null ? key() : currentKey)) {
+      currentKey = null;
+      iterator.prev();
+    }
+  }
+
+  void seekToLast() {
+    if (!skipTombstonesBefore(end)) {
+      iterator.seekToLast();
+    }
+  }
+
+  private boolean skipTombstonesBefore(byte @Nullable [] key) {
+    TombstoneRange range = TombstoneRange.preceding(tombstones, key);
+    if (range != null) {
+      seekForPrev(range.after);
+    }
+    return range != null;
   }
 
   /** Moves to the last row at or before {@code key}. */
@@ -148,8 +184,6 @@ public final class RowIterator implements AutoCloseable {
   public void close() {
     iterator.close();
     options.close();
-    if (upperBound != null) {
-      upperBound.close();
-    }
+    bounds.forEach(Slice::close);
   }
 }

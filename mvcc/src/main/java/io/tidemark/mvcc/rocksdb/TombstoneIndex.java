@@ -20,10 +20,10 @@ import org.rocksdb.Status;
 
 /**
  * Remembers the key ranges that contain only RocksDB tombstones, so that a {@link RowIterator} over
- * {@code latest} or {@code keys} seeks past them. Otherwise, each read of a queue or a lock would
- * step over every key that was deleted there since the last RocksDB compaction. RocksDB's own
- * remedies do not bound this cost: its range tombstones do not skip entries of the same memtable,
- * and a flush after every few deletions would write thousands of files.
+ * {@code keys} seeks past them. Otherwise, each read of a queue or a lock would step over every key
+ * that was deleted there since the last RocksDB compaction. RocksDB's own remedies do not bound
+ * this cost: its range tombstones do not skip entries of the same memtable, and a flush after every
+ * few deletions would write thousands of files.
  *
  * <p>A deleted key that borders on a range, and a sample of the others, is expanded to the range
  * between the neighboring keys. A created key splits its range. Each range starts directly after an

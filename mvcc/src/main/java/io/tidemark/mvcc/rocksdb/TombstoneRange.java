@@ -25,6 +25,15 @@ final class TombstoneRange {
     return lower != null && isBelow(key, lower.getValue().before) ? lower.getValue() : null;
   }
 
+  /** Returns the range that contains what directly precedes {@code end}, which may be unbounded. */
+  static @Nullable TombstoneRange preceding(
+      NavigableMap<byte[], TombstoneRange> ranges, byte @Nullable [] end) {
+    Map.Entry<byte[], TombstoneRange> lower =
+        end == null ? ranges.lastEntry() : ranges.lowerEntry(end);
+    byte[] before = lower == null ? null : lower.getValue().before;
+    return lower == null || (before != null && isBelow(before, end)) ? null : lower.getValue();
+  }
+
   /** Returns whether {@code key} is less than {@code end}, which is null if unbounded. */
   static boolean isBelow(byte[] key, byte @Nullable [] end) {
     return end == null || Arrays.compareUnsigned(key, end) < 0;

@@ -9,30 +9,21 @@ public enum ColumnFamily {
    * can be read without opening the others.
    */
   META("default"),
-  /** Maps each key to its latest version. */
-  LATEST("latest"),
+  /** Maps each existing key to its latest version, with its value only if that is small. */
+  KEYS("keys"),
   /**
    * Maps a user key and mod revision to a version that was since overwritten or deleted; a key's
    * versions sort newest first.
    */
   HISTORY("history"),
-  /** Maps a revision and sub-revision to a put or tombstone. */
+  /** Maps a revision and sub-revision to a put with its value, or to a tombstone. */
   EVENTS("events"),
-  /** The existing keys without their values, for fast counting. */
-  KEYS("keys"),
-  /**
-   * Lists the old versions that are still visible at the compact revision, by revision and key, so
-   * that a backup finds them after compaction has deleted their {@code events} rows.
-   */
-  RETAINED("retained"),
+  /** Maps a key to a {@linkplain VersionedValue#isCopied copy} of its latest value. */
+  VALUES("values"),
   /** The system tables. */
   SYSTEM("system"),
   /** The count index: key counts by key range, and their changes by revision interval. */
-  COUNT("count"),
-  /**
-   * Maps a revision and sub-revision to a {@linkplain VersionedValue#separated() separated} value.
-   */
-  VALUES("values");
+  COUNT("count");
 
   private final String familyName;
 

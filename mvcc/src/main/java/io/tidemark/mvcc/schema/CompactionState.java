@@ -12,24 +12,14 @@ import org.jspecify.annotations.Nullable;
  *     finishedRevision} if there is none
  * @param nextMain the main revision of the next {@code events} row to scan
  * @param nextSub the sub-revision of that row
- * @param removedBytes the total size of all rows deleted so far
- * @param pendingDeleteBytes the size of the {@code events} rows that the last batch of this
- *     compaction will delete
- * @param targetRevisionBytes the size of the {@code events} rows at the target revision, which the
- *     next compaction deletes
+ * @param removedBytes the logical size of all changes that have been compacted
  */
 public record CompactionState(
-    long finishedRevision,
-    long targetRevision,
-    long nextMain,
-    int nextSub,
-    long removedBytes,
-    long pendingDeleteBytes,
-    long targetRevisionBytes) {
+    long finishedRevision, long targetRevision, long nextMain, int nextSub, long removedBytes) {
   private static final byte[] KEY = "compaction".getBytes(StandardCharsets.US_ASCII);
-  private static final int BYTES = 52;
+  private static final int BYTES = 36;
 
-  public static final CompactionState INITIAL = new CompactionState(0, 0, 0, 0, 0, 0, 0);
+  public static final CompactionState INITIAL = new CompactionState(0, 0, 0, 0, 0);
 
   public static byte[] key() {
     return KEY.clone();
@@ -48,9 +38,7 @@ public record CompactionState(
         BigEndian.getLong(row, 8),
         BigEndian.getLong(row, 16),
         BigEndian.getInt(row, 24),
-        BigEndian.getLong(row, 28),
-        BigEndian.getLong(row, 36),
-        BigEndian.getLong(row, 44));
+        BigEndian.getLong(row, 28));
   }
 
   public byte[] encode() {
@@ -60,8 +48,6 @@ public record CompactionState(
     BigEndian.putLong(row, 16, nextMain);
     BigEndian.putInt(row, 24, nextSub);
     BigEndian.putLong(row, 28, removedBytes);
-    BigEndian.putLong(row, 36, pendingDeleteBytes);
-    BigEndian.putLong(row, 44, targetRevisionBytes);
     return row;
   }
 
@@ -70,23 +56,10 @@ public record CompactionState(
   }
 
   /**
-   * Returns the state at the start of a compaction to {@code newTarget}. The previous compaction
-   * kept the {@code events} rows of its own target revision; their size now counts as pending
-   * deletion.
+   * Returns the state at the start of a compaction to {@code newTarget}. It begins with the
+   * previous target, whose tombstones were kept.
    */
   public CompactionState begin(long newTarget) {
-    return new CompactionState(
-        finishedRevision, newTarget, finishedRevision + 1, 0, removedBytes, targetRevisionBytes, 0);
-  }
-
-  public CompactionState finish() {
-    return new CompactionState(
-        targetRevision,
-        targetRevision,
-        targetRevision + 1,
-        0,
-        removedBytes + pendingDeleteBytes,
-        0,
-        targetRevisionBytes);
+    return new CompactionState(finishedRevision, newTarget, finishedRevision, 0, removedBytes);
   }
 }

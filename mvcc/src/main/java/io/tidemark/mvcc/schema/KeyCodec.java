@@ -13,8 +13,8 @@ import java.util.Arrays;
  *
  * <p>A {@code history} key is the user key with each 00 byte escaped as 00 FF, the terminator 00
  * 01, and the complement of the main revision, so that rows sort by user key and then newest first.
- * An {@code events} key is the main revision and the sub-revision. A {@code retained} key is the
- * main revision and the user key. A {@code system} key is the table code and the key.
+ * An {@code events} key is the main revision and the sub-revision. A {@code system} key is the
+ * table code and the key.
  */
 public final class KeyCodec {
   public static final int EVENT_KEY_BYTES = 12;
@@ -56,10 +56,6 @@ public final class KeyCodec {
     return out;
   }
 
-  static int historyKeyBytes(ByteString key) {
-    return escapedSize(key) + HISTORY_SUFFIX_BYTES;
-  }
-
   public static long historyRevision(byte[] historyKey) {
     return ~BigEndian.getLong(historyKey, historyKey.length - Long.BYTES);
   }
@@ -94,29 +90,9 @@ public final class KeyCodec {
     return BigEndian.getInt(eventKey, Long.BYTES);
   }
 
-  public static byte[] retainedKey(long main, ByteString key) {
-    byte[] out = new byte[Long.BYTES + key.size()];
-    BigEndian.putLong(out, 0, main);
-    key.copyTo(out, Long.BYTES);
-    return out;
-  }
-
-  /**
-   * Returns the inclusive lower bound of the rows of revision {@code main}, in both {@code
-   * retained} and {@code events}.
-   */
-  public static byte[] revisionLowerBound(long main) {
-    return retainedKey(main, ByteString.EMPTY);
-  }
-
-  /** Returns the main revision of a {@code retained} or {@code events} key. */
+  /** Returns the main revision of an {@code events} key. */
   public static long mainRevision(byte[] key) {
     return BigEndian.getLong(key, 0);
-  }
-
-  public static ByteString retainedUserKey(byte[] retainedKey) {
-    return UnsafeByteOperations.unsafeWrap(
-        retainedKey, Long.BYTES, retainedKey.length - Long.BYTES);
   }
 
   public static byte[] tableKey(SystemTable table, ByteString key) {

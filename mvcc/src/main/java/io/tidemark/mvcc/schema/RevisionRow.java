@@ -3,46 +3,56 @@ package io.tidemark.mvcc.schema;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A decoded {@code events} row: one put or tombstone.
+ * A row of {@code events}: one put or tombstone.
  *
- * @param prevRevision the mod revision of the version visible at the previous revision, or 0 if
- *     there is none
- * @param prevRowBytes the size of that version's {@code history} row and value, so that compaction
- *     can account for the row without reading it
- * @param prevValueSub the sub-revision of that version if this change supersedes it and its value
- *     is separated, and otherwise -1
+ * @param previous the version that was visible at the previous revision, if any
  * @param supersedes whether this change moved that version to {@code history}, which the first
  *     change of a key in a revision does
- * @param bytes the row's contribution to the logical database size
+ * @param replaced the put of the same revision that this change replaced, if any
  */
 public record RevisionRow(
     VersionedValue version,
     ByteString key,
-    long prevRevision,
-    int prevRowBytes,
-    int prevValueSub,
+    @Nullable Ref previous,
     boolean supersedes,
-    int bytes) {
+    @Nullable Ref replaced) {
   /**
-   * The header holds flags (1 byte), create revision (8), version (8), lease (8), previous revision
-   * (8), previous row size (4) and key length (4).
+   * The header holds flags (1 byte), create revision (8), version (8), lease (8), the previous
+   * version's revision (8), sub-revision (4) and value size (4), and the key's length (4).
    */
-  public static final int HEADER_BYTES = 41;
+  private static final int HEADER_BYTES = 45;
 
-  public static final int TOMBSTONE = 1;
-  public static final int SUPERSEDES = 2;
+  private static final int TOMBSTONE = 1;
+  private static final int SUPERSEDES = 2;
 
-  /** The row ends with the size of the value (4 bytes) instead of the value. */
-  public static final int SEPARATED = 4;
+  /**
+   * The key is followed by the sub-revision (4 bytes) and the value size (4) of the replaced put.
+   */
+  private static final int REPLACES = 4;
 
-  /** The key is followed by {@link #prevValueSub} (4 bytes). */
-  public static final int SUPERSEDES_SEPARATED = 8;
+  /** What a change counts in the logical size of the store, besides its key and its value. */
+  private static final int OVERHEAD_BYTES = 48;
+
+  /** Refers to the row of another change of the same key. */
+  public record Ref(long main, int sub, int valueBytes) {
+    public static @Nullable Ref to(@Nullable VersionedValue version) {
+      return version == null
+          ? null
+          : new Ref(version.modRevision(), version.sub(), version.valueBytes());
+    }
+  }
+
+  /** Returns a change's share of the logical size of the store, until it is compacted. */
+  public static int accountedBytes(ByteString key, int valueBytes) {
+    return OVERHEAD_BYTES + 2 * key.size() + valueBytes;
+  }
 
   /** Returns the user key of an encoded row, backed by {@code row}. */
   public static ByteString key(byte[] row) {
-    return UnsafeByteOperations.unsafeWrap(row, HEADER_BYTES, BigEndian.getInt(row, 37));
+    return UnsafeByteOperations.unsafeWrap(row, HEADER_BYTES, keyEnd(row) - HEADER_BYTES);
   }
 
   /** Compares the user key of an encoded row with {@code other}, without allocating. */
@@ -50,17 +60,18 @@ public record RevisionRow(
     return Arrays.compareUnsigned(row, HEADER_BYTES, keyEnd(row), other, 0, other.length);
   }
 
-  /** Returns the offset at which the user key ends. */
-  public static int keyEnd(byte[] row) {
-    return HEADER_BYTES + BigEndian.getInt(row, 37);
+  private static int keyEnd(byte[] row) {
+    return HEADER_BYTES + BigEndian.getInt(row, HEADER_BYTES - Integer.BYTES);
   }
 
-  /**
-   * Returns a copy of the user key. Unlike {@link #key(byte[])}, it does not pin the row's value in
-   * memory.
-   */
-  public static ByteString copyOfKey(byte[] row) {
-    return ByteString.copyFrom(row, HEADER_BYTES, BigEndian.getInt(row, 37));
+  /** Returns the offset of the value, given at least the header of a row. */
+  public static int valueOffset(byte[] row) {
+    return keyEnd(row) + ((row[0] & REPLACES) == 0 ? 0 : 2 * Integer.BYTES);
+  }
+
+  /** Returns the value of an encoded row, backed by {@code row}. */
+  public static ByteString value(byte[] row) {
+    return UnsafeByteOperations.unsafeWrap(row, valueOffset(row), row.length - valueOffset(row));
   }
 
   /** Returns whether an encoded row is a tombstone. */
@@ -68,44 +79,74 @@ public record RevisionRow(
     return (row[0] & TOMBSTONE) != 0;
   }
 
-  /** Decodes a row. A separated value is not loaded. */
-  public static RevisionRow decode(byte[] key, byte[] row) {
-    int flags = row[0];
+  public static RevisionRow decode(byte[] rowKey, byte[] row) {
+    return decode(rowKey, row, row.length, key(row), value(row));
+  }
+
+  /**
+   * Decodes a row without its value.
+   *
+   * @param start the row up to its {@link #valueOffset}; the result does not refer to it
+   */
+  public static RevisionRow decodeStart(byte[] rowKey, byte[] start, int rowBytes) {
+    ByteString key = ByteString.copyFrom(start, HEADER_BYTES, keyEnd(start) - HEADER_BYTES);
+    return decode(rowKey, start, rowBytes, key, ByteString.EMPTY);
+  }
+
+  private static RevisionRow decode(
+      byte[] rowKey, byte[] row, int rowBytes, ByteString key, ByteString value) {
+    long main = KeyCodec.mainRevision(rowKey);
+    long previous = BigEndian.getLong(row, 25);
     int keyEnd = keyEnd(row);
-    boolean hasPrevValueSub = (flags & SUPERSEDES_SEPARATED) != 0;
-    boolean separated = (flags & SEPARATED) != 0;
-    int valueOffset = keyEnd + (hasPrevValueSub ? Integer.BYTES : 0);
-    VersionedValue version =
+    return new RevisionRow(
         new VersionedValue(
-            KeyCodec.mainRevision(key),
-            KeyCodec.subRevision(key),
+            main,
+            KeyCodec.subRevision(rowKey),
             BigEndian.getLong(row, 1),
             BigEndian.getLong(row, 9),
             BigEndian.getLong(row, 17),
-            separated
-                ? ByteString.EMPTY
-                : UnsafeByteOperations.unsafeWrap(row, valueOffset, row.length - valueOffset),
-            separated ? BigEndian.getInt(row, valueOffset) : row.length - valueOffset,
-            separated,
-            isTombstone(row));
-    return new RevisionRow(
-        version,
-        key(row),
-        BigEndian.getLong(row, 25),
-        BigEndian.getInt(row, 33),
-        hasPrevValueSub ? BigEndian.getInt(row, keyEnd) : -1,
-        (flags & SUPERSEDES) != 0,
-        accountedBytes(keyEnd - HEADER_BYTES));
+            value,
+            rowBytes - valueOffset(row),
+            false,
+            isTombstone(row)),
+        key,
+        previous == 0
+            ? null
+            : new Ref(previous, BigEndian.getInt(row, 33), BigEndian.getInt(row, 37)),
+        (row[0] & SUPERSEDES) != 0,
+        (row[0] & REPLACES) == 0
+            ? null
+            : new Ref(main, BigEndian.getInt(row, keyEnd), BigEndian.getInt(row, keyEnd + 4)));
   }
 
-  /** Returns a row's contribution to the logical database size, which excludes its value. */
-  public static int accountedBytes(int keyBytes) {
-    return KeyCodec.EVENT_KEY_BYTES + HEADER_BYTES + keyBytes;
+  /** Encodes the row up to its value. */
+  public byte[] encodeStart() {
+    int keyEnd = HEADER_BYTES + key.size();
+    byte[] row = new byte[keyEnd + (replaced == null ? 0 : 2 * Integer.BYTES)];
+    row[0] =
+        (byte)
+            ((version.tombstone() ? TOMBSTONE : 0)
+                | (supersedes ? SUPERSEDES : 0)
+                | (replaced == null ? 0 : REPLACES));
+    BigEndian.putLong(row, 1, version.createRevision());
+    BigEndian.putLong(row, 9, version.version());
+    BigEndian.putLong(row, 17, version.lease());
+    if (previous != null) {
+      BigEndian.putLong(row, 25, previous.main);
+      BigEndian.putInt(row, 33, previous.sub);
+      BigEndian.putInt(row, 37, previous.valueBytes);
+    }
+    BigEndian.putInt(row, 41, key.size());
+    key.copyTo(row, HEADER_BYTES);
+    if (replaced != null) {
+      BigEndian.putInt(row, keyEnd, replaced.sub);
+      BigEndian.putInt(row, keyEnd + 4, replaced.valueBytes);
+    }
+    return row;
   }
 
-  /** Returns whether the event has a {@code prev_kv}. A put that creates the key has none. */
-  public boolean hasPrevKv() {
-    return prevRevision != 0
-        && (version.tombstone() || version.createRevision() != version.modRevision());
+  /** Returns the event's {@code prev_kv}. A put that creates the key has none. */
+  public @Nullable Ref prevKv() {
+    return version.createRevision() == version.modRevision() ? null : previous;
   }
 }

@@ -10,8 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param revision the current revision; 1 for an empty store
  * @param compactRevision the oldest readable revision; -1 before the first compaction
- * @param writtenBytes the total size of all rows written, minus the rows that those writes replaced
- *     or deleted
+ * @param writtenBytes the logical size of all changes that have been written
  */
 public record StoreState(
     long term, long index, long revision, long compactRevision, long writtenBytes) {

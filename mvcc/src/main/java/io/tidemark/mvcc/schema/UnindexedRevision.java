@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metadata row with the last revision that may have an event which {@code latest} and {@code
+ * The metadata row with the last revision that may have an event which {@code keys} and {@code
  * history} do not show: a key that is created and deleted in one revision has rows only in {@code
  * events}. The row is absent until there is such a revision.
  */

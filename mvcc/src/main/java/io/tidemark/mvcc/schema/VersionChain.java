@@ -45,12 +45,6 @@ public final class VersionChain {
     return base;
   }
 
-  /** Returns whether no later change of the key has the same main revision as this put. */
-  public boolean isLastInRevision(VersionedValue put) {
-    VersionedValue visible = visibleAt(put.modRevision());
-    return visible != null && visible.sub() == put.sub();
-  }
-
   /** Returns whether the key exists neither before the transaction nor now. */
   public boolean isAbsentBeforeAndAfter() {
     return base == null && newest() == null;

@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 
 /**
  * Consecutive keys that the store's current revision deletes, but whose rows have not been
- * rewritten yet. An entry writes this one row instead of five per key, and {@link
+ * rewritten yet. An entry writes this one row instead of three or four per key, and {@link
  * DeferredDeletionRunner} expands it.
  *
  * @param from the start key; the deleted keys are the first {@code count} at or after it that are

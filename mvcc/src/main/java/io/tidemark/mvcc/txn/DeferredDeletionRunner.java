@@ -94,7 +94,7 @@ public final class DeferredDeletionRunner {
         }
         ByteString key = UnsafeByteOperations.unsafeWrap(rows.key());
         key = byLease ? LeaseAttachments.attachedKey(KeyCodec.tableRowKey(key)) : key;
-        byte[] row = byLease ? backend.get(ColumnFamily.LATEST, key.toByteArray()) : rows.value();
+        byte[] row = byLease ? backend.get(ColumnFamily.KEYS, key.toByteArray()) : rows.value();
         if (row == null) {
           throw new StorageException("a key that is attached to a lease is missing");
         }
@@ -109,15 +109,15 @@ public final class DeferredDeletionRunner {
         chain.add(tombstone);
         deleted.add(Map.entry(key, chain));
         recentWrites.update(key, null);
-        WriteEvent event = new WriteEvent(key, tombstone, old, true);
+        WriteEvent event = new WriteEvent(key, tombstone, old, true, null);
         events.add(event);
-        bytes += event.supersededBytes();
+        bytes += event.supersededBytes() - old.valueBytes() + old.value().size();
         if (old.lease() != 0) {
           writer.tableDelete(attachmentRow(old.lease(), key));
         }
       }
     }
-    writer.writeSortedDeletions(events);
+    writer.writeSortedDeletions(deletion, events);
     writer.writeLatestVersions(deleted);
     writer.writeCounts(bucketWriter, deleted);
     writer.writeDeferredDeletion(
@@ -132,7 +132,7 @@ public final class DeferredDeletionRunner {
     long lease = deletion.lease();
     if (lease == 0) {
       return backend.newIterator(
-          ColumnFamily.LATEST, null, deletion.from().toByteArray(), null, false);
+          ColumnFamily.KEYS, null, deletion.from().toByteArray(), null, false);
     }
     byte[] end = KeyCodec.prefixEnd(attachmentRow(lease, ByteString.EMPTY));
     return backend.newIterator(

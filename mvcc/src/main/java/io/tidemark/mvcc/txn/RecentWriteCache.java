@@ -11,9 +11,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches the {@code latest} rows of recently written keys, so that overwriting one needs no read,
- * which would cost as much as the write. Confined to the apply thread, the only writer of {@code
- * latest}.
+ * Caches the latest versions of recently written keys, with all but large values, so that
+ * overwriting one needs no read, which would cost as much as the write. Confined to the apply
+ * thread, the only writer of {@code keys}.
  *
  * <p>Rows are stored in a ring of large byte arrays and indexed by a set-associative table of
  * primitives, because each young GC would have to copy per-row objects. A row is updated in place
@@ -93,24 +93,32 @@ public final class RecentWriteCache {
       }
       positions[slot] = NONE;
     }
-    if (newest == null || KEY_OFFSET + key.size() + newest.latestRowBytes() > chunkBytes) {
+    if (newest == null || KEY_OFFSET + key.size() + rowBytes(newest) > chunkBytes) {
       return;
     }
     slot = oldestSlot(key);
     hashes[slot] = key.hashCode();
-    positions[slot] = append(key, newest.latestRowBytes());
+    positions[slot] = append(key, rowBytes(newest));
     overwrite(positions[slot], key, newest);
+  }
+
+  private static boolean hasValue(VersionedValue version) {
+    return version.valueBytes() <= VersionedValue.MAX_COPIED_BYTES;
+  }
+
+  private static int rowBytes(VersionedValue version) {
+    return version.rowBytes(hasValue(version));
   }
 
   /** Updates a record in place, or returns false if the version exceeds its capacity. */
   private boolean overwrite(long position, ByteString key, VersionedValue version) {
     byte[] chunk = chunks[chunkOf(position)];
     int offset = offsetOf(position);
-    if (version.latestRowBytes() > BigEndian.getInt(chunk, offset)) {
+    if (rowBytes(version) > BigEndian.getInt(chunk, offset)) {
       return false;
     }
-    BigEndian.putInt(chunk, offset + ROW_LENGTH_OFFSET, version.latestRowBytes());
-    version.encodeLatestRow(chunk, offset + KEY_OFFSET + key.size());
+    BigEndian.putInt(chunk, offset + ROW_LENGTH_OFFSET, rowBytes(version));
+    version.encode(chunk, offset + KEY_OFFSET + key.size(), hasValue(version));
     return true;
   }
 

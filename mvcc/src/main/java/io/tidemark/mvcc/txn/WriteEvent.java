@@ -3,6 +3,8 @@ package io.tidemark.mvcc.txn;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.Change;
+import io.tidemark.mvcc.schema.RevisionRow;
+import io.tidemark.mvcc.schema.RevisionRow.Ref;
 import io.tidemark.mvcc.schema.VersionedValue;
 import org.jspecify.annotations.Nullable;
 
@@ -12,9 +14,14 @@ import org.jspecify.annotations.Nullable;
  * @param previous the version visible at the previous revision, or null
  * @param supersedes whether this is the key's first change in its revision and {@code previous}
  *     exists
+ * @param replaced the key's previous change if that is a put of the same revision, or null
  */
 public record WriteEvent(
-    ByteString key, VersionedValue version, @Nullable VersionedValue previous, boolean supersedes) {
+    ByteString key,
+    VersionedValue version,
+    @Nullable VersionedValue previous,
+    boolean supersedes,
+    @Nullable VersionedValue replaced) {
 
   /** The heap overhead of a deletion until its batch is written, excluding key and value. */
   private static final int DELETION_OVERHEAD_BYTES = 768;
@@ -26,6 +33,10 @@ public record WriteEvent(
   public long supersededBytes() {
     return (supersedes && previous != null ? previous.valueBytes() : 0)
         + (version.tombstone() ? DELETION_OVERHEAD_BYTES + 2L * key.size() : 0);
+  }
+
+  RevisionRow toRow() {
+    return new RevisionRow(version, key, Ref.to(previous), supersedes, Ref.to(replaced));
   }
 
   Change toChange() {

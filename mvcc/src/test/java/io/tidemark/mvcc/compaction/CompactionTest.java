@@ -81,7 +81,7 @@ class CompactionTest {
       assertEquals(5, store.revision());
       compact(store, 5, 5);
       store.physicalCompaction(5).get(60, TimeUnit.SECONDS);
-      assertEquals(1, StoreInspector.rowCount(store, ColumnFamily.EVENTS));
+      assertEquals(1, remainingEvents(store).size());
     }
     try (MvccStore store = open()) {
       assertEquals(5, store.revision());
@@ -111,8 +111,8 @@ class CompactionTest {
   }
 
   /**
-   * The first batch writes a {@code retained} row for "a"; the second scans the key's last put in
-   * that revision and the put that supersedes it.
+   * The first batch scans the first put of "a"; the second scans the key's last put in that
+   * revision and the put that supersedes it.
    */
   @Test
   void revisionSplitAcrossBatchesLeavesNoStaleRows() throws Exception {
@@ -129,8 +129,9 @@ class CompactionTest {
       compact(store, 3, 3);
       store.physicalCompaction(3).get(60, TimeUnit.SECONDS);
       assertEquals(
-          List.of("000000000000000262=", "000000000000000263=", "000000000000000361="),
-          StoreInspector.hexRows(store, ColumnFamily.RETAINED));
+          List.of(
+              "000000000000000200000001", "000000000000000200000002", "000000000000000300000000"),
+          remainingEvents(store).stream().map(row -> row.substring(0, row.indexOf('='))).toList());
     }
   }
 
@@ -159,7 +160,7 @@ class CompactionTest {
       assertTrue(store.resumedCompaction());
       store.physicalCompaction(4).get(60, TimeUnit.SECONDS);
       assertEquals(List.of(true), List.copyOf(batches));
-      assertEquals(1, StoreInspector.rowCount(store, ColumnFamily.EVENTS));
+      assertEquals(1, remainingEvents(store).size());
     }
   }
 
@@ -194,30 +195,31 @@ class CompactionTest {
   }
 
   @Test
-  void etcd18667CompactedAndFutureReadsInsideAnEntry() {
+  void rejectsCompactedAndFutureReads() {
     try (MvccStore store = open()) {
       put(store, 1, "a", "1");
       put(store, 2, "a", "2");
-      try (WriteTxn txn = store.begin(1, 3)) {
-        txn.compact(3);
-        CompactedException compacted =
-            assertThrows(
-                CompactedException.class,
-                () -> txn.range(RangeQuery.of(KeyRange.ALL, 2), Long.MAX_VALUE));
-        assertEquals(
-            "revision 2 has been compacted; the compact revision is 3", compacted.getMessage());
-        txn.put(utf8("a"), utf8("3"), 0);
-        FutureRevisionException future =
-            assertThrows(
-                FutureRevisionException.class,
-                () -> txn.range(RangeQuery.of(KeyRange.ALL, 4), Long.MAX_VALUE));
-        assertEquals(
-            "revision 4 is a future revision; the current revision is 3", future.getMessage());
-        txn.finishCommand();
-        assertEquals(1, txn.range(RangeQuery.of(KeyRange.ALL, 4), Long.MAX_VALUE).count());
+      try (WriteTxn discarded = store.begin(1, 3)) {
+        discarded.compact(3);
+        discarded.put(utf8("a"), utf8("3"), 0);
+        discarded.finishCommand();
       }
       assertEquals(3, store.revision());
       assertEquals(-1, store.compactRevision());
+
+      compact(store, 3, 3);
+      try (ReadView view = store.view()) {
+        CompactedException compacted =
+            assertThrows(
+                CompactedException.class, () -> view.range(RangeQuery.of(KeyRange.ALL, 2)));
+        assertEquals(
+            "revision 2 has been compacted; the compact revision is 3", compacted.getMessage());
+        FutureRevisionException future =
+            assertThrows(
+                FutureRevisionException.class, () -> view.range(RangeQuery.of(KeyRange.ALL, 4)));
+        assertEquals(
+            "revision 4 is a future revision; the current revision is 3", future.getMessage());
+      }
     }
   }
 
@@ -242,7 +244,7 @@ class CompactionTest {
       compact(store, 4, 400);
       store.physicalCompaction(400).get(60, TimeUnit.SECONDS);
       assertEquals(103, StoreInspector.rowCount(store, ColumnFamily.HISTORY));
-      assertEquals(104, StoreInspector.rowCount(store, ColumnFamily.EVENTS));
+      assertEquals(2 + 104, remainingEvents(store).size());
       assertEquals(StoreInspector.accountedBytes(store), store.logicalBytes() - 16 * 1024);
       try (ReadView view = store.view()) {
         assertEquals("v396", valueAt(view, hot, 400));
@@ -291,7 +293,7 @@ class CompactionTest {
       }
       compact(store, 201, 201);
       store.physicalCompaction(201).get(60, TimeUnit.SECONDS);
-      assertEquals(200, StoreInspector.rowCount(store, ColumnFamily.RETAINED));
+      assertEquals(200, StoreInspector.rowCount(store, ColumnFamily.KEYS));
       try (WriteTxn txn = store.begin(1, 202)) {
         assertEquals(200, txn.deleteRange(KeyRange.ALL, kv -> {}));
         txn.finishCommand();
@@ -299,27 +301,25 @@ class CompactionTest {
       }
       compact(store, 203, 202);
       store.physicalCompaction(202).get(60, TimeUnit.SECONDS);
-      assertEquals(0, StoreInspector.rowCount(store, ColumnFamily.RETAINED));
+      assertEquals(0, StoreInspector.rowCount(store, ColumnFamily.KEYS));
       assertEquals(0, StoreInspector.rowCount(store, ColumnFamily.HISTORY));
     }
   }
 
-  /**
-   * Creating a key supersedes nothing, but its {@code events} row holds a second copy of the value.
-   */
+  /** A small value that is superseded is in both {@code events} and {@code history}. */
   @Test
   @Timeout(30)
-  void reclaimsDiskSpaceOfValuesThatAreNotSeparated() throws Exception {
+  void reclaimsDiskSpaceOfSmallValues() throws Exception {
     MvccLimits limits = withCompactionThresholds(MvccLimits.defaults(), 1000, 1 << 20);
     Path db = directory.resolve("db");
-    byte[] value = new byte[2_000];
+    byte[] value = new byte[500];
     Random random = new Random(1);
     try (MvccStore store = MvccStore.open(db, limits)) {
       for (int i = 1; i <= 40; i++) {
         try (WriteTxn txn = store.begin(1, i)) {
-          for (int n = 0; n < 50; n++) {
+          for (int n = 0; n < 200; n++) {
             random.nextBytes(value);
-            txn.put(utf8("k" + i + "/" + n), ByteString.copyFrom(value), 0);
+            txn.put(utf8("k" + n), ByteString.copyFrom(value), 0);
           }
           txn.finishCommand();
           txn.commit();
@@ -328,7 +328,7 @@ class CompactionTest {
       store.flush();
       assertTrue(sstBytes(db) > 7_500_000, "each value is stored twice");
       compact(store, 41, 41);
-      awaitSstBytesAtMost(db, 5_000_000);
+      awaitSstBytesAtMost(db, 500_000);
     }
   }
 
@@ -336,7 +336,7 @@ class CompactionTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Timeout(30)
-  void storesSeparatedValuesOnceAndCollectsThem(boolean byDefragment) throws Exception {
+  void storesLargeValuesOnceAndCollectsThem(boolean byDefragment) throws Exception {
     MvccLimits limits =
         withCompactionThresholds(MvccLimits.defaults(), 7, byDefragment ? 1L << 30 : 1 << 20);
     Path db = directory.resolve("db");
@@ -344,7 +344,7 @@ class CompactionTest {
     try (MvccStore store = MvccStore.open(db, limits)) {
       for (int i = 1; i <= 40; i++) {
         new Random(i).nextBytes(value);
-        putSeparated(store, i, "k" + i % 10, value);
+        putBytes(store, i, "k" + i % 10, value);
       }
       store.flush();
       assertEquals(40, sstBytes(db) / value.length);
@@ -370,21 +370,21 @@ class CompactionTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Timeout(30)
-  void collectsSeparatedValuesWhenAnOlderViewIsClosed(boolean mergedMeanwhile) throws Exception {
+  void collectsLargeValuesWhenAnOlderViewIsClosed(boolean mergedMeanwhile) throws Exception {
     Path db = directory.resolve("db");
     byte[] value = new byte[100_000];
     new Random(1).nextBytes(value);
     try (MvccStore store = MvccStore.open(db, MvccLimits.defaults());
         CompactRangeOptions options = new CompactRangeOptions()) {
       for (int i = 1; i <= 10; i++) {
-        putSeparated(store, i, "k", value);
+        putBytes(store, i, "k", value);
       }
       try (ReadView view = store.view()) {
         compact(store, 11, 11);
         store.defragment().join();
         store.flush();
         if (mergedMeanwhile) {
-          StoreInspector.backend(store).compactRange(ColumnFamily.VALUES, null, null, options);
+          StoreInspector.backend(store).compactRange(ColumnFamily.EVENTS, null, null, options);
         }
         assertEquals(ByteString.copyFrom(value), requireNonNull(view.get(utf8("k"), 2)).getValue());
       }
@@ -403,8 +403,8 @@ class CompactionTest {
     try (MvccStore store = MvccStore.open(db, MvccLimits.defaults());
         CompactRangeOptions options =
             new CompactRangeOptions().setExclusiveManualCompaction(true)) {
-      putSeparated(store, 1, "k", value);
-      StoreInspector.backend(store).compactRange(ColumnFamily.VALUES, null, null, options);
+      putBytes(store, 1, "k", value);
+      StoreInspector.backend(store).compactRange(ColumnFamily.EVENTS, null, null, options);
       File[] files =
           requireNonNull(
               db.toFile()
@@ -414,12 +414,12 @@ class CompactionTest {
       put(store, 2, "other", "");
       store.view().close();
       // An exclusive compaction waits for those that are scheduled.
-      StoreInspector.backend(store).compactRange(ColumnFamily.LATEST, null, null, options);
+      StoreInspector.backend(store).compactRange(ColumnFamily.KEYS, null, null, options);
       assertTrue(files[0].exists());
     }
   }
 
-  private static void putSeparated(MvccStore store, long index, String key, byte[] value) {
+  private static void putBytes(MvccStore store, long index, String key, byte[] value) {
     try (WriteTxn txn = store.begin(1, index)) {
       txn.put(utf8(key), ByteString.copyFrom(value), 0);
       txn.finishCommand();
@@ -433,14 +433,14 @@ class CompactionTest {
   @Test
   @Tag("long")
   @Timeout(120)
-  void collectsSeparatedValuesInParts() throws Exception {
+  void collectsLargeValuesInParts() throws Exception {
     Path db = directory.resolve("db");
     byte[] value = new byte[1_000_000];
     try (MvccStore store =
         MvccStore.open(db, withCompactionThresholds(MvccLimits.defaults(), 7, 1L << 30))) {
       for (int i = 1; i <= 300; i++) {
         new Random(i).nextBytes(value);
-        putSeparated(store, i, i % 3 == 0 ? "k" + i : "overwritten", value);
+        putBytes(store, i, i % 3 == 0 ? "k" + i : "overwritten", value);
       }
       compact(store, 301, 301);
       store.physicalCompaction(301).join();
@@ -493,8 +493,13 @@ class CompactionTest {
       store.physicalCompaction(21).get(60, TimeUnit.SECONDS);
       assertTrue(store.logicalBytes() < last);
       assertEquals(StoreInspector.accountedBytes(store), store.logicalBytes() - 16 * 1024);
-      assertEquals(store.logicalBytes(), store.logicalBytesInUse());
     }
+  }
+
+  /** Deletes the compacted rows of {@code events}, and returns the others. */
+  private static List<String> remainingEvents(MvccStore store) {
+    store.defragment().join();
+    return StoreInspector.hexRows(store, ColumnFamily.EVENTS);
   }
 
   private MvccStore open() {

@@ -13,7 +13,6 @@ import io.tidemark.mvcc.model.Change;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.RevisionBatch;
-import io.tidemark.mvcc.schema.RevisionRow;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,7 +64,8 @@ class HistoryCursorTest {
   @Test
   void nonMatchingScanYieldsEmptyBatchesWithBytesRead() {
     int revisionBytes = HistoryCursor.MAX_SKIPPED_BYTES / 4;
-    ByteString value = utf8("v".repeat(revisionBytes / 8 - RevisionRow.HEADER_BYTES - 2));
+    int headerAndKeyBytes = 45 + 2;
+    ByteString value = utf8("v".repeat(revisionBytes / 8 - headerAndKeyBytes));
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
       for (int index = 1; index <= 12; index++) {
         try (WriteTxn txn = store.begin(1, index)) {

@@ -28,8 +28,7 @@ final class NativeMemoryTest {
 
   private final RocksDbOptions store =
       RocksDbOptions.create(MvccLimits.defaults().withMemoryBytes(CACHE_BYTES, 16 << 20), false);
-  private final Options options =
-      new Options(store.db(), store.forColumnFamily(ColumnFamily.LATEST));
+  private final Options options = new Options(store.db(), store.forColumnFamily(ColumnFamily.KEYS));
   private final WriteOptions write = new WriteOptions().setDisableWAL(true);
 
   @AfterEach

@@ -1,10 +1,18 @@
 package io.tidemark.mvcc.rocksdb;
 
+import io.tidemark.mvcc.schema.ColumnFamily;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.PerfLevel;
 import org.rocksdb.RocksDBException;
 
 /** Reads RocksDB's own counts of the work that a store does. */
 public final class RocksDbProbes {
+  private static final Pattern COUNTER = Pattern.compile("(\\w+) = (\\d+)");
+
   private RocksDbProbes() {}
 
   /**
@@ -22,13 +30,34 @@ public final class RocksDbProbes {
 
   /** Returns how many tombstones {@code reads} steps over on this thread. */
   public static long countSkippedTombstones(RocksDbBackend backend, Runnable reads) {
+    return perfCounters(backend, reads).getOrDefault("internal_delete_skipped_count", 0L);
+  }
+
+  /**
+   * Returns the counters of RocksDB's {@code PerfContext} that {@code reads} raises on this thread.
+   * They are parsed from its text, because RocksJava has no getters for those of iterators.
+   */
+  public static Map<String, Long> perfCounters(RocksDbBackend backend, Runnable reads) {
     backend.db.setPerfLevel(PerfLevel.ENABLE_COUNT);
     try {
       backend.db.getPerfContext().reset();
       reads.run();
-      return backend.db.getPerfContext().getInternalDeleteSkippedCount();
+      Map<String, Long> counters = new TreeMap<>();
+      COUNTER
+          .matcher(backend.db.getPerfContext().toString(/* excludeZeroCounters= */ true))
+          .results()
+          .forEach(match -> counters.put(match.group(1), Long.parseLong(match.group(2))));
+      return counters;
     } finally {
       backend.db.setPerfLevel(PerfLevel.DISABLE);
     }
+  }
+
+  /** Returns the tombstones in the files of a column family. */
+  public static long tombstones(RocksDbBackend backend, ColumnFamily family) {
+    return backend.db.getLiveFilesMetaData().stream()
+        .filter(file -> Arrays.equals(file.columnFamilyName(), family.nameBytes()))
+        .mapToLong(LiveFileMetaData::numDeletions)
+        .sum();
   }
 }

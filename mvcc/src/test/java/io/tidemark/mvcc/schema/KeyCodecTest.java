@@ -26,7 +26,7 @@ class KeyCodecTest {
     int expected = keys != 0 ? keys : Long.compare(mainB, mainA);
     assertEquals(expected, Integer.signum(Arrays.compareUnsigned(rowA, rowB)));
     assertEquals(keys == 0, KeyCodec.isSameUserKey(rowA, rowB));
-    assertEquals(rowA.length, KeyCodec.historyKeyBytes(ByteString.copyFrom(a)));
+    assertEquals(rowA.length, KeyCodec.escapedSize(ByteString.copyFrom(a)) + 2 + Long.BYTES);
   }
 
   @Property(tries = 2000, seed = "1")

@@ -115,7 +115,7 @@ class RecentWriteCacheTest {
     byte[] bytes = new byte[valueBytes];
     new Random(revision).nextBytes(bytes);
     ByteString value = ByteString.copyFrom(bytes);
-    return new VersionedValue(revision, 0, revision, 1, 0, value, value.size(), false, false);
+    return new VersionedValue(revision, 0, revision, 1, 0, value, value.size(), true, false);
   }
 
   private void delete(ByteString key, long revision) {

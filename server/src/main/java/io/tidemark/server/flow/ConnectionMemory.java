@@ -76,10 +76,11 @@ public final class ConnectionMemory {
   /**
    * Keeps unsent bytes that can be read again, for as long as they are used and the pool has room.
    *
+   * @param heapBytes what an eviction frees
    * @param onEvicted runs on any thread, and must not block
    */
-  public ResponseCache.Entry cache(ByteString bytes, Runnable onEvicted) {
-    return pool.cache.add(bytes, this, onEvicted);
+  public ResponseCache.Entry cache(ByteString bytes, long heapBytes, Runnable onEvicted) {
+    return pool.cache.add(bytes, heapBytes, this, onEvicted);
   }
 
   /** Returns how much one write of a response may have: from 4 to 128 KiB. */

@@ -94,7 +94,7 @@ public final class MessageCursor {
   }
 
   private ResponseCache.Entry cache(ByteString bytes) {
-    return memory.cache(bytes, () -> memory.execute(this::onEvicted));
+    return memory.cache(bytes, bytes.size(), () -> memory.execute(this::onEvicted));
   }
 
   /** Lets the connection's other responses be read while this client takes nothing. */

@@ -1,6 +1,7 @@
 package io.tidemark.server.request;
 
 import com.codahale.metrics.MetricRegistry;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
@@ -20,6 +21,7 @@ import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.server.flow.Charge;
 import io.tidemark.server.flow.ConnectionMemory;
 import io.tidemark.server.flow.MessageCursor;
+import io.tidemark.server.flow.ResponseCache;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallStage;
 import io.tidemark.server.rpc.Responder;
@@ -154,7 +156,9 @@ public final class ReadHandler {
         linearizable,
         executor,
         responder,
-        () -> readAndSend(required, responder, reader, maxResponseBytes));
+        () ->
+            readAndSend(
+                () -> openViewOrFail(required, responder), responder, reader, maxResponseBytes));
   }
 
   /**
@@ -302,7 +306,11 @@ public final class ReadHandler {
     submit(
         read.executor,
         read.responder,
-        () -> readAndSend(read.required, read.responder, read.reader, maxResponseBytes));
+        () -> readAndSend(views(read), read.responder, read.reader, maxResponseBytes));
+  }
+
+  private Supplier<@Nullable ReadView> views(PointRead read) {
+    return () -> openViewOrFail(read.required, read.responder);
   }
 
   /** Runs point reads on one view, and has the event loop send their responses together. */
@@ -348,12 +356,12 @@ public final class ReadHandler {
       responder.fail(authorization.rejection());
       return;
     }
-    ByteString response =
-        readOrRetry(view, read.required, responder, read.reader, maxResponseBytes);
+    ByteString response = readOrRetry(view, views(read), responder, read.reader, maxResponseBytes);
     if (response == null) {
       return;
     }
-    if (response.size() > MAX_BATCHED_RESPONSE_BYTES || !responder.isSmall(response)) {
+    if (response.size() > MAX_BATCHED_RESPONSE_BYTES
+        || !isSentWhole(read.reader, response, responder)) {
       send(view, read.reader, response, responder);
     } else {
       sends.add(() -> runOrFail(responder, () -> responder.sendAndClose(response)));
@@ -406,15 +414,28 @@ public final class ReadHandler {
     return authorization.state() == before && view.applied().index() >= before.index();
   }
 
+  /** Like {@link #read}, for the response of a write that is applied and authorized already. */
+  void readApplied(
+      Supplier<@Nullable ReadView> views,
+      boolean scans,
+      Executor executor,
+      Responder responder,
+      RepeatableRead reader) {
+    submit(
+        scans ? scanExecutor : executor,
+        responder,
+        () -> readAndSend(views, responder, reader, maxResponseBytes));
+  }
+
   private void readAndSend(
-      RequiredPermission required,
+      Supplier<@Nullable ReadView> views,
       Responder responder,
       Function<ReadView, @Nullable ByteString> reader,
       long maxBytes) {
     responder.enterStage(CallStage.READ);
-    try (ReadView view = openViewOrFail(required, responder)) {
+    try (ReadView view = views.get()) {
       ByteString response =
-          view == null ? null : readOrRetry(view, required, responder, reader, maxBytes);
+          view == null ? null : readOrRetry(view, views, responder, reader, maxBytes);
       if (view != null && response != null) {
         send(view, reader, response, responder);
       }
@@ -426,75 +447,104 @@ public final class ReadHandler {
       Function<ReadView, @Nullable ByteString> reader,
       ByteString response,
       Responder responder) {
-    if (reader instanceof RepeatableRead repeatable && !responder.isSmall(response)) {
+    if (reader instanceof RepeatableRead repeatable && !isSentWhole(reader, response, responder)) {
+      long size = repeatable.size(response);
       responder.sendInParts(
-          response,
-          response.size(),
-          newSource(view, repeatable, response.size(), responder),
-          responder::complete);
+          response, size, newSource(view, repeatable, size, responder), responder::complete);
     } else {
       responder.sendAndClose(response);
     }
   }
 
+  private static long sizeOf(Function<ReadView, @Nullable ByteString> reader, ByteString first) {
+    return reader instanceof RepeatableRead repeatable ? repeatable.size(first) : first.size();
+  }
+
+  private static boolean isSentWhole(
+      Function<ReadView, @Nullable ByteString> reader, ByteString first, Responder responder) {
+    return sizeOf(reader, first) == first.size() && responder.isSmall(first);
+  }
+
   /**
-   * Pins a view, so that a response can be read again. The call fails with {@link
-   * RepeatableRead#expiredError} if the pin has expired by then.
-   *
-   * @param builtBytes the most that {@code read} builds on the heap
+   * Pins a view, so that a response can be read again. The call fails with "compacted" if the pin
+   * has expired by then.
    */
   public MessageCursor.Source newSource(
-      ReadView view, RepeatableRead read, long builtBytes, Responder responder) {
-    PinnedView pin = view.pin();
-    Charge kept = CallAttributes.memory(responder.attributes()).newCharge();
-    kept.set(read.heapBytes(responder.requestHeapBytes()));
-    return new MessageCursor.Source() {
-      @Override
-      public void read(long remainingBytes, Consumer<ByteString> onRead) {
-        submitPinned(
-            pin,
-            builtBytes > maxResponseBytes,
-            read.expiredError(),
-            responder,
-            again -> onRead.accept(read.readAgain(again, remainingBytes)));
-      }
+      ReadView view, RepeatableRead read, long size, Responder responder) {
+    return new PinnedSource(view.pin(), read, read.readBytes(size), responder);
+  }
 
-      @Override
-      public void close() {
-        pin.close();
-        kept.release();
+  private final class PinnedSource implements MessageCursor.Source {
+    private final PinnedView pin;
+    private final RepeatableRead read;
+    private final long readBytes;
+    private final Responder responder;
+    private final ConnectionMemory memory;
+    private final Charge kept;
+
+    /** Stands for the read's own cache. */
+    @GuardedBy("this")
+    private ResponseCache.@Nullable Entry cached;
+
+    PinnedSource(PinnedView pin, RepeatableRead read, long readBytes, Responder responder) {
+      this.pin = pin;
+      this.read = read;
+      this.readBytes = readBytes;
+      this.responder = responder;
+      this.memory = CallAttributes.memory(responder.attributes());
+      this.kept = memory.newCharge();
+      kept.set(read.heapBytes(responder.requestHeapBytes()));
+      updateCache();
+    }
+
+    @Override
+    public void read(long remainingBytes, Consumer<ByteString> onRead) {
+      submitPinned(
+          pin,
+          readBytes,
+          responder,
+          view -> {
+            ByteString bytes = read.readAgain(view, remainingBytes);
+            updateCache();
+            onRead.accept(bytes);
+          });
+    }
+
+    private synchronized void updateCache() {
+      if (cached != null) {
+        cached.remove();
       }
-    };
+      long bytes = pin.isExpired() ? 0 : read.cachedBytes();
+      cached = bytes == 0 ? null : memory.cache(ByteString.EMPTY, bytes, read::evict);
+    }
+
+    @Override
+    public void close() {
+      pin.close();
+      kept.release();
+      updateCache();
+    }
   }
 
   /**
    * Queues a read of a pinned view, or fails the call with "compacted" if the pin has expired.
    *
-   * @param oversize whether it may build more than an ordinary read thread has room for
+   * @param readBytes the heap that it may need
    */
   public void submitPinned(
-      PinnedView pin, boolean oversize, Responder responder, Consumer<ReadView> read) {
-    submitPinned(pin, oversize, EtcdError.COMPACTED, responder, read);
-  }
-
-  private void submitPinned(
-      PinnedView pin,
-      boolean oversize,
-      EtcdError ifExpired,
-      Responder responder,
-      Consumer<ReadView> read) {
+      PinnedView pin, long readBytes, Responder responder, Consumer<ReadView> read) {
     LongConsumer limited =
         maxBytes -> {
           try (ReadView view = pin.open()) {
             if (view == null) {
-              responder.fail(ifExpired);
+              responder.fail(EtcdError.COMPACTED);
             } else {
               view.limitResponseBytes(maxBytes);
               read.accept(view);
             }
           }
         };
-    if (oversize) {
+    if (readBytes > maxResponseBytes) {
       submitOversize(responder, limited);
     } else {
       submit(scanExecutor, responder, () -> limited.accept(Long.MAX_VALUE));
@@ -509,12 +559,12 @@ public final class ReadHandler {
   /** Returns the response, or null if the read will be repeated with a larger limit. */
   private @Nullable ByteString readOrRetry(
       ReadView view,
-      RequiredPermission required,
+      Supplier<@Nullable ReadView> views,
       Responder responder,
       Function<ReadView, @Nullable ByteString> reader,
       long maxBytes) {
     boolean oversize = maxBytes > maxResponseBytes;
-    LongConsumer again = limit -> readAndSend(required, responder, reader, limit);
+    LongConsumer again = limit -> readAndSend(views, responder, reader, limit);
     ByteString response;
     long startNanos = System.nanoTime();
     try {
@@ -533,7 +583,7 @@ public final class ReadHandler {
     }
     long elapsedNanos = System.nanoTime() - startNanos;
     successSeconds.observe(elapsedNanos / 1e9);
-    responder.recordRead(elapsedNanos, response.size());
+    responder.recordRead(elapsedNanos, sizeOf(reader, response));
     responder.enterStage(CallStage.REPLY);
     return response;
   }

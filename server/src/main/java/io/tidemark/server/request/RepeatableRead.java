@@ -2,7 +2,6 @@ package io.tidemark.server.request;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.tidemark.api.errors.EtcdError;
 import io.tidemark.mvcc.ReadView;
 import java.util.Objects;
 import java.util.function.Function;
@@ -10,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A read whose response, after its header and a few more numbers, depends only on its view. A large
- * one therefore need not stay in memory while its client is slow.
+ * one therefore need not stay in memory while its client is slow, and {@link #apply} may return
+ * only its first bytes.
  */
 @FunctionalInterface
 public interface RepeatableRead extends Function<ReadView, @Nullable ByteString> {
@@ -22,10 +22,23 @@ public interface RepeatableRead extends Function<ReadView, @Nullable ByteString>
     return requestBytes;
   }
 
-  /** Returns the error with which the call fails if its view has expired. */
-  default EtcdError expiredError() {
-    return EtcdError.COMPACTED;
+  /** Returns the size of the whole response, given the first bytes that {@link #apply} returned. */
+  default long size(ByteString first) {
+    return first.size();
   }
+
+  /** Returns the heap that {@link #readAgain} may need, given the size of the response. */
+  default long readBytes(long size) {
+    return size;
+  }
+
+  /** Returns the heap that this object keeps only to make further reads cheaper. */
+  default long cachedBytes() {
+    return 0;
+  }
+
+  /** Frees the {@link #cachedBytes}. Thread-safe. */
+  default void evict() {}
 
   /**
    * Returns the next bytes of the response, at least one. Calls follow each other, and never go

@@ -7,19 +7,23 @@ import io.tidemark.member.membership.ClusterAdmin;
 import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.member.propose.Proposals;
 import io.tidemark.member.store.LocalStore;
+import io.tidemark.mvcc.CompactionHold;
+import io.tidemark.mvcc.PinnedView;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.flow.Charge;
-import io.tidemark.server.flow.MessageCursor;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallStage;
 import io.tidemark.server.rpc.Responder;
-import io.tidemark.statemachine.RepeatableResponse;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.kv.WriteResponse;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Proposes commands to Raft and sends their results to the client. Cancellation or an expired
@@ -37,7 +41,13 @@ public record WriteHandler(
 
   /** Authorizes and proposes a command, and sends its response. Does not block. */
   public void propose(Command command, Responder responder) {
-    authorizeAndPropose(command, responder, result -> send(command, result, responder));
+    if (!WriteResponse.hasKeyValues(command)) {
+      propose(command, responder, UnaryOperator.identity());
+      return;
+    }
+    CompactionHold hold = store.holdCompaction();
+    responder.onResponded(hold::close);
+    authorizeAndPropose(command, responder, result -> send(command, result, hold, responder));
   }
 
   /**
@@ -54,56 +64,96 @@ public record WriteHandler(
   }
 
   /**
-   * Sends a response. The key-values of a large one are only cached, and are read again from the
-   * history for a slow client. Nothing refers to the command afterwards.
+   * Sends a response with key-values. Those of a large one are read from the history, unless
+   * applying has returned them and the client is fast. Nothing refers to the command afterwards.
    */
-  private void send(Command command, CommandResult.Success result, Responder responder) {
+  private void send(
+      Command command, CommandResult.Success result, CompactionHold hold, Responder responder) {
     ByteString message = responseHeaders.withHeader(result.response());
-    if (responder.isSmall(message)) {
+    if (result.complete() && responder.isSmall(message)) {
       responder.sendAndClose(message);
       return;
     }
-    // Opening a view may block, and this is an event loop.
+    responder.onApplied(message);
     Charge queued = CallAttributes.memory(responder.attributes()).newCharge();
-    queued.set(message.size());
-    responder.setOnDoneHandler(queued::release);
-    ReadHandler.submit(
+    queued.set(result.complete() ? message.size() : 0);
+    responder.onResponded(queued::release);
+    // Opening a view may block, and this is an event loop.
+    readHandler.readApplied(
+        new HeldView(hold, responder),
+        /* scans= */ !result.complete(),
         readExecutor,
         responder,
-        () -> {
-          queued.release();
-          responder.enterStage(CallStage.REPLY);
-          sendInParts(command, result, message, responder);
-        });
+        new ResponseRead(
+            responseHeaders,
+            new WriteResponse(command, result),
+            result.revision(),
+            responder::isDone,
+            result.complete() ? message : null));
   }
 
-  private void sendInParts(
-      Command command, CommandResult.Success result, ByteString message, Responder responder) {
-    MessageCursor.Source source = null;
-    try (ReadView view = store.view()) {
-      RepeatableResponse response = RepeatableResponse.of(command, result, view);
-      if (response != null) {
-        source = readHandler.newSource(view, new ResponseRead(response), message.size(), responder);
-      }
+  /**
+   * Opens the views of one response. The first ends the hold, because a client decides how long the
+   * read takes.
+   */
+  private final class HeldView implements Supplier<@Nullable ReadView> {
+    private final CompactionHold hold;
+    private final Responder responder;
+    private @Nullable PinnedView pin;
+
+    HeldView(CompactionHold hold, Responder responder) {
+      this.hold = hold;
+      this.responder = responder;
     }
-    responder.sendInParts(message, message.size(), source, responder::complete);
+
+    @Override
+    public @Nullable ReadView get() {
+      ReadView view = pin == null ? store.view(hold) : pin.open();
+      if (view == null) {
+        responder.fail(EtcdError.COMPACTED);
+      } else if (pin == null) {
+        pin = view.pin();
+        responder.onResponded(pin::close);
+        hold.close();
+      }
+      return view;
+    }
   }
 
-  private record ResponseRead(RepeatableResponse response) implements RepeatableRead {
+  private static final class ResponseRead extends KvRead {
+    private final WriteResponse response;
+    private final long revision;
+
+    /** The complete response of the state machine, until it is sent. */
+    private @Nullable ByteString applied;
+
+    ResponseRead(
+        ResponseHeaders headers,
+        WriteResponse response,
+        long revision,
+        BooleanSupplier cancelled,
+        @Nullable ByteString applied) {
+      super(headers, view -> response.read(view, cancelled));
+      this.response = response;
+      this.revision = revision;
+      this.applied = applied;
+    }
+
+    @Override
+    long revision(ReadView view) {
+      return revision;
+    }
+
     @Override
     public ByteString apply(ReadView view) {
-      return response.read(view);
+      ByteString first = applied;
+      applied = null;
+      return first == null ? super.apply(view) : first;
     }
 
     @Override
     public long heapBytes(long requestBytes) {
-      return response.heapBytes();
-    }
-
-    /** "Compacted" would tell the client that its write has had no effect. */
-    @Override
-    public EtcdError expiredError() {
-      return EtcdError.TIMEOUT;
+      return super.heapBytes(response.heapBytes());
     }
   }
 

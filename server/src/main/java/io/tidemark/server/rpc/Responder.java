@@ -20,6 +20,8 @@ import io.tidemark.server.flow.Charge;
 import io.tidemark.server.flow.ConnectionMemory;
 import io.tidemark.server.flow.MessageCursor;
 import io.tidemark.server.flow.ResponseWriter;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
@@ -84,6 +86,12 @@ public final class Responder extends CallStageTimer {
   private Flow flow;
   private long requestHeapBytes;
   private Runnable closeCallback = () -> {};
+
+  @GuardedBy("lock")
+  private final List<Runnable> respondedCallbacks = new ArrayList<>(0);
+
+  @GuardedBy("lock")
+  private boolean applied;
 
   private volatile boolean done;
 
@@ -194,6 +202,38 @@ public final class Responder extends CallStageTimer {
    */
   void setOnCloseHandler(Runnable action) {
     closeCallback = action;
+  }
+
+  /**
+   * Runs an action once the call has its status, starts a large message or ends, none of which
+   * waits for the client. The action runs under the lock, and must not block.
+   */
+  public void onResponded(Runnable action) {
+    synchronized (lock) {
+      respondedCallbacks.add(action);
+      if (closed || done) {
+        runRespondedCallbacks();
+      }
+    }
+  }
+
+  @GuardedBy("lock")
+  private void runRespondedCallbacks() {
+    respondedCallbacks.forEach(Runnable::run);
+    respondedCallbacks.clear();
+  }
+
+  /**
+   * Records that the call's write has taken effect, although its response has yet to be read. From
+   * now on, no error may tell the client that it has not.
+   *
+   * @param outline the response, which may lack its key-values
+   */
+  public void onApplied(ByteString outline) {
+    synchronized (lock) {
+      applied = true;
+      audit(Status.OK, outline);
+    }
   }
 
   @Override
@@ -315,6 +355,7 @@ public final class Responder extends CallStageTimer {
       countSent(size);
       // The member has done its work. The rest takes as long as the client wants.
       closeCallback.run();
+      runRespondedCallbacks();
       recordCompletion(Status.OK);
       cursor = next;
       next.start(first, size);
@@ -346,7 +387,8 @@ public final class Responder extends CallStageTimer {
         if (limit != null) {
           flow.client().recordRejection(limit);
         }
-        close(status);
+        boolean misleading = applied && !status.isOk() && limit != Limit.RESPONSE_SIZE;
+        close(misleading ? RpcStatus.of(EtcdError.TIMEOUT) : status);
       }
     }
   }
@@ -404,6 +446,7 @@ public final class Responder extends CallStageTimer {
     synchronized (lock) {
       closeCursor();
       unsent.release();
+      runRespondedCallbacks();
       audit(Status.CANCELLED, null);
       recordCompletion(Status.CANCELLED);
     }
@@ -458,6 +501,7 @@ public final class Responder extends CallStageTimer {
     closed = true;
     closeCursor();
     closeCallback.run();
+    runRespondedCallbacks();
     audit(status, null);
     call.close(status, new Metadata());
     recordCompletion(status);

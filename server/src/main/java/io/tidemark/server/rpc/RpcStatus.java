@@ -42,9 +42,7 @@ public final class RpcStatus {
           MEMBER_QUOTA_EXCEEDED,
           LONG_KEY_QUOTA_EXCEEDED ->
           Limit.MEMORY_QUOTA;
-      case WRITE_RESPONSE_TOO_LARGE,
-          TXN_KEEPS_TOO_MUCH,
-          TXN_REPLACES_TOO_MUCH,
+      case TXN_KEEPS_TOO_MUCH,
           TXN_SCANS_TOO_MUCH,
           LEASE_CHECK_TOO_LARGE,
           REQUEST_TOO_LARGE,

@@ -65,7 +65,7 @@ final class KeyTreeLister {
       KeyRange remaining = new KeyRange(nextKey, prefixRange.rangeEnd());
       nextKey = null;
       if (!remaining.isEmpty()) {
-        view.forEach(remaining, request.getRevision(), this::visit);
+        view.forEach(remaining, request.getRevision(), true, this::visit);
       }
     }
   }

@@ -9,13 +9,14 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.server.request.BackendQuota;
-import io.tidemark.server.request.RepeatableRead;
+import io.tidemark.server.request.KvRead;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.kv.KvReader;
+import io.tidemark.statemachine.kv.KvResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +45,14 @@ public record KvService(ServiceContext context, int streamChunkBytes) {
     }
     boolean linearizable = !request.getSerializable();
     RequiredPermission required = permissionChecker -> permissionChecker.checkRange(request);
-    RangeRead reader = new RangeRead(context, request, responder);
+    KvRead reader =
+        new KvRead(
+            context.responseHeaders(),
+            view -> {
+              KvResponse response = KvReader.range(view, request);
+              context.store().counters().countRange();
+              return response;
+            });
     if (request.getRangeEnd().isEmpty()) {
       context
           .readHandler()
@@ -68,13 +76,14 @@ public record KvService(ServiceContext context, int streamChunkBytes) {
       return;
     }
     context.store().counters().countRange();
-    context
-        .readHandler()
-        .afterReadBarrier(
-            !request.getSerializable(),
-            context.readExecutors().scans(),
-            responder,
-            () -> RangeStreamCall.start(context, request, responder, streamChunkBytes));
+    context.scan(
+        !request.getSerializable(),
+        permissionChecker -> permissionChecker.checkRange(request),
+        responder,
+        view -> {
+          RangeStreamCall.start(context, request, responder, streamChunkBytes, view);
+          return null;
+        });
   }
 
   private void put(PutRequest request, Responder responder) {
@@ -100,13 +109,11 @@ public record KvService(ServiceContext context, int streamChunkBytes) {
       return;
     }
     responder.markReadOnlyTxn();
-    RepeatableRead reader =
-        view ->
-            context
-                .responseHeaders()
-                .withHeader(
-                    KvReader.readOnlyTxnResponse(
-                        view, request, context.store().counters(), responder::isDone));
+    KvRead reader =
+        new KvRead(
+            context.responseHeaders(),
+            view ->
+                KvReader.readOnlyTxn(view, request, context.store().counters(), responder::isDone));
     context.scan(
         !context.validator().isSerializableRead(request),
         permissionChecker -> permissionChecker.checkTxn(request),

@@ -69,6 +69,9 @@ public final class ServiceFixture implements AutoCloseable {
   /** The pool of the calls; null for an ample one. */
   public @Nullable MemoryPool pool;
 
+  /** Decides the read limits of the contexts that are created afterwards. */
+  public MemoryBudget.Heap heap = MemoryBudget.DEFAULT.heap();
+
   public final LocalStore store;
   public final Authorizer authorizer;
   public final BackendQuota backendQuota;
@@ -152,8 +155,7 @@ public final class ServiceFixture implements AutoCloseable {
   }
 
   public ReadHandler newReadHandler(Executor scans) {
-    return new ReadHandler(
-        store, authorizer, scans, scans, MemoryBudget.DEFAULT.heap(), new MetricRegistry());
+    return new ReadHandler(store, authorizer, scans, scans, heap, new MetricRegistry());
   }
 
   public FakeServerCall call(MethodDescriptor<?, ?> method, MessageLite request) {

@@ -8,10 +8,10 @@ import io.tidemark.api.etcdserverpb.AuthenticateResponse;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.WriteTxn;
-import io.tidemark.mvcc.model.WorkUnits;
 import io.tidemark.statemachine.auth.AuthApplier;
 import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.auth.AuthInfo;
+import io.tidemark.statemachine.auth.LeaseKeyLookup;
 import io.tidemark.statemachine.auth.PermissionChecker;
 import io.tidemark.statemachine.cluster.AlarmApplier;
 import io.tidemark.statemachine.cluster.MemberApplier;
@@ -47,13 +47,7 @@ import org.jspecify.annotations.Nullable;
 public final class CommandApplier implements Command.Visitor<CommandResult> {
   private final WriteTxn txn;
   private final KvView kvView;
-
-  /**
-   * The size-limited view used for validation. {@link #kvView} has no limit, because a command must
-   * not fail after it has written.
-   */
-  private final KvView boundedView;
-
+  private final ApplyLimits limits;
   private final ApplyBudget budget;
   private final LeaseTxn leases;
   private final LeaseApplier leaseApplier;
@@ -65,12 +59,7 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
   private final KvCounters counters;
   private long compactRevision;
 
-  /**
-   * Creates the applier of one entry.
-   *
-   * @param responds whether this member sends the responses. If not, those that hold several keys
-   *     are incomplete.
-   */
+  /** Creates the applier of one entry. */
   public CommandApplier(
       long term,
       WriteTxn txn,
@@ -78,29 +67,24 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
       AuthApplier auth,
       AlarmApplier alarms,
       ClusterVersionApplier clusterVersion,
-      KvCounters counters,
-      boolean responds) {
-    ApplyLimits limits = clusterVersion.version().level().limits();
+      KvCounters counters) {
+    this.limits = clusterVersion.version().level().limits();
     this.clusterVersion = clusterVersion;
     this.budget = new ApplyBudget(limits);
-    txn.countWork(budget::addWork);
     this.counters = counters;
     this.txn = txn;
-    // Not every member reads the responses, so those reads must not count against the budget.
-    this.kvView = new WriteTxnKvView(txn, Long.MAX_VALUE, new ApplyBudget(limits));
-    this.boundedView = new WriteTxnKvView(txn, limits.maxResponseBytes(), budget);
+    this.kvView = new WriteTxnKvView(txn);
     this.leases = leases;
     this.leaseApplier = new LeaseApplier(term, limits, leases, kvView, counters, budget);
     this.auth = auth;
     this.alarms = alarms;
     this.members = new MemberApplier(txn);
-    this.kvApplier = new KvApplier(txn, kvView, leases, budget, !responds);
+    this.kvApplier = new KvApplier(txn, kvView, leases, budget);
   }
 
   /** Applies one command and completes its revision, if it changed any keys. */
   public CommandResult apply(Command command) {
-    budget.startCommand();
-    if (txn.isFull() || (!budget.allowsScans() && ApplyWork.of(command).scans() > 0)) {
+    if (txn.isFull() || !budget.tryStartCommand(ApplyWork.of(command).scans(), txn.changes())) {
       return rejected(EtcdError.TOO_MANY_REQUESTS); // must be retried in a later entry
     }
     CommandResult result;
@@ -135,41 +119,34 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
   }
 
   private Optional<EtcdError> authorize(AuthInfo authInfo, Command command) {
-    CommandAuthorizer authorizer =
-        new CommandAuthorizer(
-            new PermissionChecker(auth.state(), authInfo, this::allLeaseKeysMatch));
     // A lease of any size can be revoked.
-    return command instanceof Command.LeaseRevoke
-        ? budget.counted(() -> command.accept(authorizer))
-        : budget.limited(EtcdError.LEASE_CHECK_TOO_LARGE, () -> command.accept(authorizer));
+    boolean limited = !(command instanceof Command.LeaseRevoke);
+    LeaseKeyLookup keys = (lease, predicate) -> allLeaseKeysMatch(lease, predicate, limited);
+    return command.accept(
+        new CommandAuthorizer(new PermissionChecker(auth.state(), authInfo, keys)));
   }
 
-  /** Counts here and not in the store, because a member may have cached the lease's keys. */
-  private boolean allLeaseKeysMatch(long lease, Predicate<ByteString> predicate) {
-    budget.addWork(WorkUnits.ITERATOR + txn.changedAttachments(lease));
+  private boolean allLeaseKeysMatch(long lease, Predicate<ByteString> predicate, boolean limited) {
+    if (limited) {
+      // A command that must wait should not pay for a pass over the changed attachments.
+      budget.countRead(0, EtcdError.LEASE_CHECK_TOO_LARGE);
+    }
+    budget.count(txn.changedAttachments(lease), 0);
     return leases.allKeysMatch(
         lease,
         key -> {
-          budget.addWork(1 + WorkUnits.ofBytes(key.size()));
+          if (limited) {
+            budget.countRead(key.size(), EtcdError.LEASE_CHECK_TOO_LARGE);
+          } else {
+            budget.count(1, key.size());
+          }
           return predicate.test(key);
         });
   }
 
-  private <T> T limited(Supplier<T> reads) {
-    return budget.limited(EtcdError.TXN_SCANS_TOO_MUCH, reads);
-  }
-
-  private @Nullable EtcdError validate(TxnPlan plan) {
-    return limited(
-            () ->
-                Optional.ofNullable(
-                    TxnValidator.validate(plan, boundedView, leases::exists, budget)))
-        .orElse(null);
-  }
-
-  /** Returns whether every member has computed the same responses, so that they may be stored. */
-  public boolean hasReplicatedResponses() {
-    return !kvApplier.hasRangeResponses();
+  private void countCompared(KeyValue kv) {
+    budget.countRead(
+        (long) kv.getKey().size() + kv.getValue().size(), EtcdError.TXN_SCANS_TOO_MUCH);
   }
 
   /** Returns the compact revision set by a command of this entry, or 0 if none did. */
@@ -190,21 +167,17 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
       return rejected(error);
     }
     counters.countPut(request);
-    return success(kvApplier.applyPut(request));
+    return kvApplier.finish(kvApplier.applyPut(request));
   }
 
   @Override
   public CommandResult deleteRange(Command.DeleteRange command) {
     EtcdError error = RequestValidator.validateDeleteRange(command.request());
-    if (error == null) {
-      TxnPlan plan = new TxnPlan(true, List.of(new TxnPlan.Step.DeleteRange(command.request())));
-      error = validate(plan);
-    }
     if (error != null) {
       return rejected(error);
     }
     counters.countDeleteRange(command.request());
-    return success(kvApplier.applyDeleteRange(command.request()));
+    return kvApplier.finish(kvApplier.applyDeleteRange(command.request()));
   }
 
   @Override
@@ -216,15 +189,14 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
     if (validationError != null) {
       return rejected(validationError);
     }
-    TxnPlan plan =
-        limited(() -> TxnPlan.of(command.request(), boundedView, budget.newCompareCounter()));
-    EtcdError error = validate(plan);
+    TxnPlan plan = TxnPlan.of(command.request(), kvView, this::countCompared);
+    EtcdError error = TxnValidator.validate(plan, kvView, leases::exists, limits);
     if (error != null) {
       return rejected(error);
     }
     counters.countTxn(command.request(), plan, /* readOnly= */ false);
     List<ByteString> operations = kvApplier.execute(plan);
-    return success(ResponseEncoder.txn(kvView.revision(), plan.succeeded(), operations));
+    return kvApplier.finish(ResponseEncoder.txn(kvView.revision(), plan.succeeded(), operations));
   }
 
   @Override
@@ -309,7 +281,7 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
 
   @Override
   public CommandResult leaseRevoke(Command.LeaseRevoke command) {
-    budget.recordScan(txn.changedAttachments(command.request().getID()), 0);
+    budget.count(txn.changedAttachments(command.request().getID()), 0);
     return leaseApplier.revoke(command.request().getID());
   }
 
@@ -332,14 +304,9 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
       return EtcdError.LEASE_NOT_FOUND;
     }
     boolean needsExistingKey = request.getIgnoreValue() || request.getIgnoreLease();
-    if (!needsExistingKey && !request.getPrevKv()) {
-      return null;
-    }
-    KeyValue previous = limited(() -> Optional.ofNullable(txn.get(request.getKey()))).orElse(null);
-    if (previous == null) {
-      return needsExistingKey ? EtcdError.KEY_NOT_FOUND : null;
-    }
-    return request.getPrevKv() ? budget.tryReserve(previous.getValue().size()) : null;
+    return needsExistingKey && txn.get(request.getKey(), false) == null
+        ? EtcdError.KEY_NOT_FOUND
+        : null;
   }
 
   private CommandResult result(Optional<EtcdError> error, Supplier<ByteString> response) {

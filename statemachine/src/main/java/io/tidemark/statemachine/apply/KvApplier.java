@@ -8,11 +8,15 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.RangeQuery;
+import io.tidemark.mvcc.model.RangeResult;
+import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.kv.ApplyBudget;
 import io.tidemark.statemachine.kv.KvView;
 import io.tidemark.statemachine.kv.RangeEvaluator;
 import io.tidemark.statemachine.kv.ResponseEncoder;
 import io.tidemark.statemachine.kv.TxnPlan;
+import io.tidemark.statemachine.kv.WriteResponse;
 import io.tidemark.statemachine.lease.LeaseTxn;
 import java.util.List;
 import java.util.Set;
@@ -21,16 +25,18 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes validated KV operations and returns the serialized {@code ResponseOp} of each. Confined
- * to the apply thread. Compare etcd's {@code applierV3backend}.
+ * Executes validated KV operations and returns the serialized {@code ResponseOp} of each. It reads
+ * only single keys for them, and leaves all others to {@link WriteResponse}. Confined to the apply
+ * thread. Compare etcd's {@code applierV3backend}.
  */
 final class KvApplier implements TxnPlan.Step.Visitor<ByteString> {
   private final WriteTxn txn;
   private final KvView kvView;
   private final LeaseTxn leases;
   private final ApplyBudget budget;
-  private final boolean omitsRangeResponses;
-  private boolean hasRangeResponses;
+
+  /** Whether the running command's response has all its key-values so far. */
+  private boolean complete = true;
 
   /** The transaction that is being executed, if any. */
   private @Nullable TxnPlan running;
@@ -41,33 +47,28 @@ final class KvApplier implements TxnPlan.Step.Visitor<ByteString> {
    */
   private @Nullable SortedSet<ByteString> putKeys;
 
-  /**
-   * Creates the applier of one entry.
-   *
-   * @param omitsRangeResponses whether to leave out the responses that hold several keys
-   */
-  KvApplier(
-      WriteTxn txn,
-      KvView kvView,
-      LeaseTxn leases,
-      ApplyBudget budget,
-      boolean omitsRangeResponses) {
+  KvApplier(WriteTxn txn, KvView kvView, LeaseTxn leases, ApplyBudget budget) {
     this.budget = budget;
-    this.omitsRangeResponses = omitsRangeResponses;
     this.txn = txn;
     this.kvView = kvView;
     this.leases = leases;
   }
 
-  /** Returns whether a step has asked for several keys, whether or not they were omitted. */
-  boolean hasRangeResponses() {
-    return hasRangeResponses;
+  /** Ends a command, with the response that this applier has returned for it. */
+  CommandResult finish(ByteString response) {
+    CommandResult result = new CommandResult.Success(response, kvView.revision(), complete);
+    complete = true;
+    return result;
   }
 
-  /** Records that a step asks for keys, and returns whether its response must hold them. */
-  private boolean respondsWithKeys(ByteString rangeEnd) {
-    hasRangeResponses |= !rangeEnd.isEmpty();
-    return rangeEnd.isEmpty() || !omitsRangeResponses;
+  /** Returns whether the response gets a key's latest version now. */
+  private boolean includes(ByteString key) {
+    complete = complete && budget.tryReserveResponse((long) key.size() + txn.valueBytes(key));
+    return complete;
+  }
+
+  private @Nullable KeyValue readPrevious(ByteString key) {
+    return includes(key) ? txn.get(key, true) : null;
   }
 
   /** Executes a transaction and returns the serialized ResponseOp of each step. */
@@ -81,10 +82,10 @@ final class KvApplier implements TxnPlan.Step.Visitor<ByteString> {
 
   @Override
   public ByteString range(RangeRequest request) {
-    return ResponseEncoder.rangeOp(
-        respondsWithKeys(request.getRangeEnd())
-            ? RangeEvaluator.execute(request, kvView)
-            : ByteString.EMPTY);
+    RangeQuery query = RangeEvaluator.toQuery(request);
+    complete &= query.range().isSingle() && query.revision() == 0;
+    RangeResult result = includes(request.getKey()) ? txn.range(query) : RangeResult.EMPTY;
+    return ResponseEncoder.rangeOp(ResponseEncoder.range(kvView.revision(), result));
   }
 
   @Override
@@ -107,7 +108,7 @@ final class KvApplier implements TxnPlan.Step.Visitor<ByteString> {
     ByteString value = request.getValue();
     long lease = request.getLease();
     if (request.getIgnoreValue() || request.getIgnoreLease()) {
-      KeyValue existing = txn.get(request.getKey());
+      KeyValue existing = txn.get(request.getKey(), request.getIgnoreValue());
       if (existing == null) {
         throw new IllegalStateException(
             "put with ignore_value or ignore_lease passed validation, but the key does not"
@@ -116,7 +117,7 @@ final class KvApplier implements TxnPlan.Step.Visitor<ByteString> {
       value = request.getIgnoreValue() ? existing.getValue() : value;
       lease = request.getIgnoreLease() ? existing.getLease() : lease;
     }
-    KeyValue prevKv = request.getPrevKv() ? txn.peek(request.getKey()) : null;
+    KeyValue prevKv = request.getPrevKv() ? readPrevious(request.getKey()) : null;
     KeyValue previous = txn.put(request.getKey(), value, lease);
     leases.reattachKey(request.getKey(), previous == null ? 0 : previous.getLease(), lease);
     return ResponseEncoder.put(kvView.revision(), prevKv);
@@ -125,21 +126,16 @@ final class KvApplier implements TxnPlan.Step.Visitor<ByteString> {
   /** Executes a range deletion and returns the serialized {@code DeleteRangeResponse}. */
   ByteString applyDeleteRange(DeleteRangeRequest request) {
     KeyRange range = new KeyRange(request.getKey(), request.getRangeEnd());
-    ResponseEncoder.PrevKvs previous = new ResponseEncoder.PrevKvs();
-    boolean returnsPrevious = request.getPrevKv() && respondsWithKeys(request.getRangeEnd());
+    KeyValue previous = request.getPrevKv() && range.isSingle() ? readPrevious(range.key()) : null;
     int deleted =
-        budget.counted(
-            () ->
-                txn.deleteRange(
-                    range,
-                    this::isPutByRunningTxn,
-                    kv -> {
-                      leases.reattachKey(kv.getKey(), kv.getLease(), 0);
-                      if (returnsPrevious) {
-                        previous.add(kv);
-                      }
-                    }));
-    budget.recordScan(range.isSingle() ? 0 : deleted, 0);
+        txn.deleteRange(
+            range,
+            this::isPutByRunningTxn,
+            kv -> {
+              leases.reattachKey(kv.getKey(), kv.getLease(), 0);
+              budget.count(1, kv.getKey().size());
+            });
+    complete &= !request.getPrevKv() || range.isSingle() || deleted == 0;
     return ResponseEncoder.deleteRange(kvView.revision(), deleted, previous);
   }
 

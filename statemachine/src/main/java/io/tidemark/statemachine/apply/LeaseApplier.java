@@ -73,7 +73,7 @@ final class LeaseApplier {
     }
     int deleted = leases.revoke(id, false);
     counters.countDeletes(deleted);
-    budget.recordScan(deleted, 0);
+    budget.count(deleted, 0);
     return success(ResponseEncoder.headerOnly(kvView.revision()));
   }
 

@@ -8,9 +8,9 @@ import io.tidemark.api.etcdserverpb.TxnRequest;
 /**
  * What a command shows of the work of applying it. Both branches of a transaction count.
  *
- * @param operations the steps that touch at most one key
- * @param scans the steps that touch any number of keys: ranges, compares and deletions with a range
- *     end, and the revocation of a lease
+ * @param operations the steps that touch at most one key while they are applied
+ * @param scans the steps that touch any number of keys: compares and deletions with a range end,
+ *     and the revocation of a lease
  */
 public record ApplyWork(int operations, int scans) {
   private static final ApplyWork OPERATION = new ApplyWork(1, 0);
@@ -43,10 +43,9 @@ public record ApplyWork(int operations, int scans) {
 
   private static ApplyWork of(RequestOp operation) {
     return switch (operation.getRequestCase()) {
-      case REQUEST_RANGE -> of(operation.getRequestRange().getRangeEnd());
       case REQUEST_DELETE_RANGE -> of(operation.getRequestDeleteRange().getRangeEnd());
       case REQUEST_TXN -> of(operation.getRequestTxn());
-      case REQUEST_PUT, REQUEST_NOT_SET -> OPERATION;
+      case REQUEST_RANGE, REQUEST_PUT, REQUEST_NOT_SET -> OPERATION;
     };
   }
 

@@ -3,10 +3,7 @@ package io.tidemark.statemachine.command;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 
-/**
- * The result of applying one command. Identical on every member, except that a response with
- * several keys is complete only on the member that sends it.
- */
+/** The result of applying one command. Identical on every member. */
 public sealed interface CommandResult {
 
   <R> R accept(Visitor<R> visitor);
@@ -26,8 +23,13 @@ public sealed interface CommandResult {
    *     lease in order, 8 bytes each, or 0 if the lease does not exist
    * @param revision the revision that the command created, or the current revision if it changed no
    *     keys
+   * @param complete false if the response lacks key-values, which must be read from the history
    */
-  record Success(ByteString response, long revision) implements CommandResult {
+  record Success(ByteString response, long revision, boolean complete) implements CommandResult {
+    public Success(ByteString response, long revision) {
+      this(response, revision, true);
+    }
+
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.success(this);

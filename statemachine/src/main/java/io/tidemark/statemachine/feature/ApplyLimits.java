@@ -4,29 +4,27 @@ package io.tidemark.statemachine.feature;
  * The limits that decide the outcome of a command when it is applied. They belong to a {@link
  * FeatureLevel} and ignore a member's flags and memory, so that all members reach the same outcome.
  *
- * @param maxResponseBytes the total size of an entry's responses. They are on the heap until the
- *     entry is committed.
+ * @param maxResponseBytes the key-values that an entry's responses hold. Further ones are read from
+ *     the history, by the member that responds.
  * @param maxSupersededBytes once an entry has replaced or deleted this many bytes, its remaining
  *     commands must be proposed again
- * @param maxReplacedBytes the total size of the values that one transaction overwrites. Moving them
- *     to the history blocks all other writes.
  * @param maxKeptValueBytes the total size of the values that one transaction keeps with {@code
  *     ignore_value}, which it holds on the heap
- * @param maxScannedKeys the work that the reads of one command may do, in {@link
- *     io.tidemark.mvcc.model.WorkUnits}. A scan blocks all other writes.
+ * @param maxScannedKeys the keys that one command may compare or check permissions for. Each KiB of
+ *     their keys and compared values counts as another key. A scan blocks all other writes.
  * @param maxExpiredKeys once lease expiry has deleted this many keys in an entry, its remaining
  *     expiries must be proposed again
  * @param maxStoredResultBytes the size up to which an entry's results are stored for deduplication
  * @param maxLeaseTtlSeconds the largest TTL of a lease
  * @param maxOperations the operations and compares of an entry's transactions, including nested
  *     ones. A transaction that exceeds it must be proposed again, unless it is the entry's first.
- * @param maxVisitedKeys once an entry's scans have visited this many keys, its remaining commands
- *     with scans must be proposed again, so that other clients' writes can go in between
+ * @param maxVisitedKeys once an entry has compared, checked or deleted this many keys, its
+ *     remaining commands with scans must be proposed again, so that other clients' writes can go in
+ *     between
  */
 public record ApplyLimits(
     long maxResponseBytes,
     long maxSupersededBytes,
-    long maxReplacedBytes,
     long maxKeptValueBytes,
     long maxScannedKeys,
     int maxExpiredKeys,
@@ -39,7 +37,6 @@ public record ApplyLimits(
     return new ApplyLimits(
         maxResponseBytes,
         maxSupersededBytes,
-        maxReplacedBytes,
         maxKeptValueBytes,
         keys,
         maxExpiredKeys,
@@ -53,7 +50,6 @@ public record ApplyLimits(
     return new ApplyLimits(
         maxResponseBytes,
         maxSupersededBytes,
-        maxReplacedBytes,
         maxKeptValueBytes,
         maxScannedKeys,
         maxExpiredKeys,

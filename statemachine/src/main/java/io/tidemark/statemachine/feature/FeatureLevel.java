@@ -33,9 +33,8 @@ public record FeatureLevel(
               .addAll(EnumSet.range(CommandKind.AUTHENTICATED, CommandKind.ISSUE_TOKEN))
               .build(),
           new ApplyLimits(
-              /* maxResponseBytes= */ 16L << 20,
+              /* maxResponseBytes= */ 1L << 20,
               /* maxSupersededBytes= */ 4L << 20,
-              /* maxReplacedBytes= */ 512L << 20,
               /* maxKeptValueBytes= */ 4L << 20,
               /* maxScannedKeys= */ 1_050_000,
               /* maxExpiredKeys= */ 2048,

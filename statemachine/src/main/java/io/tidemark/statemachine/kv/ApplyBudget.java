@@ -1,20 +1,12 @@
 package io.tidemark.statemachine.kv;
 
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.mvcc.model.WorkUnits;
 import io.tidemark.statemachine.feature.ApplyLimits;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the memory that applying one log entry may use, and the work that it may do. Confined to
- * the apply thread.
- *
- * <p>Every member holds an entry's writes and responses in memory until the entry's transaction
- * commits, and replays the entry after a restart. An entry that exceeded the heap would therefore
- * crash all members permanently.
+ * Limits the memory that applying one log entry may use, and the work that it may do. Work is
+ * counted in the keys and bytes that commands address, never in what the store reads to find them,
+ * so all members reach the same count. Confined to the apply thread.
  *
  * <p>A command that exceeds the remaining budget but would fit in an entry of its own is rejected
  * with "too many requests". The client does not see this error, because the proposer proposes the
@@ -24,32 +16,20 @@ public final class ApplyBudget {
   /** An entry starts no further reads after this fraction of one command's limit. */
   private static final int ENTRY_WORK_DIVISOR = 4;
 
+  /** Passing a deleted range opens an iterator, which costs as much as reading this many keys. */
+  private static final int KEYS_PER_PASSED_CHANGE = 16;
+
+  private static final int BYTES_PER_KEY = 1024;
+
   private final ApplyLimits limits;
   private long responseBytes;
   private long operations;
-  private long visitedKeys;
-  private boolean responseRejected;
-  private long work;
+  private long keys;
+  private long passedChanges;
   private long commandLimit;
-  private boolean mustRetry;
-  private boolean counting;
-  private @Nullable EtcdError limitError;
 
   public ApplyBudget(ApplyLimits limits) {
     this.limits = limits;
-  }
-
-  ApplyLimits limits() {
-    return limits;
-  }
-
-  /**
-   * Records a scan. Only scans that every member performs may be recorded.
-   *
-   * @param bytes the size of what was read, of which each KiB counts as another key
-   */
-  public void recordScan(long keys, long bytes) {
-    visitedKeys += keys + bytes / 1024;
   }
 
   /** Aborts a command that exceeds {@link ApplyLimits#maxScannedKeys}, before its first write. */
@@ -67,95 +47,54 @@ public final class ApplyBudget {
     }
   }
 
-  /** Gives the next command the whole limit, or nothing if the entry has done enough work. */
-  public void startCommand() {
-    mustRetry = work >= limits.maxScannedKeys() / ENTRY_WORK_DIVISOR;
-    commandLimit = mustRetry ? 0 : work + limits.maxScannedKeys();
-  }
-
   /**
-   * Runs a step that writes nothing and is the same on every member, and counts its work.
+   * Returns whether a command may start in this entry.
    *
-   * @throws ScanLimitException with {@code error} as soon as the command exceeds its limit, or with
-   *     "too many requests" if it must be proposed again
+   * @param scans its steps that touch any number of keys
+   * @param changes what the entry has changed so far, which each of those steps may pass
    */
-  public <T> T limited(EtcdError error, Supplier<T> step) {
-    limitError = mustRetry ? EtcdError.TOO_MANY_REQUESTS : error;
-    try {
-      return counted(step);
-    } finally {
-      limitError = null;
+  public boolean tryStartCommand(int scans, int changes) {
+    long limit = limits.maxScannedKeys();
+    commandLimit = keys >= limit / ENTRY_WORK_DIVISOR ? 0 : keys + limit;
+    long passed = passedChanges + (long) scans * changes;
+    if (scans > 0 && (keys >= limits.maxVisitedKeys() || passed > limit / KEYS_PER_PASSED_CHANGE)) {
+      return false;
     }
+    passedChanges = passed;
+    return true;
   }
 
-  /** Runs a step that is the same on every member and must not fail, and counts its work. */
-  public <T> T counted(Supplier<T> step) {
-    counting = true;
-    try {
-      return step.get();
-    } finally {
-      counting = false;
-    }
+  /** Counts keys that a command has addressed, with their total size. */
+  public void count(long addressedKeys, long bytes) {
+    keys += addressedKeys + bytes / BYTES_PER_KEY;
   }
 
   /**
-   * Adds work in {@link WorkUnits}. It is ignored outside {@link #limited} and {@link #counted},
-   * where members may differ: only one of them builds a response, for example.
+   * Counts a key that a command reads before its first write.
+   *
+   * @throws ScanLimitException with {@code error} if the command exceeds its limit, or with "too
+   *     many requests" if it must be proposed again
    */
-  public void addWork(long units) {
-    if (counting) {
-      work += units;
-      if (limitError != null && work > commandLimit) {
-        throw new ScanLimitException(limitError);
-      }
+  public void countRead(long bytes, EtcdError error) {
+    count(1, bytes);
+    if (keys > commandLimit) {
+      throw new ScanLimitException(commandLimit == 0 ? EtcdError.TOO_MANY_REQUESTS : error);
     }
   }
 
-  /**
-   * Returns a counter for the keys that the compares of one transaction read, each KiB of a value
-   * counting as another key. It throws {@link ScanLimitException} above the limit.
-   */
-  public Consumer<KeyValue> newCompareCounter() {
-    long[] remaining = {limits.maxScannedKeys()};
-    return kv -> {
-      remaining[0] -= 1 + kv.getValue().size() / 1024;
-      if (remaining[0] < 0) {
-        throw new ScanLimitException(EtcdError.TXN_SCANS_TOO_MUCH);
-      }
-    };
-  }
-
-  /** Returns whether a further command may scan, or must be proposed again. */
-  public boolean allowsScans() {
-    return !mustRetry && visitedKeys < limits.maxVisitedKeys();
-  }
-
-  /**
-   * Reserves the operations of a transaction, or returns false if it must be proposed again. It
-   * must be if an earlier command's responses did not fit, because finding that out may take
-   * megabytes of reads each time.
-   */
+  /** Reserves the operations of a transaction, or returns false if it must be proposed again. */
   public boolean tryReserveOperations(int count) {
-    if (responseRejected || (operations > 0 && operations + count > limits.maxOperations())) {
+    if (operations > 0 && operations + count > limits.maxOperations()) {
       return false;
     }
     operations += count;
     return true;
   }
 
-  /**
-   * Reserves response bytes for a command. Returns null on success, or the error with which to
-   * reject the command.
-   */
-  public @Nullable EtcdError tryReserve(long bytes) {
-    responseRejected |= responseBytes + bytes > limits.maxResponseBytes();
-    if (bytes > limits.maxResponseBytes()) {
-      return EtcdError.WRITE_RESPONSE_TOO_LARGE;
-    }
-    if (responseBytes + bytes > limits.maxResponseBytes()) {
-      return EtcdError.TOO_MANY_REQUESTS;
-    }
-    responseBytes += bytes;
-    return null;
+  /** Returns whether the entry's responses have room for a key-value, and reserves it if so. */
+  public boolean tryReserveResponse(long bytes) {
+    boolean fits = responseBytes + bytes <= limits.maxResponseBytes();
+    responseBytes += fits ? bytes : 0;
+    return fits;
   }
 }

@@ -26,8 +26,9 @@ final class CompareEvaluator {
   }
 
   private static boolean evaluate(KvView view, Compare compare, Consumer<KeyValue> onCompared) {
+    boolean withValue = compare.getTarget() == Compare.CompareTarget.VALUE;
     if (compare.getRangeEnd().isEmpty()) {
-      KeyValue kv = view.get(compare.getKey());
+      KeyValue kv = view.get(compare.getKey(), withValue);
       if (kv == null) {
         return matchesMissingKey(compare);
       }
@@ -38,6 +39,7 @@ final class CompareEvaluator {
     boolean[] result = {matchesMissingKey(compare)};
     view.forEach(
         new KeyRange(compare.getKey(), compare.getRangeEnd()),
+        withValue,
         kv -> {
           onCompared.accept(kv);
           result[0] = matches(compare, kv);

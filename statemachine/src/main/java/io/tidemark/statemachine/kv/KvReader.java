@@ -2,10 +2,11 @@ package io.tidemark.statemachine.kv;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.ResponseOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.RevisionException;
+import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 
@@ -21,22 +22,17 @@ public final class KvReader {
   private KvReader() {}
 
   /**
-   * Executes a range.
+   * Executes a range, and returns its {@code RangeResponse} without the header.
    *
    * @throws RevisionException if the revision is compacted or in the future
    */
-  public static RangeResult range(ReadView view, RangeRequest request) {
-    return view.range(RangeEvaluator.toQuery(request));
+  public static KvResponse range(ReadView view, RangeRequest request) {
+    return KvResponse.ofRange(view, RangeEvaluator.toQuery(request), List.of());
   }
 
   /** Returns whether a range may read all its keys, whatever its limit. */
   public static boolean requiresFullScan(RangeRequest request) {
     return RangeEvaluator.toQuery(request).requiresFullScan();
-  }
-
-  /** Returns whether a {@link RangeChunkIterator} can read the range in bounded memory. */
-  public static boolean canReadInChunks(RangeRequest request) {
-    return RangeEvaluator.toQuery(request).isInKeyOrder();
   }
 
   /**
@@ -46,22 +42,46 @@ public final class KvReader {
    * @throws RevisionException if the revision is compacted or in the future
    */
   public static ByteString rangeResponse(ReadView view, RangeRequest request) {
-    return RangeEvaluator.execute(request, new ReadOnlyKvView(view, () -> false));
+    return ResponseEncoder.headerOnly(view.revision()).concat(range(view, request).readAll(view));
   }
 
   /**
-   * Executes a read-only transaction, updates {@code counters} and returns the serialized {@code
-   * TxnResponse}, whose headers contain only revisions.
+   * Executes a read-only transaction, updates {@code counters} and returns its {@code TxnResponse}
+   * without the header. The inner headers contain only revisions.
    *
    * @throws CancellationException if {@code cancelled} is true before a compare or a range
    * @throws RevisionException if a range in the selected branch has a compacted or future revision
    */
-  public static ByteString readOnlyTxnResponse(
+  public static KvResponse readOnlyTxn(
       ReadView view, TxnRequest request, KvCounters counters, BooleanSupplier cancelled) {
-    KvView kvView = new ReadOnlyKvView(view, cancelled);
+    ReadOnlyKvView kvView = new ReadOnlyKvView(view, cancelled);
     TxnPlan plan = TxnPlan.of(request, kvView);
     counters.countTxn(request, plan, /* readOnly= */ true);
-    return ResponseEncoder.txn(
-        view.revision(), plan.succeeded(), plan.execute(new ReadOnlyTxnExecutor(kvView)));
+    return execute(plan, kvView);
+  }
+
+  /** A range at an unreadable revision simply throws, because there is nothing to roll back. */
+  private static KvResponse execute(TxnPlan plan, ReadOnlyKvView view) {
+    KvResponse response = new KvResponse().add(ResponseEncoder.succeeded(plan.succeeded()));
+    for (TxnPlan.Step step : plan.steps()) {
+      if (step instanceof TxnPlan.Step.Nested nested) {
+        response.addOperation(
+            ResponseOp.RESPONSE_TXN_FIELD_NUMBER,
+            ResponseEncoder.EMPTY_HEADER,
+            execute(nested.plan(), view));
+      } else if (step instanceof TxnPlan.Step.Range range) {
+        RevisionException error = RangeEvaluator.checkRevisionInTxn(range.request(), view);
+        if (error != null) {
+          throw error;
+        }
+        response.addOperation(
+            ResponseOp.RESPONSE_RANGE_FIELD_NUMBER,
+            ResponseEncoder.headerOnly(view.revision()),
+            range(view.checkedView(), range.request()));
+      } else {
+        throw new IllegalArgumentException("write in a read-only transaction");
+      }
+    }
+    return response;
   }
 }

@@ -3,8 +3,6 @@ package io.tidemark.statemachine.kv;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.KeyRange;
-import io.tidemark.mvcc.model.RangeQuery;
-import io.tidemark.mvcc.model.RangeResult;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -25,24 +23,17 @@ public interface KvView {
   long compactRevision();
 
   /** Returns the latest version of a key, or null if the key does not exist. */
-  @Nullable KeyValue get(ByteString key);
-
-  /**
-   * Executes a range query.
-   *
-   * @throws io.tidemark.mvcc.model.RevisionException if the revision is compacted or in the future
-   */
-  RangeResult range(RangeQuery query);
+  @Nullable KeyValue get(ByteString key, boolean withValue);
 
   /**
    * Visits the latest version of each key in the range, in ascending order, until {@code visitor}
    * returns false.
    */
-  void forEach(KeyRange range, Predicate<KeyValue> visitor);
+  void forEach(KeyRange range, boolean withValues, Predicate<KeyValue> visitor);
 
   /** Returns the size of a key's latest value, or 0 if the key does not exist. */
   default long valueBytes(ByteString key) {
-    KeyValue kv = get(key);
+    KeyValue kv = get(key, true);
     return kv == null ? 0 : kv.getValue().size();
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.statemachine.kv;
 
-import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.mvcc.model.CompactedException;
@@ -13,7 +12,7 @@ import io.tidemark.mvcc.model.SortOrder;
 import io.tidemark.mvcc.model.SortTarget;
 import org.jspecify.annotations.Nullable;
 
-/** Translates range requests into store queries and executes them. */
+/** Translates range requests into store queries. */
 public final class RangeEvaluator {
   private RangeEvaluator() {}
 
@@ -65,15 +64,6 @@ public final class RangeEvaluator {
   /** Maps an unreadable revision to etcd's compacted or future revision error. */
   public static EtcdError toEtcdError(RevisionException exception) {
     return exception instanceof CompactedException ? EtcdError.COMPACTED : EtcdError.FUTURE_REV;
-  }
-
-  /**
-   * Executes a range and returns the serialized {@code RangeResponse}.
-   *
-   * @throws io.tidemark.mvcc.model.RevisionException if the revision is compacted or in the future
-   */
-  public static ByteString execute(RangeRequest request, KvView view) {
-    return ResponseEncoder.range(view.revision(), view.range(toQuery(request)));
   }
 
   private static SortOrder toSortOrder(RangeRequest.SortOrder order) {

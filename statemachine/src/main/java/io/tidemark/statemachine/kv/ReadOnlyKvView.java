@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.KeyRange;
-import io.tidemark.mvcc.model.RangeQuery;
-import io.tidemark.mvcc.model.RangeResult;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -30,21 +30,18 @@ record ReadOnlyKvView(ReadView view, BooleanSupplier cancelled) implements KvVie
   }
 
   @Override
-  public @Nullable KeyValue get(ByteString key) {
-    return checkedView().get(key, 0);
+  public @Nullable KeyValue get(ByteString key, boolean withValue) {
+    List<KeyValue> found = new ArrayList<>(1);
+    forEach(KeyRange.single(key), withValue, found::add);
+    return found.isEmpty() ? null : found.get(0);
   }
 
   @Override
-  public RangeResult range(RangeQuery query) {
-    return checkedView().range(query);
+  public void forEach(KeyRange range, boolean withValues, Predicate<KeyValue> visitor) {
+    checkedView().forEach(range, 0, withValues, visitor);
   }
 
-  @Override
-  public void forEach(KeyRange range, Predicate<KeyValue> visitor) {
-    checkedView().forEach(range, 0, visitor);
-  }
-
-  private ReadView checkedView() {
+  ReadView checkedView() {
     if (cancelled.getAsBoolean()) {
       throw new CancellationException();
     }

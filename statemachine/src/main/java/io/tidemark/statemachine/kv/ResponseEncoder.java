@@ -31,53 +31,29 @@ public final class ResponseEncoder {
   /** The protobuf wire type of messages and strings. */
   private static final int LENGTH_DELIMITED = 2;
 
-  private static final ByteString EMPTY_HEADER =
-      field(TxnResponse.HEADER_FIELD_NUMBER, ByteString.EMPTY);
+  static final ByteString EMPTY_HEADER = field(TxnResponse.HEADER_FIELD_NUMBER, ByteString.EMPTY);
+
+  private static final ByteString SUCCEEDED =
+      TxnResponse.newBuilder().setSucceeded(true).build().toByteString();
 
   private ResponseEncoder() {}
 
   /** Returns a serialized {@code PutResponse}. */
   public static ByteString put(long revision, @Nullable KeyValue previous) {
-    ByteString header = headerOnly(revision);
-    return previous == null
-        ? header
-        : header.concat(
-            field(
-                PutResponse.PREV_KV_FIELD_NUMBER,
-                ChunkedBytes.splitIfHumongous(previous.toByteString())));
+    return headerOnly(revision).concat(keyValue(PutResponse.PREV_KV_FIELD_NUMBER, previous));
   }
 
-  /**
-   * Returns a serialized {@code DeleteRangeResponse}.
-   *
-   * @param previous the deleted key-value pairs; empty unless {@code prev_kv} was requested
-   */
-  public static ByteString deleteRange(long revision, long deleted, PrevKvs previous) {
+  /** Returns a serialized {@code DeleteRangeResponse} with at most one previous key-value. */
+  public static ByteString deleteRange(long revision, long deleted, @Nullable KeyValue previous) {
     return headerOnly(revision)
         .concat(DeleteRangeResponse.newBuilder().setDeleted(deleted).build().toByteString())
-        .concat(previous.toByteString());
+        .concat(keyValue(DeleteRangeResponse.PREV_KVS_FIELD_NUMBER, previous));
   }
 
-  /** Serializes the {@code prev_kvs} of a DeleteRangeResponse in chunks. Not thread-safe. */
-  public static final class PrevKvs {
-
-    private final DeleteRangeResponse.Builder chunk = DeleteRangeResponse.newBuilder();
-    private int chunkBytes;
-    private ByteString serialized = ByteString.EMPTY;
-
-    public void add(KeyValue kv) {
-      chunk.addPrevKvs(kv);
-      chunkBytes += kv.getSerializedSize();
-      if (chunkBytes >= ChunkedBytes.CHUNK_BYTES) {
-        serialized = toByteString();
-        chunk.clear();
-        chunkBytes = 0;
-      }
-    }
-
-    public ByteString toByteString() {
-      return serialized.concat(ChunkedBytes.splitIfHumongous(chunk.build().toByteString()));
-    }
+  private static ByteString keyValue(int fieldNumber, @Nullable KeyValue kv) {
+    return kv == null
+        ? ByteString.EMPTY
+        : field(fieldNumber, ChunkedBytes.splitIfHumongous(kv.toByteString()));
   }
 
   /** Returns a serialized {@code RangeResponse}. */
@@ -128,12 +104,15 @@ public final class ResponseEncoder {
     return RangeResponse.newBuilder().setMore(more).setCount(count).build().toByteString();
   }
 
+  /** Serializes the field that precedes the operations in a {@code TxnResponse}. */
+  static ByteString succeeded(boolean succeeded) {
+    return succeeded ? SUCCEEDED : ByteString.EMPTY;
+  }
+
   private static ByteString txn(ByteString header, boolean succeeded, List<ByteString> operations) {
     List<ByteString> parts = new ArrayList<>(operations.size() + 2);
     parts.add(header);
-    if (succeeded) {
-      parts.add(TxnResponse.newBuilder().setSucceeded(true).build().toByteString());
-    }
+    parts.add(succeeded(succeeded));
     for (ByteString operation : operations) {
       parts.add(field(TxnResponse.RESPONSES_FIELD_NUMBER, operation));
     }

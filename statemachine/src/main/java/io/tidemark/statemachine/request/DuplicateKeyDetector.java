@@ -24,8 +24,16 @@ final class DuplicateKeyDetector {
   private DuplicateKeyDetector() {}
 
   static boolean hasDuplicates(TxnRequest request) {
-    return new Branch().addAndCheckConflict(request.getSuccessList())
-        || new Branch().addAndCheckConflict(request.getFailureList());
+    return hasDuplicates(request.getSuccessList()) || hasDuplicates(request.getFailureList());
+  }
+
+  private static boolean hasDuplicates(List<RequestOp> branch) {
+    for (RequestOp operation : branch) {
+      if (operation.hasRequestPut() || operation.hasRequestTxn()) {
+        return new Branch().addAndCheckConflict(branch);
+      }
+    }
+    return false;
   }
 
   /** The keys that one branch puts and deletes, including its nested transactions. */

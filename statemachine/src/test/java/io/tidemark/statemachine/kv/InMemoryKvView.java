@@ -3,16 +3,11 @@ package io.tidemark.statemachine.kv;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.KeyRange;
-import io.tidemark.mvcc.model.RangeQuery;
-import io.tidemark.mvcc.model.RangeResult;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A map-backed view at revision 9 with compact revision 4. Range queries always return an empty
- * result.
- */
+/** A map-backed view at revision 9 with compact revision 4. */
 final class InMemoryKvView implements KvView {
   private final TreeMap<ByteString, KeyValue> kvs =
       new TreeMap<>(ByteString.unsignedLexicographicalComparator());
@@ -33,21 +28,21 @@ final class InMemoryKvView implements KvView {
   }
 
   @Override
-  public @Nullable KeyValue get(ByteString key) {
-    return kvs.get(key);
+  public @Nullable KeyValue get(ByteString key, boolean withValue) {
+    KeyValue kv = kvs.get(key);
+    return kv == null ? null : select(kv, withValue);
   }
 
   @Override
-  public RangeResult range(RangeQuery query) {
-    return new RangeResult(ByteString.EMPTY, 0, 0, false);
-  }
-
-  @Override
-  public void forEach(KeyRange range, Predicate<KeyValue> visitor) {
+  public void forEach(KeyRange range, boolean withValues, Predicate<KeyValue> visitor) {
     for (KeyValue kv : kvs.values()) {
-      if (range.contains(kv.getKey()) && !visitor.test(kv)) {
+      if (range.contains(kv.getKey()) && !visitor.test(select(kv, withValues))) {
         return;
       }
     }
+  }
+
+  private static KeyValue select(KeyValue kv, boolean withValue) {
+    return withValue ? kv : kv.toBuilder().clearValue().build();
   }
 }

@@ -42,16 +42,11 @@ final class ResponseEncoderTest {
   @Test
   void deleteRange() {
     DeleteRangeResponse.Builder expected = DeleteRangeResponse.newBuilder().setHeader(header(5));
-    ResponseEncoder.PrevKvs previous = new ResponseEncoder.PrevKvs();
-    assertEquals(expected.build().toByteString(), ResponseEncoder.deleteRange(5, 0, previous));
+    assertEquals(expected.build().toByteString(), ResponseEncoder.deleteRange(5, 0, null));
     expected.setDeleted(2);
-    assertEquals(expected.build().toByteString(), ResponseEncoder.deleteRange(5, 2, previous));
-    for (int i = 0; i < 10_000; i++) { // Several chunks.
-      KeyValue kv = KV.toBuilder().setVersion(i).build();
-      expected.addPrevKvs(kv);
-      previous.add(kv);
-    }
-    assertEquals(expected.build().toByteString(), ResponseEncoder.deleteRange(5, 2, previous));
+    assertEquals(expected.build().toByteString(), ResponseEncoder.deleteRange(5, 2, null));
+    expected.setDeleted(1).addPrevKvs(KV);
+    assertEquals(expected.build().toByteString(), ResponseEncoder.deleteRange(5, 1, KV));
   }
 
   @Test

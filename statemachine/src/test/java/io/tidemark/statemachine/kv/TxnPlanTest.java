@@ -167,10 +167,7 @@ final class TxnPlanTest {
 
   private @Nullable EtcdError validate(RequestOp... operations) {
     return TxnValidator.validate(
-        TxnPlan.of(txn(operations), keys),
-        keys,
-        id -> id == 7,
-        new ApplyBudget(FeatureLevel.BASELINE.limits()));
+        TxnPlan.of(txn(operations), keys), keys, id -> id == 7, FeatureLevel.BASELINE.limits());
   }
 
   @Test
@@ -224,8 +221,6 @@ final class TxnPlanTest {
         TxnPlan.of(
             txn(List.of(absent("a")), List.of(op(rangeAt("a", 99))), List.of(op(range("a")))),
             keys);
-    assertNull(
-        TxnValidator.validate(
-            plan, keys, id -> false, new ApplyBudget(FeatureLevel.BASELINE.limits())));
+    assertNull(TxnValidator.validate(plan, keys, id -> false, FeatureLevel.BASELINE.limits()));
   }
 }

@@ -17,7 +17,9 @@ import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.flow.FairExecutor;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.member.propose.ProposalResult;
+import io.tidemark.mvcc.CompactionHold;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.server.flow.MessageCursor;
 import io.tidemark.server.request.AuthorizationResult;
 import io.tidemark.server.request.BackendQuota;
@@ -32,6 +34,7 @@ import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.kv.KvReader;
+import io.tidemark.statemachine.kv.WriteResponse;
 import io.tidemark.watch.WatchStream;
 import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.model.WatchAuthorizer;
@@ -42,6 +45,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -135,10 +139,22 @@ final class LocalKvClient {
         .thenApply(granted -> grant.request().getID());
   }
 
-  /** Writes a waiter's key. If that creates the key after the call is done, deletes it again. */
-  CompletableFuture<TxnResponse> enqueue(ByteString name, ByteString value, long lease) {
+  /**
+   * Writes a waiter's key. If that creates the key after the call is done, deletes it again.
+   *
+   * @param onCreated otherwise receives the revision that created it, even if the call then ends
+   *     before the response has been read
+   */
+  CompletableFuture<TxnResponse> enqueue(
+      ByteString name, ByteString value, long lease, LongConsumer onCreated) {
     enqueuedKey = WaitQueueKeys.key(name, lease);
-    return txn(WaitQueueKeys.enqueueTxn(name, value, lease))
+    return txn(
+            WaitQueueKeys.enqueueTxn(name, value, lease),
+            result -> {
+              if (txnResponse(result.response()).getSucceeded()) {
+                onCreated.accept(result.revision());
+              }
+            })
         .whenComplete((response, failure) -> enqueuedKey = null);
   }
 
@@ -158,16 +174,37 @@ final class LocalKvClient {
   }
 
   CompletableFuture<TxnResponse> txn(TxnRequest request) {
-    return execute(
-            new Command.Txn(request),
-            BackendQuota.cost(request),
-            context.validator().validateTxn(request))
+    return txn(request, result -> {});
+  }
+
+  private CompletableFuture<TxnResponse> txn(
+      TxnRequest request, Consumer<CommandResult.Success> onApplied) {
+    Command command = new Command.Txn(request);
+    CompactionHold hold = context.store().holdCompaction();
+    call.onResponded(hold::close);
+    return execute(command, BackendQuota.cost(request), context.validator().validateTxn(request))
+        .thenCompose(
+            result -> {
+              onApplied.accept(result);
+              return result.complete()
+                  ? CompletableFuture.completedFuture(result.response())
+                  : CompletableFuture.supplyAsync(() -> read(command, result, hold), executor());
+            })
+        .whenComplete((response, failure) -> hold.close())
         .thenApply(LocalKvClient::txnResponse);
   }
 
-  private static TxnResponse txnResponse(CommandResult.Success success) {
+  private ByteString read(Command command, CommandResult.Success result, CompactionHold hold) {
+    try (ReadView view = context.store().view(hold)) {
+      return new WriteResponse(command, result).readAll(view);
+    } catch (RevisionException replacedBySnapshot) {
+      throw new CallRejectedException(EtcdError.TIMEOUT);
+    }
+  }
+
+  private static TxnResponse txnResponse(ByteString response) {
     try {
-      return TxnResponse.parseFrom(success.response());
+      return TxnResponse.parseFrom(response);
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("failed to parse locally generated TxnResponse", e);
     }
@@ -228,7 +265,7 @@ final class LocalKvClient {
         if (key != null
             && result instanceof ProposalResult.Applied applied
             && applied.commandResult() instanceof CommandResult.Success success
-            && txnResponse(success).getSucceeded()) {
+            && txnResponse(success.response()).getSucceeded()) {
           var unused = cleanUp(WaitQueueKeys.deleteIfUnmodifiedTxn(key, success.revision()));
         }
       };

@@ -79,9 +79,21 @@ final class WaiterCall {
 
   /** Writes the call's key, and responds once it owns the lock. */
   CompletableFuture<Void> lock(long lease) {
-    return client
-        .enqueue(name, ByteString.EMPTY, lease)
+    return enqueue(ByteString.EMPTY, lease)
         .thenCompose(enqueued -> awaitOwnership(WaitQueueKeys.key(name, lease), enqueued));
+  }
+
+  private CompletableFuture<TxnResponse> enqueue(ByteString value, long lease) {
+    return client.enqueue(
+        name,
+        value,
+        lease,
+        revision -> {
+          markEnqueued(WaitQueueKeys.key(name, lease), true, revision);
+          if (responder.isDone()) {
+            var unused = dequeue();
+          }
+        });
   }
 
   private CompletableFuture<Void> awaitOwnership(ByteString key, TxnResponse enqueued) {
@@ -94,9 +106,7 @@ final class WaiterCall {
 
   /** Writes the candidate's key and value, and responds once it is the leader. */
   CompletableFuture<Void> campaign(long lease, ByteString value) {
-    return client
-        .enqueue(name, value, lease)
-        .thenCompose(enqueued -> awaitLeadership(lease, value, enqueued));
+    return enqueue(value, lease).thenCompose(enqueued -> awaitLeadership(lease, value, enqueued));
   }
 
   private CompletableFuture<Void> awaitLeadership(

@@ -134,7 +134,7 @@ final class SnapshotCall {
   private synchronized void onStep(Step step, ByteString pages, int offset) {
     if (!responder.isDone()) {
       heldBytes.set(2 * POSITION_BYTES);
-      cached = memory.cache(pages, () -> {});
+      cached = memory.cache(pages, pages.size(), () -> {});
       sendChunk(step, pages, offset);
     }
   }

@@ -16,8 +16,6 @@ import io.tidemark.mvcc.model.ResponseTooLargeException;
 import io.tidemark.mvcc.model.RevisionBounds;
 import io.tidemark.mvcc.model.SortOrder;
 import io.tidemark.mvcc.model.SortTarget;
-import io.tidemark.mvcc.read.RangeExecutor;
-import io.tidemark.mvcc.read.StoreReader;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
@@ -30,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests sort order, limit, filters and count with one simple case each. The model test covers their
  * combinations.
  */
-class RangeExecutorTest {
+class RangeQueryTest {
   @TempDir Path directory;
   private MvccStore store;
   private ReadView view;
@@ -79,14 +77,14 @@ class RangeExecutorTest {
     }
     KeyRange large = KeyRange.prefix(utf8("large"));
     try (ReadView now = store.view()) {
-      StoreReader reader = now.snapshot().reader();
       for (SortOrder order : List.of(SortOrder.NONE, SortOrder.DESCEND)) {
         RangeQuery all = query(large, order, false);
-        assertThrows(
-            ResponseTooLargeException.class, () -> RangeExecutor.execute(reader, all, 2_000_000));
-        RangeResult whole = RangeExecutor.execute(reader, all, 4_000_000);
-        assertEquals(Collections.nCopies(5, value), values(whole));
-        RangeResult names = RangeExecutor.execute(reader, query(large, order, true), 2_000);
+        now.limitResponseBytes(2_000_000);
+        assertThrows(ResponseTooLargeException.class, () -> now.range(all));
+        now.limitResponseBytes(4_000_000);
+        assertEquals(Collections.nCopies(5, value), values(now.range(all)));
+        now.limitResponseBytes(2_000);
+        RangeResult names = now.range(query(large, order, true));
         assertEquals(5, names.size());
       }
     }

@@ -1,11 +1,14 @@
 package io.tidemark.mvcc.compaction;
 
+import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.rocksdb.RowBatch;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.schema.BigEndian;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.KeyCodec;
+import io.tidemark.mvcc.schema.RevisionRow;
+import io.tidemark.mvcc.schema.RevisionRow.Ref;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -16,25 +19,28 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import org.rocksdb.CompactRangeOptions;
 
 /**
- * Deletes the rows of {@code values} whose versions have been compacted.
+ * Deletes the rows of {@code events} that have been compacted.
  *
- * <p>New values are appended in key order, so RocksDB moves their SST files down the levels without
+ * <p>New rows are appended in key order, so RocksDB moves their SST files down the levels without
  * rewriting them. A tombstone would make a file overlap the older ones and end that. Physical
  * compaction therefore only lists the garbage, in metadata rows, and {@link #delete} deletes it in
  * bulk. Methods block on disk I/O. Not thread-safe.
  */
-final class ValueGarbageCollector {
+final class EventGarbageCollector {
   private static final byte[] ROW_PREFIX = "garbage/".getBytes(StandardCharsets.US_ASCII);
   private static final int KEY_BYTES = KeyCodec.EVENT_KEY_BYTES;
   private static final int ENTRY_BYTES = KEY_BYTES + Integer.BYTES;
 
   private final RocksDbBackend backend;
+  private final LongConsumer onBatchWritten;
 
   /** The keys of the list's rows whose values are deleted, but still in the files. */
   private final Set<ByteBuffer> pendingRows = new LinkedHashSet<>();
@@ -46,11 +52,16 @@ final class ValueGarbageCollector {
   private long oldestRevision;
   private long newestRevision;
 
-  /** A compacted value, and its approximate size. */
-  record Garbage(long main, int sub, int bytes) {}
+  /** A compacted change, and its logical size. */
+  record Garbage(long main, int sub, int bytes) {
+    static Garbage of(ByteString key, Ref row) {
+      return new Garbage(row.main(), row.sub(), RevisionRow.accountedBytes(key, row.valueBytes()));
+    }
+  }
 
-  ValueGarbageCollector(RocksDbBackend backend) {
+  EventGarbageCollector(RocksDbBackend backend, LongConsumer onBatchWritten) {
     this.backend = backend;
+    this.onBatchWritten = onBatchWritten;
   }
 
   /**
@@ -83,20 +94,28 @@ final class ValueGarbageCollector {
   /**
    * Deletes the listed values. Views that are already open can still read them.
    *
-   * @return the size of those that were not pending, by the revision that wrote them
+   * @param onRemoved receives the size of those that were not pending, in parts, by the revision
+   *     that wrote them, and returns how much of that pins keep
+   * @return whether pins keep less than half
    */
-  NavigableMap<Long, Long> delete() {
-    NavigableMap<Long, Long> deleted = new TreeMap<>();
+  boolean delete(ToLongFunction<NavigableMap<Long, Long>> onRemoved) {
+    long bytes = 0;
+    long pinned = 0;
     try (RowIterator rows = openList(backend)) {
       for (; rows.isValid(); rows.next()) {
         if (pendingRows.add(ByteBuffer.wrap(rows.key()))) {
-          decode(rows.value()).forEach(v -> deleted.merge(v.main, (long) v.bytes, Long::sum));
+          NavigableMap<Long, Long> deleted = new TreeMap<>();
+          for (Garbage value : decode(rows.value())) {
+            deleted.merge(value.main, (long) value.bytes, Long::sum);
+            bytes += value.bytes;
+          }
+          pinned += onRemoved.applyAsLong(deleted);
         }
       }
     }
     writeTombstones();
     deletedSequence = backend.latestSequence();
-    return deleted;
+    return pinned < bytes / 2;
   }
 
   private static List<Garbage> decode(byte[] row) {
@@ -119,9 +138,10 @@ final class ValueGarbageCollector {
           pendingBytes += value.bytes;
           oldestRevision = Math.min(oldestRevision, value.main);
           newestRevision = Math.max(newestRevision, value.main);
-          tombstones.delete(ColumnFamily.VALUES, KeyCodec.eventKey(value.main, value.sub));
+          tombstones.delete(ColumnFamily.EVENTS, KeyCodec.eventKey(value.main, value.sub));
         }
         backend.write(tombstones);
+        onBatchWritten.accept(tombstones.sizeBytes());
       }
     }
   }
@@ -188,14 +208,14 @@ final class ValueGarbageCollector {
       LongPredicate awaitSpace) {
     byte[] fromKey = KeyCodec.eventKey(from, 0);
     byte[] endKey = KeyCodec.eventKey(end, 0);
-    long bytes = backend.approximateFileBytes(ColumnFamily.VALUES, fromKey, endKey);
-    if (bytes > RocksDbBackend.MAX_VALUES_COMPACTION_BYTES && end - from > 1) {
+    long bytes = backend.approximateFileBytes(ColumnFamily.EVENTS, fromKey, endKey);
+    if (bytes > RocksDbBackend.MAX_EVENTS_COMPACTION_BYTES && end - from > 1) {
       long middle = from + (end - from) / 2;
       return rewrite(backend, from, middle, options, awaitSpace)
           && rewrite(backend, middle, end, options, awaitSpace);
     }
     return awaitSpace.test(bytes)
-        && backend.compactRange(ColumnFamily.VALUES, fromKey, endKey, options);
+        && backend.compactRange(ColumnFamily.EVENTS, fromKey, endKey, options);
   }
 
   private static RowIterator openList(RocksDbBackend backend) {

@@ -1,0 +1,124 @@
+package io.tidemark.statemachine;
+
+import static io.tidemark.statemachine.testing.TestRequests.OPEN_END;
+import static io.tidemark.statemachine.testing.TestRequests.absent;
+import static io.tidemark.statemachine.testing.TestRequests.compact;
+import static io.tidemark.statemachine.testing.TestRequests.delete;
+import static io.tidemark.statemachine.testing.TestRequests.op;
+import static io.tidemark.statemachine.testing.TestRequests.put;
+import static io.tidemark.statemachine.testing.TestRequests.range;
+import static io.tidemark.statemachine.testing.TestRequests.rangeAt;
+import static io.tidemark.statemachine.testing.TestRequests.txn;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.etcdserverpb.RequestOp;
+import io.tidemark.mvcc.CompactionHold;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.model.CompactedException;
+import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.kv.WriteResponse;
+import io.tidemark.statemachine.testing.ReferenceStateMachine;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests what is kept of a response. See {@link WriteResponseProperties} for its bytes. */
+final class WriteResponseTest {
+  /** Three of these fill an entry, so that the deletion of further ones is deferred. */
+  private static final int VALUE_BYTES = 1_400_000;
+
+  private static final String VALUE = "v".repeat(VALUE_BYTES);
+  private static final Command OVERWRITE =
+      new Command.Put(put("a", VALUE).toBuilder().setPrevKv(true).build());
+
+  private final StateMachineFixture fixture = new StateMachineFixture();
+  private final ReferenceStateMachine model = new ReferenceStateMachine();
+
+  @BeforeEach
+  void putKeys() {
+    for (String key : List.of("a", "b", "c", "d", "e")) {
+      Command put = new Command.Put(put(key, VALUE));
+      assertEquals(List.of(model.apply(put)), fixture.apply(put).results());
+    }
+  }
+
+  @AfterEach
+  void close() {
+    fixture.close();
+  }
+
+  @Test
+  void keepsNoValueThatTheHistoryHas() {
+    RequestOp all = op(range("a", "z"));
+    RequestOp sorted =
+        op(
+            range("a", "z").toBuilder()
+                .setSortOrder(RangeRequest.SortOrder.DESCEND)
+                .setLimit(2)
+                .build());
+    assertKeepsNoValue(OVERWRITE);
+    assertKeepsNoValue(
+        new Command.Txn(txn(List.of(absent("a")), List.of(op(put("a", ""))), List.of(all))));
+    assertKeepsNoValue(ops(all, op(put("a", VALUE))));
+    assertKeepsNoValue(ops(op(put("a", VALUE)), op(txn(sorted))));
+    assertKeepsNoValue(ops(op(put("a", VALUE)), op(range("a", "c")), op(put("c", VALUE))));
+    assertKeepsNoValue(ops(op(put("a", VALUE)), op(rangeAt("a", 2))));
+    assertKeepsNoValue(ops(op(delete("x")), all, op(put("a", VALUE))));
+    assertKeepsNoValue(
+        new Command.DeleteRange(delete("a", "z").toBuilder().setPrevKv(true).build()));
+  }
+
+  @Test
+  void keepsNoValueOfAStateBetweenTwoRevisions() {
+    assertKeepsNoValue(
+        ops(op(put("a", VALUE)), op(range("a", "c")), op(put("b", "")), op(range("d"))));
+    RequestOp rest = op(delete("c", "z").toBuilder().setPrevKv(true).build());
+    assertKeepsNoValue(ops(op(delete("d")), op(range("a", "z")), rest));
+  }
+
+  @Test
+  void readsAKeyThatOneRevisionPutsAndDeletes() {
+    RequestOp all = op(range("c", OPEN_END));
+    RequestOp deleteAll = op(delete("c", OPEN_END).toBuilder().setPrevKv(true).build());
+    RequestOp putAgain = op(put("e", "again").toBuilder().setPrevKv(true).build());
+    assertKeepsNoValue(
+        ops(op(put("d", "1")), op(put("n", "w".repeat(9000))), all, deleteAll, all, putAgain, all));
+  }
+
+  @Test
+  void readsPastACompactionInTheSameEntryOnlyWithAHold() {
+    Command compaction = new Command.Compact(compact(model.revision() + 1));
+    CommandResult.Success expected = (CommandResult.Success) model.apply(OVERWRITE);
+    try (CompactionHold hold = fixture.store().holdCompaction()) {
+      CommandResult result = fixture.applyWithoutResponding(OVERWRITE, compaction).get(0);
+      WriteResponse response = new WriteResponse(OVERWRITE, (CommandResult.Success) result);
+      try (ReadView held = fixture.store().view(hold);
+          ReadView view = fixture.store().view()) {
+        assertEquals(expected.response(), response.readAll(held));
+        assertThrows(CompactedException.class, () -> response.read(view, () -> false));
+      }
+    }
+  }
+
+  private static Command ops(RequestOp... operations) {
+    return new Command.Txn(txn(operations));
+  }
+
+  private void assertKeepsNoValue(Command command) {
+    CommandResult.Success expected = (CommandResult.Success) model.apply(command);
+    CommandResult applied = fixture.applyWithoutResponding(command).get(0);
+    // The model's result stands for one that is complete.
+    for (CommandResult result : List.of(applied, expected)) {
+      WriteResponse response = new WriteResponse(command, (CommandResult.Success) result);
+      assertTrue(response.heapBytes() < 4096);
+      try (ReadView view = fixture.store().view()) {
+        assertEquals(expected.response(), response.readAll(view));
+      }
+    }
+  }
+}
