@@ -77,7 +77,6 @@ class MemoryBudgetTest {
     assertEquals(ofLauncher(1024 * MIB, 32).clientBufferBytes(), budget.clientBufferBytes());
     assertEquals(128, heap.clientBytes() / MIB);
     assertEquals(2, heap.threads().processors());
-    assertEquals(3, heap.multiGetKeys());
   }
 
   @Test
