@@ -87,7 +87,7 @@ public final class HistoryCompactor implements AutoCloseable {
             limits.compactionBatchRows(),
             listener,
             (removed, bytes) -> {
-              onRemoved.applyAsLong(removed);
+              var unused = onRemoved.applyAsLong(removed);
               onBatchWritten.accept(bytes);
             });
     this.state = state;
