@@ -1,4 +1,4 @@
-// Command compareload is the client of the recovery and watch tables of scripts/compare.
+// Command compareload is the client of the recovery, watch and API tables of scripts/compare.
 //
 //	compareload steady ENDPOINT...
 //
@@ -18,6 +18,12 @@
 // resumes WATCHERS watchers on each of STREAMS connections, one after the other as etcd's client
 // does. Each has missed one event of the last 3,000 revisions. Another client keeps writing.
 // It prints the duration in seconds and the p99 latency of the puts, in the format of watch.
+//
+//	compareload api OPERATION ENDPOINT PID OBJECTS DURATION
+//
+// runs a list for DURATION, or a bulk operation once. The first operation on a new member must be
+// fill, and OBJECTS a multiple of 1,000. It prints the time and the member's CPU time per operation
+// in ms, and a checksum of the responses, which is the same for servers that ran the same operations.
 package main
 
 import (
@@ -52,8 +58,11 @@ func main() {
 	case len(args) > 1 && args[0] == "watch":
 		must(0, watchFlags.Parse(args[1:]))
 		watch()
+	case len(args) == 6 && args[0] == "api":
+		api(args[1], args[2], must(strconv.Atoi(args[3])), must(strconv.Atoi(args[4])), must(time.ParseDuration(args[5])))
 	default:
-		log.Fatal("usage: compareload steady ENDPOINT... | watch FLAGS | storm ENDPOINT STREAMS WATCHERS")
+		log.Fatal("usage: compareload steady ENDPOINT... | watch FLAGS | storm ENDPOINT STREAMS WATCHERS" +
+			" | api OPERATION ENDPOINT PID OBJECTS DURATION")
 	}
 }
 

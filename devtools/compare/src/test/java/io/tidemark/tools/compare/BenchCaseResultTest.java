@@ -60,6 +60,22 @@ final class BenchCaseResultTest {
   }
 
   @Test
+  void apiRowsShowMediansAndTheRatiosOfPairs() {
+    List<ApiBenchResult> runs =
+        List.of(
+            ApiBenchResult.parse("list", "etcd", "3000 90 00c0ffee\n"),
+            ApiBenchResult.parse("list", "tidemark", "1500 50 00c0ffee\n"),
+            ApiBenchResult.parse("list", "etcd", "2000 70 00c0ffee\n"),
+            ApiBenchResult.parse("list", "tidemark", "500 30 00c0ffee\n"),
+            ApiBenchResult.parse("count", "etcd", "6.2 5 0000002a\n"));
+    assertEquals(
+        List.of(
+            "| list | 2,500.0 / 1,000.0 | 3.00 (2.00-4.00) | 80.0 / 40.0 |",
+            "| count | 6.2 / - | - | 5.0 / - |"),
+        ApiBenchResult.toTable(runs).lines().skip(2).toList());
+  }
+
+  @Test
   void computesRatiosPairwise() {
     assertEquals(new MinMedianMax(1, 0.5, 1.5), result.ratio("operations_per_second"));
     assertEquals(new MinMedianMax(0.75, 0.5, 1), result.ratio("p99_ms"));

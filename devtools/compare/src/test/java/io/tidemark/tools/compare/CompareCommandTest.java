@@ -50,6 +50,8 @@ final class CompareCommandTest {
     assertEquals(2, commandLine.execute("--list", "--large-data=15GB", "--members=1"));
     assertEquals(2, commandLine.execute("--list", "--members=1", "--recovery-pairs=1"));
     assertEquals(2, commandLine.execute("--list", "--summary", "--rows=put-1"));
+    assertEquals(2, commandLine.execute("--list", "--api", "--summary"));
+    assertEquals(2, commandLine.execute("--list", "--api", "--objects=1500"));
   }
 
   @Test
