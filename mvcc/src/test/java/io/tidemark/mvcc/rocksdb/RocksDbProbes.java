@@ -1,13 +1,12 @@
 package io.tidemark.mvcc.rocksdb;
 
 import io.tidemark.mvcc.schema.ColumnFamily;
-import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
-import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.PerfLevel;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.TableProperties;
 
 /** Reads RocksDB's own counts of the work that a store does. */
 public final class RocksDbProbes {
@@ -55,9 +54,12 @@ public final class RocksDbProbes {
 
   /** Returns the tombstones in the files of a column family. */
   public static long tombstones(RocksDbBackend backend, ColumnFamily family) {
-    return backend.db.getLiveFilesMetaData().stream()
-        .filter(file -> Arrays.equals(file.columnFamilyName(), family.nameBytes()))
-        .mapToLong(LiveFileMetaData::numDeletions)
-        .sum();
+    try {
+      return backend.db.getPropertiesOfAllTables(backend.handle(family)).values().stream()
+          .mapToLong(TableProperties::getNumDeletions)
+          .sum();
+    } catch (RocksDBException e) {
+      throw new IllegalStateException(e);
+    }
   }
 }
