@@ -117,7 +117,7 @@ public final class MvccStore implements AutoCloseable {
             this::logicalBytes,
             memberName,
             listener,
-            pins::onRemoved,
+            pins,
             this::onBatchWritten,
             this::onBackgroundFailure);
     this.resumedCompaction = compactor.state().finishedRevision() < state.compactRevision();

@@ -3,6 +3,7 @@ package io.tidemark.mvcc;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.common.concurrent.DaemonThreads;
+import io.tidemark.mvcc.compaction.RemovalListener;
 import io.tidemark.mvcc.read.SharedSnapshot;
 import java.time.Duration;
 import java.util.Comparator;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe; only {@link #close} blocks. Owns the thread {@code tidemark-<member>-pins}, which
  * exists only while it has work.
  */
-final class PinRegistry implements AutoCloseable {
+final class PinRegistry implements RemovalListener, AutoCloseable {
   private static final Duration MAX_AGE = Duration.ofMinutes(5);
   private static final long MAX_BYTES = 64L << 20;
 
@@ -159,14 +160,15 @@ final class PinRegistry implements AutoCloseable {
    * Records deleted rows; see {@link PinnedBytes#onRemoved}. A pin also keeps those that it cannot
    * read, if it was taken between their compaction and their deletion.
    */
-  synchronized long onRemoved(NavigableMap<Long, Long> bytesByRevision) {
+  @Override
+  public synchronized void onRemoved(NavigableMap<Long, Long> bytesByRevision, long afterSequence) {
     PinnedBytes counted = pinnedBytes;
-    long kept = counted.onRemoved(bytesByRevision);
+    counted.onRemoved(bytesByRevision, afterSequence);
     startLimits(pin -> counted.keepsAnything(pin.snapshot));
-    return kept;
   }
 
-  synchronized long pinnedBytes() {
+  @Override
+  public synchronized long pinnedBytes() {
     return pinnedBytes.total();
   }
 

@@ -56,13 +56,13 @@ final class PinnedBytes {
   }
 
   /**
-   * Records the size of the rows just removed, by the revision at which they were written, and
-   * returns how much of it is kept.
+   * Records the size of the rows just removed, by the revision at which they were written, for the
+   * snapshots after a sequence number. A row that is recorded twice counts twice.
    */
-  long onRemoved(NavigableMap<Long, Long> removed) {
+  void onRemoved(NavigableMap<Long, Long> removed, long afterSequence) {
     long kept = 0;
     long previous = 0;
-    for (Entry entry : bySequence.values()) {
+    for (Entry entry : bySequence.tailMap(afterSequence, false).values()) {
       for (long bytes : removed.subMap(previous, false, entry.revision, true).values()) {
         bySequence.lastEntry().getValue().listed.merge(entry.revision, bytes, Long::sum);
         kept += bytes;
@@ -71,7 +71,6 @@ final class PinnedBytes {
       previous = entry.revision;
     }
     total += kept;
-    return kept;
   }
 
   /** Returns what all snapshots keep together. A row that several keep counts once. */

@@ -13,8 +13,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
@@ -23,7 +25,6 @@ import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.function.ToLongFunction;
 import org.rocksdb.CompactRangeOptions;
 
 /**
@@ -40,13 +41,18 @@ final class EventGarbageCollector {
   private static final int ENTRY_BYTES = KEY_BYTES + Integer.BYTES;
 
   private final RocksDbBackend backend;
+  private final RemovalListener pins;
   private final LongConsumer onBatchWritten;
+
+  /**
+   * The list's rows whose values are not deleted, with the sequence number at which each was read.
+   */
+  private final Map<ByteBuffer, Long> undeletedRows = new LinkedHashMap<>();
+
+  private long undeletedBytes;
 
   /** The keys of the list's rows whose values are deleted, but still in the files. */
   private final Set<ByteBuffer> pendingRows = new LinkedHashSet<>();
-
-  /** The approximate size of the values in {@link #pendingRows}. */
-  private long pendingBytes;
 
   private long deletedSequence;
   private long oldestRevision;
@@ -59,7 +65,8 @@ final class EventGarbageCollector {
     }
   }
 
-  EventGarbageCollector(RocksDbBackend backend, LongConsumer onBatchWritten) {
+  EventGarbageCollector(RocksDbBackend backend, RemovalListener pins, LongConsumer onBatchWritten) {
+    this.pins = pins;
     this.backend = backend;
     this.onBatchWritten = onBatchWritten;
   }
@@ -78,44 +85,43 @@ final class EventGarbageCollector {
     batch.put(ColumnFamily.META, key, row.array());
   }
 
-  /** Returns the approximate size of the listed values that have not been deleted. */
-  long undeletedBytes() {
-    long bytes = isPending() ? -pendingBytes : 0;
-    byte[] header = new byte[Long.BYTES];
+  /** Reads the new rows of the list, and returns the size of the values that are not deleted. */
+  long readList() {
     try (RowIterator rows = openList(backend)) {
       for (; rows.isValid(); rows.next()) {
-        rows.value(header);
-        bytes += BigEndian.getLong(header, 0);
-      }
-    }
-    return bytes;
-  }
-
-  /**
-   * Deletes the listed values. Views that are already open can still read them.
-   *
-   * @param onRemoved receives the size of those that were not pending, in parts, by the revision
-   *     that wrote them, and returns how much of that pins keep
-   * @return whether pins keep less than half
-   */
-  boolean delete(ToLongFunction<NavigableMap<Long, Long>> onRemoved) {
-    long bytes = 0;
-    long pinned = 0;
-    try (RowIterator rows = openList(backend)) {
-      for (; rows.isValid(); rows.next()) {
-        if (pendingRows.add(ByteBuffer.wrap(rows.key()))) {
-          NavigableMap<Long, Long> deleted = new TreeMap<>();
-          for (Garbage value : decode(rows.value())) {
-            deleted.merge(value.main, (long) value.bytes, Long::sum);
-            bytes += value.bytes;
-          }
-          pinned += onRemoved.applyAsLong(deleted);
+        ByteBuffer key = ByteBuffer.wrap(rows.key());
+        if (!pendingRows.contains(key)
+            && undeletedRows.putIfAbsent(key, backend.latestSequence()) == null) {
+          byte[] row = rows.value();
+          undeletedBytes += BigEndian.getLong(row, 0);
+          pins.onRemoved(bytesByRevision(row), 0);
         }
       }
     }
+    return undeletedBytes;
+  }
+
+  /**
+   * Deletes the values that have been read from the list. Views that are already open can still
+   * read them, and those that were opened after they were listed keep them on disk, too.
+   */
+  void delete() {
+    undeletedRows.forEach((key, sequence) -> pins.onRemoved(bytesByRevision(read(key)), sequence));
+    pendingRows.addAll(undeletedRows.keySet());
+    undeletedRows.clear();
+    undeletedBytes = 0;
     writeTombstones();
     deletedSequence = backend.latestSequence();
-    return pinned < bytes / 2;
+  }
+
+  private byte[] read(ByteBuffer listKey) {
+    return Objects.requireNonNull(backend.get(ColumnFamily.META, listKey.array()));
+  }
+
+  private static NavigableMap<Long, Long> bytesByRevision(byte[] row) {
+    NavigableMap<Long, Long> bytes = new TreeMap<>();
+    decode(row).forEach(value -> bytes.merge(value.main, (long) value.bytes, Long::sum));
+    return bytes;
   }
 
   private static List<Garbage> decode(byte[] row) {
@@ -129,13 +135,10 @@ final class EventGarbageCollector {
   private void writeTombstones() {
     oldestRevision = Long.MAX_VALUE;
     newestRevision = 0;
-    pendingBytes = 0;
     try (RowBatch tombstones = backend.newBatch()) {
       for (ByteBuffer key : pendingRows) {
         tombstones.clear();
-        for (Garbage value :
-            decode(Objects.requireNonNull(backend.get(ColumnFamily.META, key.array())))) {
-          pendingBytes += value.bytes;
+        for (Garbage value : decode(read(key))) {
           oldestRevision = Math.min(oldestRevision, value.main);
           newestRevision = Math.max(newestRevision, value.main);
           tombstones.delete(ColumnFamily.EVENTS, KeyCodec.eventKey(value.main, value.sub));

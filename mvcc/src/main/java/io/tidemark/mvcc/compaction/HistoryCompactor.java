@@ -18,7 +18,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
-import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,8 +56,6 @@ public final class HistoryCompactor implements AutoCloseable {
   /**
    * Creates a compactor that has yet to be started.
    *
-   * @param onRemoved receives the size of deleted rows, by the revision that wrote them, and
-   *     returns how much of that pins keep
    * @param onBatchWritten receives the size of a batch; may block to apply backpressure
    */
   public HistoryCompactor(
@@ -68,7 +65,7 @@ public final class HistoryCompactor implements AutoCloseable {
       LongSupplier logicalBytes,
       String memberName,
       CompactionListener listener,
-      ToLongFunction<NavigableMap<Long, Long>> onRemoved,
+      RemovalListener pins,
       LongConsumer onBatchWritten,
       Consumer<Throwable> failureHandler) {
     this.manualCompactions =
@@ -76,7 +73,7 @@ public final class HistoryCompactor implements AutoCloseable {
             backend,
             limits.reclaimThresholdBytes(),
             logicalBytes,
-            onRemoved,
+            pins,
             onBatchWritten,
             memberName,
             failureHandler);
@@ -87,7 +84,7 @@ public final class HistoryCompactor implements AutoCloseable {
             limits.compactionBatchRows(),
             listener,
             (removed, bytes) -> {
-              var unused = onRemoved.applyAsLong(removed);
+              pins.onRemoved(removed, 0);
               onBatchWritten.accept(bytes);
             });
     this.state = state;

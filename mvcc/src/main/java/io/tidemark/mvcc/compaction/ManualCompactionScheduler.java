@@ -7,7 +7,6 @@ import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import java.util.EnumSet;
-import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -16,7 +15,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
-import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.CompactRangeOptions;
@@ -37,7 +35,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
   private final EventGarbageCollector garbage;
   private final long thresholdBytes;
   private final LongSupplier logicalBytes;
-  private final ToLongFunction<NavigableMap<Long, Long>> onRemoved;
+  private final RemovalListener pins;
   private final Consumer<Throwable> failureHandler;
   private final Thread thread;
   private final CompactRangeOptions options = new CompactRangeOptions();
@@ -57,8 +55,8 @@ final class ManualCompactionScheduler implements AutoCloseable {
 
   private long heldSequence;
 
-  /** Whether values have just been deleted, of which pins keep less than half. */
-  private boolean mostlyUnpinned;
+  /** The size of the deleted rows of {@code events} whose files have not been rewritten since. */
+  private long deletedBytes;
 
   @GuardedBy("lock")
   private boolean requested;
@@ -74,15 +72,15 @@ final class ManualCompactionScheduler implements AutoCloseable {
       RocksDbBackend backend,
       long thresholdBytes,
       LongSupplier logicalBytes,
-      ToLongFunction<NavigableMap<Long, Long>> onRemoved,
+      RemovalListener pins,
       LongConsumer onBatchWritten,
       String memberName,
       Consumer<Throwable> failureHandler) {
     this.backend = backend;
-    this.garbage = new EventGarbageCollector(backend, onBatchWritten);
+    this.garbage = new EventGarbageCollector(backend, pins, onBatchWritten);
     this.thresholdBytes = thresholdBytes;
     this.logicalBytes = logicalBytes;
-    this.onRemoved = onRemoved;
+    this.pins = pins;
     this.failureHandler = failureHandler;
     this.options.setExclusiveManualCompaction(false);
     this.thread = DaemonThreads.create("tidemark-" + memberName + "-compact-range", this::run);
@@ -93,9 +91,9 @@ final class ManualCompactionScheduler implements AutoCloseable {
   }
 
   /** Records a finished physical compaction, and reclaims space if enough has accumulated. */
-  void onCompacted(long deletedBytes) {
+  void onCompacted(long historyBytes) {
     compactedSequence = backend.latestSequence();
-    freedBytes.addAndGet(deletedBytes);
+    freedBytes.addAndGet(historyBytes);
     synchronized (lock) {
       requested = true;
       lock.notifyAll();
@@ -173,10 +171,16 @@ final class ManualCompactionScheduler implements AutoCloseable {
     // Collecting rewrites the live values. Waiting until the garbage is as large bounds both the
     // bytes rewritten per written byte and the wasted space.
     long minGarbageBytes = force ? 1 : Math.max(thresholdBytes, logicalBytes.getAsLong());
-    boolean due = garbage.undeletedBytes() >= minGarbageBytes;
-    // Most views close at once. One that stays open must not keep what was written after it.
-    boolean despiteViews = (due && force) || mostlyUnpinned;
-    mostlyUnpinned = due && garbage.delete(onRemoved);
+    long undeletedBytes = garbage.readList();
+    boolean due = undeletedBytes >= minGarbageBytes;
+    // Most views close at once. One that stays open must not keep much more than it is charged for.
+    boolean despiteViews =
+        (due && force) || (garbage.isPending() && pins.pinnedBytes() < deletedBytes / 2);
+    if (due) {
+      deletedBytes = undeletedBytes + (garbage.isPending() ? deletedBytes : 0);
+      garbage.delete();
+    }
+    deletedBytes = despiteViews ? 0 : deletedBytes;
     return garbage.reclaim(despiteViews, options, logicalBytes, this::awaitSpace);
   }
 
