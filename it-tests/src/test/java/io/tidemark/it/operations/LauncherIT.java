@@ -7,8 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.abort;
 
-import com.google.protobuf.ByteString;
-import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.process.Await;
@@ -356,24 +354,21 @@ class LauncherIT {
   @Test
   void exitsOnOutOfMemoryWithoutJvmFlags() throws Exception {
     int port = PortAllocator.allocate();
-    ExternalCommand small = plainJar("-Xmx26m", "-XX:MaxDirectMemorySize=1g");
-    try (Running member = singleMember(small, port).start(directory.resolve("member.log"));
+    ExternalCommand small =
+        singleMember(plainJar("-Xmx26m", "-XX:MaxDirectMemorySize=1g"), port)
+            .withArgs("--max-request-bytes=16777216");
+    // A larger heap writes an entry, which the small one has no room to replay.
+    ExternalCommand large = small.env(Map.of("_JAVA_OPTIONS", "-Xmx1g"));
+    try (Running member = large.start(directory.resolve("large.log"));
         MemberClient client = MemberClient.connect(port)) {
+      member.output().awaitLine("ready", line -> line.contains(READY_LINE), TIMEOUT);
+      client.withTimeout(TIMEOUT).put("k", "v".repeat(16_000_000)).orThrow();
+      member.process().destroyForcibly().waitFor();
+    }
+    try (Running member = small.start(directory.resolve("member.log"))) {
       member
           .output()
           .awaitLine("warning", line -> line.contains("a heap of at least 96 MiB"), TIMEOUT);
-      member.output().awaitLine("ready", line -> line.contains(READY_LINE), TIMEOUT);
-      // A deletion may return 16 MiB of previous values, whatever the memory budget.
-      for (int i = 0; i < 33; i++) {
-        var unused = client.put("k" + i, "v".repeat(500_000));
-      }
-      var unused =
-          client.delete(
-              DeleteRangeRequest.newBuilder()
-                  .setKey(ByteString.copyFromUtf8("k"))
-                  .setRangeEnd(ByteString.copyFromUtf8("l"))
-                  .setPrevKv(true)
-                  .build());
       member.output().awaitLine("cause", line -> line.contains("raise the heap limit"), TIMEOUT);
       assertTrue(
           member.process().waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS), "the member must exit");
