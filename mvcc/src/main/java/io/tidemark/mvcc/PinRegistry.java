@@ -161,10 +161,11 @@ final class PinRegistry implements RemovalListener, AutoCloseable {
    * read, if it was taken between their compaction and their deletion.
    */
   @Override
-  public synchronized void onRemoved(NavigableMap<Long, Long> bytesByRevision, long afterSequence) {
+  public synchronized long onRemoved(NavigableMap<Long, Long> bytesByRevision, long recordedUpTo) {
     PinnedBytes counted = pinnedBytes;
-    counted.onRemoved(bytesByRevision, afterSequence);
+    long recorded = counted.onRemoved(bytesByRevision, recordedUpTo);
     startLimits(pin -> counted.keepsAnything(pin.snapshot));
+    return recorded;
   }
 
   @Override

@@ -15,6 +15,7 @@ import java.util.TreeMap;
  */
 final class PinnedBytes {
   private static final class Entry {
+    final long number;
     final long revision;
 
     /** The bytes listed here, by the revision of the oldest snapshot that kept them. */
@@ -25,17 +26,19 @@ final class PinnedBytes {
 
     int pins;
 
-    Entry(long revision) {
+    Entry(long number, long revision) {
+      this.number = number;
       this.revision = revision;
     }
   }
 
   private final NavigableMap<Long, Entry> bySequence = new TreeMap<>();
   private long total;
+  private long added;
 
   void add(SharedSnapshot snapshot) {
     long revision = snapshot.reader().state().revision();
-    bySequence.computeIfAbsent(snapshot.sequence(), first -> new Entry(revision)).pins++;
+    bySequence.computeIfAbsent(snapshot.sequence(), first -> new Entry(++added, revision)).pins++;
   }
 
   void remove(SharedSnapshot snapshot) {
@@ -57,12 +60,18 @@ final class PinnedBytes {
 
   /**
    * Records the size of the rows just removed, by the revision at which they were written, for the
-   * snapshots after a sequence number. A row that is recorded twice counts twice.
+   * snapshots that were added after the first {@code recordedUpTo}. A row that is recorded twice
+   * counts twice.
+   *
+   * @return how many snapshots have been added so far
    */
-  void onRemoved(NavigableMap<Long, Long> removed, long afterSequence) {
+  long onRemoved(NavigableMap<Long, Long> removed, long recordedUpTo) {
     long kept = 0;
     long previous = 0;
-    for (Entry entry : bySequence.tailMap(afterSequence, false).values()) {
+    for (Entry entry : bySequence.values()) {
+      if (entry.number <= recordedUpTo) {
+        continue;
+      }
       for (long bytes : removed.subMap(previous, false, entry.revision, true).values()) {
         bySequence.lastEntry().getValue().listed.merge(entry.revision, bytes, Long::sum);
         kept += bytes;
@@ -71,6 +80,7 @@ final class PinnedBytes {
       previous = entry.revision;
     }
     total += kept;
+    return added;
   }
 
   /** Returns what all snapshots keep together. A row that several keep counts once. */

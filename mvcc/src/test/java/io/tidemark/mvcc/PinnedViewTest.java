@@ -209,11 +209,10 @@ class PinnedViewTest {
   }
 
   @Test
-  void valuesThatWereCompactedBeforeThePinCountOnceTheyAreDeleted() throws Exception {
+  void valuesThatWereCompactedBeforeThePinCountToo() throws Exception {
     overwrite(9, 100_000);
     compactWithoutCollecting();
     PinnedView pin = pin();
-    assertEquals(0, store.pinnedBytes());
     store.defragment().join();
     store.defragment().join();
     assertPinnedMegabytes(0.8);

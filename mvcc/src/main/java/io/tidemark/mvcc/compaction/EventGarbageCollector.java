@@ -44,9 +44,7 @@ final class EventGarbageCollector {
   private final RemovalListener pins;
   private final LongConsumer onBatchWritten;
 
-  /**
-   * The list's rows whose values are not deleted, with the sequence number at which each was read.
-   */
+  /** The list's rows whose values are not deleted, with the pins for which each is recorded. */
   private final Map<ByteBuffer, Long> undeletedRows = new LinkedHashMap<>();
 
   private long undeletedBytes;
@@ -90,11 +88,10 @@ final class EventGarbageCollector {
     try (RowIterator rows = openList(backend)) {
       for (; rows.isValid(); rows.next()) {
         ByteBuffer key = ByteBuffer.wrap(rows.key());
-        if (!pendingRows.contains(key)
-            && undeletedRows.putIfAbsent(key, backend.latestSequence()) == null) {
+        if (!pendingRows.contains(key) && !undeletedRows.containsKey(key)) {
           byte[] row = rows.value();
           undeletedBytes += BigEndian.getLong(row, 0);
-          pins.onRemoved(bytesByRevision(row), 0);
+          undeletedRows.put(key, pins.onRemoved(bytesByRevision(row), 0));
         }
       }
     }
@@ -106,7 +103,7 @@ final class EventGarbageCollector {
    * read them, and those that were opened after they were listed keep them on disk, too.
    */
   void delete() {
-    undeletedRows.forEach((key, sequence) -> pins.onRemoved(bytesByRevision(read(key)), sequence));
+    undeletedRows.forEach((key, recorded) -> pins.onRemoved(bytesByRevision(read(key)), recorded));
     pendingRows.addAll(undeletedRows.keySet());
     undeletedRows.clear();
     undeletedBytes = 0;

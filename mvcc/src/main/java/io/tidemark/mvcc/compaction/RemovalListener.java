@@ -8,9 +8,10 @@ public interface RemovalListener {
    * Records rows that no current read needs.
    *
    * @param bytesByRevision their size, by the revision that wrote them
-   * @param afterSequence they have been recorded already for the snapshots up to this one
+   * @param recordedUpTo 0, or what an earlier call for the same rows has returned
+   * @return identifies the snapshots that have been pinned so far
    */
-  void onRemoved(NavigableMap<Long, Long> bytesByRevision, long afterSequence);
+  long onRemoved(NavigableMap<Long, Long> bytesByRevision, long recordedUpTo);
 
   /** Returns how much of all recorded rows the snapshots still keep. */
   long pinnedBytes();

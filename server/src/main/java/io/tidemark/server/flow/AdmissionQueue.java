@@ -235,12 +235,12 @@ public final class AdmissionQueue {
 
     /** Records the progress of a request. */
     void update(long newArrivedBytes, long newRank) {
-      tally(newArrivedBytes - arrivedBytes);
+      addArrived(newArrivedBytes - arrivedBytes);
       arrivedBytes = newArrivedBytes;
       rank = newRank;
     }
 
-    private void tally(long addedBytes) {
+    private void addArrived(long addedBytes) {
       if (isAdmitted()) {
         lane.activeArrivedBytes.addAndGet(addedBytes);
       } else if (admitted && !ended) {
@@ -249,10 +249,10 @@ public final class AdmissionQueue {
     }
 
     private void setStalled(boolean now) {
-      tally(-arrivedBytes);
+      addArrived(-arrivedBytes);
       admitted = true;
       stalled = now;
-      tally(arrivedBytes);
+      addArrived(arrivedBytes);
     }
 
     private void resume() {
@@ -266,7 +266,7 @@ public final class AdmissionQueue {
       if (ended) {
         return;
       }
-      tally(-arrivedBytes);
+      addArrived(-arrivedBytes);
       ended = true;
       // A pending check must not retain the request.
       isActive = () -> false;
