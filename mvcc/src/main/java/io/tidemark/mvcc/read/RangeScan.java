@@ -69,7 +69,7 @@ public final class RangeScan {
     } else {
       List<KeyVersionRow> rows = sort(source, maxSortBytes);
       measure(new ListCursor(rows, source), firstBytes);
-      sorted = first.size() < bytes ? rows : null;
+      sorted = isEncoded() ? null : rows;
     }
   }
 
@@ -234,7 +234,7 @@ public final class RangeScan {
    * @throws ResponseTooLargeException if not all of it was encoded at once
    */
   public RangeResult toResult() {
-    if (first.size() < bytes) {
+    if (!isEncoded()) {
       throw new ResponseTooLargeException(first.size());
     }
     return new RangeResult(first, (int) size, count, more);

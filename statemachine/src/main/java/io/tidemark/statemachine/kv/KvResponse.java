@@ -63,14 +63,18 @@ public final class KvResponse {
 
   KvResponse add(KvResponse fields) {
     for (Part part : fields.parts) {
-      var unused = part.scan == null ? add(part.bytes) : add(part.scan);
+      if (part.scan == null) {
+        add(part.bytes);
+      } else {
+        add(part.scan);
+      }
     }
     return this;
   }
 
   /** Adds an operation's response to the fields of a {@code TxnResponse}. */
   KvResponse addOperation(int fieldNumber, ByteString head, KvResponse rest) {
-    int bytes = new KvResponse().add(head).grow(rest.size).size();
+    int bytes = head.size() + rest.size(); // the room for a header keeps this from overflowing
     ByteString prefix = MessageEncoder.fieldPrefix(fieldNumber, bytes);
     return add(MessageEncoder.fieldPrefix(
             TxnResponse.RESPONSES_FIELD_NUMBER, prefix.size() + bytes))

@@ -107,7 +107,7 @@ public final class WriteResponse {
       if (command instanceof Command.Put put) {
         return put(put.request());
       } else if (command instanceof Command.DeleteRange delete) {
-        return deleteRange(delete.request(), response.size());
+        return deletion(delete.request(), readOutcome(response.size()));
       }
       return txn(((Command.Txn) command).request(), response.size());
     }
@@ -125,7 +125,7 @@ public final class WriteResponse {
             switch (op.getRequestCase()) {
               case REQUEST_RANGE -> range(op.getRequestRange());
               case REQUEST_PUT -> put(op.getRequestPut());
-              case REQUEST_DELETE_RANGE -> deleteRange(op.getRequestDeleteRange(), opEnd);
+              case REQUEST_DELETE_RANGE -> deletion(op.getRequestDeleteRange(), readOutcome(opEnd));
               case REQUEST_TXN -> txn(op.getRequestTxn(), opEnd);
               case REQUEST_NOT_SET ->
                   throw new IllegalArgumentException("operation without a request");
@@ -150,10 +150,6 @@ public final class WriteResponse {
       }
       in.readTag();
       return in.readInt64();
-    }
-
-    private Body deleteRange(DeleteRangeRequest request, int end) throws IOException {
-      return deletion(request, readOutcome(end));
     }
   }
 
@@ -197,17 +193,15 @@ public final class WriteResponse {
   }
 
   private Body previous(boolean requested, KeyRange range, int fieldNumber) {
+    if (!requested) {
+      return view -> new KvResponse();
+    }
     int earlier = writes.size();
-    return view ->
-        requested
-            ? new KvResponse()
-                .add(
-                    view.checkedView()
-                        .scan(
-                            RangeQuery.of(range, before()),
-                            writes.subList(0, earlier),
-                            fieldNumber))
-            : new KvResponse();
+    return view -> {
+      RangeQuery query = RangeQuery.of(range, before());
+      return new KvResponse()
+          .add(view.checkedView().scan(query, writes.subList(0, earlier), fieldNumber));
+    };
   }
 
   /** Returns the revision that the command started from. */
