@@ -183,6 +183,21 @@ public final class MessageCursor {
     sendNext();
   }
 
+  /**
+   * Has the client repeat a read that has failed in the middle of this closed message.
+   *
+   * @param sendStatus runs on the event loop afterwards
+   */
+  public void refuse(Runnable sendStatus) {
+    memory.execute(
+        () -> {
+          if (source != null) { // a message without one may be the response to any write
+            writer.refuse();
+          }
+          sendStatus.run();
+        });
+  }
+
   /** Stops sending, and releases everything. */
   public void close() {
     closed = true;

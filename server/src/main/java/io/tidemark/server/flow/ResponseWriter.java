@@ -56,4 +56,10 @@ public interface ResponseWriter {
 
   /** Flushes what all calls of the connection have written. Must follow each {@link #send}. */
   void flush();
+
+  /**
+   * Abandons a started message, and tells the client to repeat the call, if the protocol has a way
+   * to do that. Only for calls that change nothing.
+   */
+  default void refuse() {}
 }

@@ -499,11 +499,16 @@ public final class Responder extends CallStageTimer {
   @GuardedBy("lock")
   private void close(Status status) {
     closed = true;
+    MessageCursor unfinished = cursor;
     closeCursor();
     closeCallback.run();
     runRespondedCallbacks();
     audit(status, null);
-    call.close(status, new Metadata());
+    if (unfinished == null || applied) {
+      call.close(status, new Metadata());
+    } else {
+      unfinished.refuse(() -> call.close(status, new Metadata()));
+    }
     recordCompletion(status);
   }
 

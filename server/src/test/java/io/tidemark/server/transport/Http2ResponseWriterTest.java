@@ -8,9 +8,14 @@ import com.google.protobuf.Int64Value;
 import io.grpc.MethodDescriptor;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.tidemark.api.errors.EtcdError;
 import io.tidemark.server.flow.MemoryPool;
+import io.tidemark.server.flow.MessageCursor;
+import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.transport.Http2FrameClient.Frame;
 import java.nio.ByteBuffer;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,6 +26,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class Http2ResponseWriterTest {
   /** A length prefix, and a {@code BytesValue} of "abc". */
   private static final ByteString MESSAGE = ByteString.fromHex("0000000005" + "0a03616263");
+
+  private static final ByteString REFUSED_STREAM = ByteString.fromHex("00000007");
 
   @Test
   void partsGoBetweenTheHeadersAndTrailersOfTheirOwnStream() throws Exception {
@@ -82,6 +89,48 @@ final class Http2ResponseWriterTest {
         bytes += frame.stream() == lastStream ? frame.payload().size() : 0;
       }
       assertEquals(5 + 4 + 30_000, bytes);
+    }
+  }
+
+  /** A refused write would be repeated by the client, and so be applied twice. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void onlyAReadIsRefusedInTheMiddleOfItsMessage(boolean write) throws Exception {
+    try (TestTransportServer server = TestTransportServer.open(TestTransportServer.Wire.PLAIN);
+        Http2FrameClient client = Http2FrameClient.connect(server)) {
+      client.call("/" + TestTransportServer.NEVER.getFullMethodName());
+      Responder responder = server.pendingReplies.take();
+      CountDownLatch released = new CountDownLatch(2);
+      responder.setOnDoneHandler(released::countDown);
+      if (write) {
+        responder.onApplied(ByteString.EMPTY);
+      }
+      MessageCursor.Source expired =
+          new MessageCursor.Source() {
+            @Override
+            public void read(long remainingBytes, Consumer<ByteString> onRead) {
+              responder.fail(EtcdError.COMPACTED);
+            }
+
+            @Override
+            public void close() {
+              released.countDown();
+            }
+          };
+      responder.sendInParts(MESSAGE, 2L * MESSAGE.size(), expired, responder::complete);
+
+      assertEquals("200", client.decodeHeaders(nextOfAStream(client)).status().toString());
+      assertEquals(5 + MESSAGE.size(), nextOfAStream(client).payload().size());
+      Frame end = nextOfAStream(client);
+      if (write) {
+        assertEquals(
+            EtcdError.TIMEOUT.message(), client.decodeHeaders(end).get("grpc-message").toString());
+      } else {
+        assertEquals(new Frame(Http2FrameClient.RST_STREAM, 0, 1, REFUSED_STREAM), end);
+      }
+      released.await();
+      client.ping(1);
+      assertTrue(client.read(Http2FrameClient.PING).isPingAck());
     }
   }
 

@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.tidemark.server.flow.ResponseWriter;
 import java.nio.ByteBuffer;
@@ -145,5 +147,25 @@ final class Http2ResponseWriter implements ResponseWriter {
     if (bufferBytes > 0) {
       scheduler.flush(ctx);
     }
+  }
+
+  /**
+   * Resets the stream with REFUSED_STREAM (RFC 9113, section 8.7). grpc-go discards a status that
+   * follows an incomplete message, but repeats a refused call, as the clients of etcd do.
+   */
+  @Override
+  public void refuse() {
+    if (http2.connection().stream(streamId) == null) {
+      return;
+    }
+    try {
+      // grpc-netty ends a call only for a reset that it has sent or received itself.
+      http2.decoder().frameListener().onRstStreamRead(ctx, streamId, Http2Error.CANCEL.code());
+    } catch (Http2Exception e) {
+      http2.onError(ctx, false, e);
+    }
+    var unused =
+        http2.resetStream(ctx, streamId, Http2Error.REFUSED_STREAM.code(), ctx.newPromise());
+    scheduler.flush(ctx);
   }
 }
