@@ -101,7 +101,8 @@ public final class MvccStore implements AutoCloseable {
     backend.longKeys().load();
     this.state = StoreState.decode(backend.get(ColumnFamily.META, StoreState.key()));
     this.rollupBuilder =
-        new CountRollupBuilder(backend, () -> state, memberName, this::onBackgroundFailure);
+        new CountRollupBuilder(
+            backend, this::revision, this::compactionTarget, memberName, this::onBackgroundFailure);
     this.heap = limits.heap();
     this.bucketWriter = new CountBucketWriter(backend, heap.applyBufferBytes());
     this.recentWrites = new RecentWriteCache(heap);
@@ -213,6 +214,10 @@ public final class MvccStore implements AutoCloseable {
   /** Returns the oldest readable revision, or -1 if the store was never compacted. */
   public long compactRevision() {
     return state.compactRevision();
+  }
+
+  private long compactionTarget() {
+    return compactor.state().targetRevision();
   }
 
   /**

@@ -11,23 +11,24 @@ import io.tidemark.mvcc.history.KeyVersionScanner;
 import io.tidemark.mvcc.history.KvHash;
 import io.tidemark.mvcc.history.KvHashCursor;
 import io.tidemark.mvcc.model.CompactedException;
-import io.tidemark.mvcc.model.EarlierWrite;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.KeyVersion;
+import io.tidemark.mvcc.model.LongReadException;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.mvcc.model.RevisionException;
+import io.tidemark.mvcc.model.SortTarget;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.model.SystemTable;
+import io.tidemark.mvcc.read.EarlierWrites;
 import io.tidemark.mvcc.read.PartialRevisionReader;
 import io.tidemark.mvcc.read.RangeScan;
 import io.tidemark.mvcc.read.RevisionReader;
 import io.tidemark.mvcc.read.SharedSnapshot;
 import io.tidemark.mvcc.read.StoreReader;
 import io.tidemark.mvcc.schema.VersionedValue;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
@@ -51,6 +52,9 @@ public final class ReadView implements AutoCloseable {
   /** Enough for a page of large objects. A larger response is measured, and then read in chunks. */
   private static final long MAX_FIRST_BYTES = 8 << 20;
 
+  /** Starting a read costs as much as passing this many keys. */
+  private static final int KEYS_PER_READ = 16;
+
   private final SharedSnapshot snapshot;
   private final StoreReader reader;
   private final AtomicLong openViews;
@@ -59,6 +63,7 @@ public final class ReadView implements AutoCloseable {
   private long remainingResponseBytes = Long.MAX_VALUE;
   private long remainingFirstBytes = MAX_FIRST_BYTES;
   private long maxSortBytes = Long.MAX_VALUE;
+  private long remainingKeys = Long.MAX_VALUE;
   private boolean closed;
 
   /**
@@ -125,6 +130,34 @@ public final class ReadView implements AutoCloseable {
   }
 
   /**
+   * Makes {@link #scan} and {@link #forEach} throw {@link LongReadException} before they would
+   * together pass more keys, or sort or visit the values of a range.
+   *
+   * @param keys {@link Long#MAX_VALUE} for no limit
+   */
+  public void limitKeys(long keys) {
+    remainingKeys = keys;
+  }
+
+  /**
+   * Charges a read to {@link #limitKeys}.
+   *
+   * @param limit the most keys that it passes, whatever its range has
+   */
+  private void reserveKeys(RevisionReader source, KeyRange range, long limit, boolean readsValues) {
+    if (remainingKeys == Long.MAX_VALUE) {
+      return;
+    }
+    remainingKeys -= KEYS_PER_READ;
+    if (!range.isSingle()) {
+      remainingKeys -= limit <= remainingKeys ? limit : source.count(range);
+    }
+    if (remainingKeys < 0 || (readsValues && !range.isSingle())) {
+      throw new LongReadException();
+    }
+  }
+
+  /**
    * Subtracts {@code bytes} from the remaining response size limit, for a part of the response that
    * the caller builds itself.
    *
@@ -144,7 +177,7 @@ public final class ReadView implements AutoCloseable {
    */
   public RangeResult range(RangeQuery query) {
     RangeResult result =
-        newScan(query, List.of(), RangeResponse.KVS_FIELD_NUMBER, remainingResponseBytes)
+        newScan(query, EarlierWrites.NONE, RangeResponse.KVS_FIELD_NUMBER, remainingResponseBytes)
             .toResult();
     remainingResponseBytes -= result.kvs().size();
     return result;
@@ -158,7 +191,7 @@ public final class ReadView implements AutoCloseable {
    * @param fieldNumber that of the key-values in their response
    * @throws ResponseTooLargeException if the keys to sort exceed {@link #limitResponseBytes}
    */
-  public RangeScan scan(RangeQuery query, List<EarlierWrite> earlierWrites, int fieldNumber) {
+  public RangeScan scan(RangeQuery query, EarlierWrites earlierWrites, int fieldNumber) {
     RangeScan scan = newScan(query, earlierWrites, fieldNumber, remainingFirstBytes);
     if (remainingFirstBytes == 0) {
       scan.evict(); // a response keeps the sorted keys of one range at a time
@@ -178,14 +211,15 @@ public final class ReadView implements AutoCloseable {
   }
 
   private RangeScan newScan(
-      RangeQuery query, List<EarlierWrite> earlierWrites, int fieldNumber, long firstBytes) {
-    return new RangeScan(
-        source(query, earlierWrites), query, earlierWrites, fieldNumber, firstBytes, maxSortBytes);
+      RangeQuery query, EarlierWrites earlierWrites, int fieldNumber, long firstBytes) {
+    RevisionReader source = source(query, earlierWrites);
+    reserveKeys(source, query.range(), query.maxPassedKeys(), query.target() == SortTarget.VALUE);
+    return new RangeScan(source, query, earlierWrites, fieldNumber, firstBytes, maxSortBytes);
   }
 
-  private RevisionReader source(RangeQuery query, List<EarlierWrite> earlierWrites) {
+  private RevisionReader source(RangeQuery query, EarlierWrites earlierWrites) {
     return PartialRevisionReader.of(
-        checkedReader(), reader.resolve(query.revision()), earlierWrites, query.range());
+        checkedReader(), reader.resolve(query.revision()), earlierWrites);
   }
 
   /** Returns the key-value at {@code revision}, or null if the key did not exist then. */
@@ -201,7 +235,9 @@ public final class ReadView implements AutoCloseable {
    */
   public void forEach(
       KeyRange range, long revision, boolean withValues, Predicate<KeyValue> visitor) {
-    checkedReader().at(reader.resolve(revision)).forEach(range, withValues, visitor);
+    RevisionReader source = checkedReader().at(reader.resolve(revision));
+    reserveKeys(source, range, Long.MAX_VALUE, withValues);
+    source.forEach(range, withValues, visitor);
   }
 
   /**

@@ -11,6 +11,7 @@ import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.mvcc.model.StoredRecord;
 import io.tidemark.mvcc.model.SystemTable;
+import io.tidemark.mvcc.read.EarlierWrites;
 import io.tidemark.mvcc.read.KeyValueCursor;
 import io.tidemark.mvcc.read.RangeScan;
 import io.tidemark.mvcc.read.StoreReader;
@@ -131,7 +132,12 @@ public final class WriteTxn implements AutoCloseable {
       throw new IllegalArgumentException("not a query for the latest version of a single key");
     }
     return new RangeScan(
-            keys, query, List.of(), RangeResponse.KVS_FIELD_NUMBER, Long.MAX_VALUE, Long.MAX_VALUE)
+            keys,
+            query,
+            EarlierWrites.NONE,
+            RangeResponse.KVS_FIELD_NUMBER,
+            Long.MAX_VALUE,
+            Long.MAX_VALUE)
         .toResult();
   }
 

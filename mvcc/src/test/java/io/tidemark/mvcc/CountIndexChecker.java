@@ -39,6 +39,8 @@ final class CountIndexChecker {
     CountIndexChecker checker = new CountIndexChecker(store);
     checker.checkSpans(checker.buckets);
     checker.checkSpans(checker.groups);
+    int maxKeys = store.backend().countIndexConfig().maxKeysPerBucket();
+    checker.buckets.values().forEach(row -> assertTrue(CountSpan.decodeKeyCount(row) <= maxKeys));
     assertTrue(checker.buckets.keySet().containsAll(checker.groups.keySet()));
     checker.groups.forEach(
         (start, row) ->

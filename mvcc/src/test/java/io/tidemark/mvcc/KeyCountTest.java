@@ -12,6 +12,7 @@ import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.rocksdb.RowBatch;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.schema.ColumnFamily;
+import io.tidemark.mvcc.schema.CountIndexConfig;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,6 +49,27 @@ class KeyCountTest {
   void countsMatchASortedSet() throws Exception {
     rangesPerRevision = 2;
     checkRandomHistory(40, 4);
+  }
+
+  @Test
+  void heldRevisionsAreCountedAlthoughRollupsAreBuiltAfterTheirCompaction() throws Exception {
+    open();
+    int keys = 20 * CountIndexConfig.DEFAULT.level1Revisions();
+    try (CompactionHold hold = store.holdCompaction();
+        WriteTxn txn = store.begin(1, 1)) {
+      for (int key = 0; key < keys; key++) {
+        txn.put(ByteString.copyFromUtf8("k" + key), ByteString.EMPTY, 0);
+        txn.finishCommand();
+      }
+      txn.compact(txn.revision());
+      txn.commit();
+      store.rollupBuilder().awaitBuilt(store.revision());
+      try (ReadView view = store.view(hold)) {
+        for (int revision = 1; revision <= keys; revision++) {
+          assertEquals(revision - 1, view.count(KeyRange.ALL, revision));
+        }
+      }
+    }
   }
 
   @Tag("large")

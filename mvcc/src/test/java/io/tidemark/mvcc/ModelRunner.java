@@ -14,7 +14,6 @@ import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.mvcc.history.BackupCursor;
 import io.tidemark.mvcc.history.HistoryCursor;
 import io.tidemark.mvcc.model.CompactedException;
-import io.tidemark.mvcc.model.EarlierWrite;
 import io.tidemark.mvcc.model.FutureRevisionException;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
@@ -23,6 +22,7 @@ import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.mvcc.model.StoredRecord;
+import io.tidemark.mvcc.read.EarlierWrites;
 import io.tidemark.mvcc.read.RangeScan;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CountIndexConfig;
@@ -36,6 +36,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -295,7 +296,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
       return;
     }
     compare(expected, view.range(query), query);
-    checkScan(view, query, List.of(), expected);
+    checkScan(view, query, EarlierWrites.NONE, expected);
   }
 
   /**
@@ -305,7 +306,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
   private static void checkScan(
       ReadView view,
       RangeQuery query,
-      List<EarlierWrite> earlierWrites,
+      EarlierWrites earlierWrites,
       ReferenceMvccStore.Result expected) {
     ByteString kvs = RangeResponse.newBuilder().addAllKvs(expected.kvs()).build().toByteString();
     Random random = new Random(31 * (view.revision() + query.limit()) + kvs.size());
@@ -318,7 +319,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
       }
       scan = first.scan(query, earlierWrites, RangeResponse.KVS_FIELD_NUMBER);
     }
-    Supplier<String> message = () -> query + " after " + earlierWrites;
+    Supplier<String> message = query::toString;
     assertEquals(kvs.size(), scan.bytes(), message);
     assertEquals(expected.count(), scan.count(), message);
     assertEquals(expected.more(), scan.more(), message);
@@ -370,7 +371,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
       List<Consumer<ReadView>> laterReads = new ArrayList<>();
       long before = reference.revision();
       for (ModelStep.Command command : entry.commands()) {
-        List<EarlierWrite> writes = new ArrayList<>();
+        AtomicReference<EarlierWrites> writes = new AtomicReference<>(new EarlierWrites());
         for (ModelStep.Op op : command.ops()) {
           op.accept(new ComparingOpVisitor(txn, reference, writes, laterReads));
           assertEquals(reference.hasChanges(), txn.hasChanges());
@@ -437,12 +438,12 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
   private record ComparingOpVisitor(
       WriteTxn txn,
       ReferenceMvccStore reference,
-      List<EarlierWrite> writes,
+      AtomicReference<EarlierWrites> writes,
       List<Consumer<ReadView>> laterReads)
       implements ModelStep.OpVisitor<Void> {
     @Override
     public Void put(ModelStep.Put op) {
-      writes.add(new EarlierWrite(KeyRange.single(op.key()), reference.nextSub()));
+      writes.updateAndGet(earlier -> earlier.thenPut(op.key(), reference.nextSub()));
       KeyValue expected = reference.put(op.key(), op.value(), op.lease());
       assertEquals(expected == null ? 0 : expected.getValue().size(), txn.valueBytes(op.key()));
       if (op.value().size() % 2 == 0) { // Otherwise the put finds a value that is not cached.
@@ -459,7 +460,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
 
     @Override
     public Void delete(ModelStep.Delete op) {
-      writes.add(new EarlierWrite(op.range(), EarlierWrite.DELETION));
+      writes.updateAndGet(earlier -> earlier.thenDelete(op.range()));
       txn.prefetch(List.of(op.range().key(), ByteString.EMPTY));
       List<KeyValue> existing = new ArrayList<>();
       txn.forEach(op.range(), true, existing::add);
@@ -483,7 +484,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
       }
       if (expected != null) {
         RangeQuery pinned = latest ? query.at(query.range(), txn.revision()) : query;
-        List<EarlierWrite> earlier = latest ? List.copyOf(writes) : List.of();
+        EarlierWrites earlier = latest ? writes.get() : EarlierWrites.NONE;
         laterReads.add(view -> checkScan(view, pinned, earlier, expected));
       }
       return null;

@@ -223,7 +223,10 @@ class MvccModelTest {
                 "n".repeat(VersionedValue.MAX_COPIED_BYTES),
                 "z".repeat(VersionedValue.MAX_COPIED_BYTES + 1))
             .map(ByteString::copyFromUtf8);
-    return Combinators.combine(keys(), values, Arbitraries.longs().between(0, 2))
+    return Combinators.combine(
+            keys().filter(key -> !key.isEmpty()), // only a range can start at the empty key
+            values,
+            Arbitraries.longs().between(0, 2))
         .as(ModelStep.Put::new);
   }
 

@@ -39,17 +39,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks by RocksDB's own counters that a page costs the keys in its span, plus a logarithm, and
- * never the rest of its range or values that it does not return. The span reaches from the start of
- * the range to the last key of the page, and includes the keys that are invisible at its revision.
+ * never the rest of its range or values that it does not return. The span reaches from the first
+ * key of the page to the last, and includes the keys in between that are invisible at its revision.
+ *
+ * <p>Until RocksDB has dropped them, a page also passes the rows of compacted keys before it.
  */
 @Tag("slow")
 @Timeout(120)
 final class PageCostTest {
   private static final int KEYS = 4_000;
   private static final int HOT_KEY_VERSIONS = 1_500;
-
-  /** A bucket of the count index keeps the keys that one entry creates until the next splits it. */
-  private static final int MAX_KEYS_PER_ENTRY = 50;
 
   private static final int ABSENT = -1;
 
@@ -69,18 +68,25 @@ final class PageCostTest {
   // A key costs a few of its versions, and RocksDB counts most rows twice. The cost of a page is
   // mostly that of its count.
   private static final int ROWS_PER_KEY = 25;
-  private static final int ROWS_PER_PAGE = 1_500;
+  private static final int ROWS_PER_PAGE = 2_000;
   private static final int BYTES_PER_KEY = 500;
   private static final int BYTES_PER_PAGE = 64_000;
+
+  /** The counts of a search read large rows. */
+  private static final int BYTES_PER_INVISIBLE_KEY = 4_000;
 
   /** A scan of values may step onto a row that it does not need before it seeks. */
   private static final int MAX_READS_PER_VALUE = 3;
 
-  /** A page that is not full passes this many invisible keys before it counts the rest. */
-  private static final int MAX_KEYS_AFTER_LAST_PAGE = 512;
+  /** The keys that cost as much as the searches past any number of invisible ones. */
+  private static final int KEYS_PER_SEARCH = 600;
+
+  private static final int DEFAULT_KEYS_PER_SEARCH = 3_000;
 
   @TempDir Path directory;
   private MvccStore store;
+  private boolean tombstonesDropped;
+  private int keysPerSearch = KEYS_PER_SEARCH;
 
   /** For each key that was ever written, the size of its value by revision. */
   private final NavigableMap<Integer, NavigableMap<Long, Integer>> sizes = new TreeMap<>();
@@ -125,30 +131,69 @@ final class PageCostTest {
     }
   }
 
-  @Test
-  void aPageDoesNotPassTheCompactedKeysBeyondIt() throws InterruptedException {
-    int keys = 3 * KEYS;
-    reopen(CountIndexConfig.DEFAULT); // small buckets would leave many tombstones of their own
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aPageDoesNotPassCompactedKeys(boolean flushed) throws InterruptedException {
+    int keys = 5 * KEYS;
+    reopenWithDefaults(); // small buckets would leave many tombstones of their own
     put(0, keys, 1, new Random(1));
-    store.flush();
+    if (flushed) {
+      store.flush();
+    }
     delete(10, keys - 10);
+    if (flushed) {
+      store.flush();
+    }
     compact(store.revision());
     putRepeatedly(keys);
-    checkPagesAtBothEnds(keys);
+    checkPagesAtBothEnds(0, keys);
 
-    // The index of tombstones is lost, and RocksDB drops them instead.
-    reopen(CountIndexConfig.DEFAULT);
-    while (RocksDbProbes.tombstones(store.backend(), ColumnFamily.KEYS) > 0) {
+    // RocksDB drops the tombstones, also those that only the lost index of them knew.
+    keysPerSearch = 0;
+    tombstonesDropped = true;
+    awaitNoTombstones(ColumnFamily.HISTORY);
+    checkPagesAtBothEnds(10, keys);
+    reopenWithDefaults();
+    keysPerSearch = 0;
+    awaitNoTombstones(ColumnFamily.KEYS);
+    checkPagesAtBothEnds(0, keys);
+    checkPagesAtBothEnds(10, keys - 5);
+  }
+
+  /** RocksDB reconsiders the files of its last level whenever a view is closed. */
+  private void awaitNoTombstones(ColumnFamily family) {
+    while (RocksDbProbes.tombstones(store.backend(), family) > HOT_KEY_VERSIONS) {
       assertFalse(Thread.interrupted());
-      Thread.yield();
+      store.view().close();
     }
-    checkPagesAtBothEnds(keys);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aPageDoesNotPassTheInvisibleKeysBeforeIt(boolean deleted) throws InterruptedException {
+    int keys = 25 * KEYS;
+    reopenWithDefaults();
+    put(keys / 2, keys / 2 + 10, 1, new Random(3));
+    long revision = store.revision();
+    put(0, keys / 2, 1, new Random(3));
+    put(keys / 2 + 10, keys, 1, new Random(3));
+    if (deleted) {
+      delete(0, keys / 2);
+      delete(keys / 2 + 10, keys);
+      revision = store.revision();
+      put(keys, keys + 1, 1, new Random(3));
+    }
+    store.rollupBuilder().awaitBuilt(store.revision());
+    try (ReadView view = store.view()) {
+      checkPage(view, 0, keys, revision, 5, false);
+      checkPage(view, 0, keys, revision, 20, true);
+    }
   }
 
   @Test
   void aPageDoesNotCountAllKeysOfALaterDeletion() throws InterruptedException {
     int keys = 25 * KEYS;
-    reopen(CountIndexConfig.DEFAULT);
+    reopenWithDefaults();
     put(0, keys, 1, new Random(2));
     store.rollupBuilder().awaitBuilt(store.revision());
     delete(0, keys);
@@ -160,17 +205,18 @@ final class PageCostTest {
     }
   }
 
-  private void reopen(CountIndexConfig indexConfig) {
+  private void reopenWithDefaults() {
     store.close();
-    store = MvccStore.open(directory, MvccLimits.defaults(), "pages", indexConfig);
+    store = MvccStore.open(directory, MvccLimits.defaults(), "pages");
+    keysPerSearch = DEFAULT_KEYS_PER_SEARCH;
   }
 
-  private void checkPagesAtBothEnds(int keys) throws InterruptedException {
+  private void checkPagesAtBothEnds(int from, int end) throws InterruptedException {
     store.rollupBuilder().awaitBuilt(store.revision());
     try (ReadView view = store.view()) {
       for (long revision : List.of(view.compactRevision(), view.revision())) {
-        checkPage(view, 0, keys, revision, 5, false);
-        checkPage(view, 0, keys, revision, 5, true);
+        checkPage(view, from, end, revision, 5, false);
+        checkPage(view, from, end, revision, 5, true);
       }
     }
   }
@@ -219,7 +265,7 @@ final class PageCostTest {
   private void put(int from, int end, int step, Random random) {
     int[] valueSizes = {10, 600, random.nextInt(4) == 0 ? 8_192 : 10};
     ByteString value = ByteString.copyFrom(new byte[valueSizes[random.nextInt(3)]]);
-    int keysPerRevision = 10 + random.nextInt(MAX_KEYS_PER_ENTRY - 10);
+    int keysPerRevision = 10 + random.nextInt(random.nextInt(4) == 0 ? KEYS : 40);
     for (int first = from; first < end; first += step * keysPerRevision) {
       try (WriteTxn txn = begin()) {
         for (int key = first; key < Math.min(end, first + step * keysPerRevision); key += step) {
@@ -283,12 +329,15 @@ final class PageCostTest {
     List<Integer> keys = List.copyOf((descending ? range.descendingMap() : range).keySet());
     List<Integer> visible = keys.stream().filter(key -> size(key, revision) != ABSENT).toList();
     List<Integer> page = visible.subList(0, Math.min(limit, visible.size()));
-    int span = page.isEmpty() ? 0 : keys.indexOf(page.get(page.size() - 1)) + 1;
-    if (page.size() < limit) {
-      span = Math.min(keys.size(), span + MAX_KEYS_AFTER_LAST_PAGE);
-    }
-    long maxRows = ROWS_PER_KEY * (long) span + ROWS_PER_PAGE;
+    int first = page.isEmpty() ? 0 : keys.indexOf(page.get(0));
+    int last = page.isEmpty() ? -1 : keys.indexOf(page.get(page.size() - 1));
+    int after = page.size() < limit ? keys.size() - last - 1 : 0;
+    long compacted = keys.subList(0, first).stream().filter(this::mayHaveTombstones).count();
+    long outside = Math.min(first, keysPerSearch + compacted) + Math.min(after, keysPerSearch);
+    long span = last - first + 1 + outside;
+    long maxRows = ROWS_PER_KEY * span + ROWS_PER_PAGE;
 
+    long superVersion = RocksDbProbes.superVersion(store.backend());
     long[] bytes = new long[2];
     for (boolean keysOnly : List.of(true, false)) {
       RangeQuery query =
@@ -317,6 +366,11 @@ final class PageCostTest {
       bytes[keysOnly ? 0 : 1] = sum(counters, List.of("iter_read_bytes", "get_read_bytes"));
     }
 
+    if (RocksDbProbes.superVersion(store.backend()) != superVersion) {
+      checkPage(view, from, end, revision, limit, descending); // the two are not comparable
+      return;
+    }
+
     // Only the page with values reads those that are outside the rows of their keys.
     long values =
         page.stream()
@@ -325,13 +379,20 @@ final class PageCostTest {
             .sum();
     long valueBytes = bytes[1] - bytes[0];
     assertTrue(
-        bytes[0] <= (long) BYTES_PER_KEY * span + BYTES_PER_PAGE
+        bytes[0]
+                <= BYTES_PER_KEY * span
+                    + BYTES_PER_INVISIBLE_KEY * (span - page.size())
+                    + BYTES_PER_PAGE
             && values <= valueBytes
             && valueBytes <= MAX_READS_PER_VALUE * values,
         () ->
             "%d keys of [%d, %d) at revision %d read %d bytes, and %d more for %d bytes of values, after %s"
                 .formatted(
                     page.size(), from, end, revision, bytes[0], valueBytes, values, history));
+  }
+
+  private boolean mayHaveTombstones(int key) {
+    return !tombstonesDropped && versions(key).headMap(store.compactRevision(), true).size() > 1;
   }
 
   private NavigableMap<Long, Integer> versions(int key) {

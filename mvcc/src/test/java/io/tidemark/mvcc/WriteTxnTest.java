@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.history.BackupCursor;
 import io.tidemark.mvcc.model.KeyRange;
@@ -16,6 +17,7 @@ import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -83,6 +85,38 @@ class WriteTxnTest {
       assertEquals(
           "the write transaction is closed",
           assertThrows(IllegalStateException.class, write).getMessage());
+    }
+  }
+
+  /** Each of five stored keys is kept, replaced or deleted as a range, in every combination. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, VersionedValue.MAX_INLINE_BYTES + 1, VersionedValue.MAX_COPIED_BYTES + 1})
+  void scanReadsTheValuesBetweenItsOwnWrites(int valueBytes) {
+    List<String> keys = List.of("p", "q", "r", "s", "t");
+    try (WriteTxn txn = store.begin(1, store.applied().index() + 1)) {
+      keys.forEach(key -> txn.put(utf8(key), utf8(key.repeat(valueBytes)), 0));
+      txn.finishCommand();
+      txn.commit();
+    }
+    List<String> fates = List.of("kept", "replaced", "deleted");
+    for (List<String> fate : Lists.cartesianProduct(Collections.nCopies(keys.size(), fates))) {
+      List<ByteString> expected = new ArrayList<>();
+      List<ByteString> read = new ArrayList<>();
+      try (WriteTxn txn = store.begin(1, store.applied().index() + 1)) {
+        for (int i = 0; i < keys.size(); i++) {
+          ByteString key = utf8(keys.get(i));
+          switch (fate.get(i)) {
+            case "kept" -> expected.add(utf8(keys.get(i).repeat(valueBytes)));
+            case "replaced" -> {
+              txn.put(key, key, 0);
+              expected.add(key);
+            }
+            default -> txn.deleteRange(KeyRange.prefix(key), kv -> {});
+          }
+        }
+        txn.forEach(new KeyRange(utf8("p"), utf8("u")), true, kv -> read.add(kv.getValue()));
+      }
+      assertEquals(expected, read, fate::toString);
     }
   }
 

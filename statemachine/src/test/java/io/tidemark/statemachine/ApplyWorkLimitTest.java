@@ -241,6 +241,7 @@ final class ApplyWorkLimitTest {
 
   @Test
   void aReadOnlyTransactionEndsWithItsCall() {
+    other.apply(new Command.Put(put("k", "v")));
     Compare all = exists("k").toBuilder().setRangeEnd(bytes("l")).build();
     for (RequestOp read :
         List.of(

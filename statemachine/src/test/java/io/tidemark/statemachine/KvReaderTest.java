@@ -25,6 +25,7 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.CompactedException;
 import io.tidemark.mvcc.model.FutureRevisionException;
 import io.tidemark.mvcc.model.RevisionException;
+import io.tidemark.mvcc.read.EarlierWrites;
 import io.tidemark.mvcc.read.RangeScan;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.kv.KvCounters;
@@ -167,7 +168,8 @@ final class KvReaderTest {
 
   private static RangeScan measure(ReadView view, RangeRequest request) {
     view.measureOnly();
-    return view.scan(RangeEvaluator.toQuery(request), List.of(), RangeResponse.KVS_FIELD_NUMBER);
+    return view.scan(
+        RangeEvaluator.toQuery(request), EarlierWrites.NONE, RangeResponse.KVS_FIELD_NUMBER);
   }
 
   /** Reads a range in chunks as RangeStream does, and returns the number of keys in each. */

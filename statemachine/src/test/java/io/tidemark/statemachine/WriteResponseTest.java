@@ -15,6 +15,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
+import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.mvcc.CompactionHold;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.CompactedException;
@@ -22,10 +23,13 @@ import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.kv.WriteResponse;
 import io.tidemark.statemachine.testing.ReferenceStateMachine;
+import java.util.Collections;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Tests what is kept of a response. See {@link WriteResponseProperties} for its bytes. */
 final class WriteResponseTest {
@@ -90,6 +94,25 @@ final class WriteResponseTest {
         ops(op(put("d", "1")), op(put("n", "w".repeat(9000))), all, deleteAll, all, putAgain, all));
   }
 
+  /** Each range would otherwise look at every write before it, which takes minutes. */
+  @Test
+  @Timeout(30)
+  void readsThousandsOfRangesAfterThousandsOfWrites() {
+    TxnRequest.Builder request = TxnRequest.newBuilder();
+    int keys = 3_000;
+    IntStream.range(0, keys).forEach(key -> request.addSuccess(op(put("n" + key, ""))));
+    RequestOp first = op(range("n", "o").toBuilder().setLimit(1).build());
+    request.addAllSuccess(Collections.nCopies(keys / 10, first));
+    Command command = new Command.Txn(request.build());
+
+    CommandResult result = fixture.applyWithoutResponding(command).get(0);
+    try (ReadView view = fixture.store().view()) {
+      assertEquals(
+          ((CommandResult.Success) model.apply(command)).response(),
+          new WriteResponse(command, (CommandResult.Success) result).readAll(view));
+    }
+  }
+
   @Test
   void readsPastACompactionInTheSameEntryOnlyWithAHold() {
     Command compaction = new Command.Compact(compact(model.revision() + 1));
@@ -115,7 +138,7 @@ final class WriteResponseTest {
     // The model's result stands for one that is complete.
     for (CommandResult result : List.of(applied, expected)) {
       WriteResponse response = new WriteResponse(command, (CommandResult.Success) result);
-      assertTrue(response.heapBytes() < 4096);
+      assertTrue(response.heapBytes() < 8192);
       try (ReadView view = fixture.store().view()) {
         assertEquals(expected.response(), response.readAll(view));
       }

@@ -131,6 +131,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
         }
         reclaimHeldRows();
         reclaimIfDue();
+        backend.flushTombstones(ColumnFamily.HISTORY);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -2,6 +2,7 @@ package io.tidemark.mvcc.count;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.rocksdb.RowBatch;
@@ -9,7 +10,9 @@ import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CountIndexConfig;
 import io.tidemark.mvcc.schema.VersionChain;
+import java.util.ArrayDeque;
 import java.util.Map;
+import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,10 +20,10 @@ import org.jspecify.annotations.Nullable;
  * divided into contiguous ranges (buckets), and consecutive buckets form groups; each has one row
  * with its key count. A group starts at the start key of its first bucket.
  *
- * <p>An oversized bucket or group is split by the next entry that touches it, because the keys to
- * split at are read from the store. An undersized one is merged with its predecessor. The cached
- * counts include the entry being written; if that write fails, the whole store has failed. Confined
- * to the apply thread.
+ * <p>A bucket is split by the entry that makes it too large, because counts scan its keys. A group
+ * is split by the next entry that touches it. An undersized one is merged with its predecessor. The
+ * cached counts include the entry being written; if that write fails, the whole store has failed.
+ * Confined to the apply thread.
  */
 public final class CountBucketWriter {
   private final RocksDbBackend backend;
@@ -67,6 +70,10 @@ public final class CountBucketWriter {
     private final RowBatch batch;
     private @Nullable CountSpan bucket;
     private @Nullable CountSpan group;
+
+    /** The keys that the entry creates or deletes in the bucket. */
+    private final Queue<ByteString> changedKeys = new ArrayDeque<>();
+
     private boolean shrunk;
 
     Updater(RowBatch batch) {
@@ -80,6 +87,7 @@ public final class CountBucketWriter {
       }
       current.keyCount += delta;
       currentGroup(key).keyCount += delta;
+      changedKeys.add(key);
       shrunk |= delta < 0;
     }
 
@@ -96,10 +104,6 @@ public final class CountBucketWriter {
         group = parentGroup;
       }
       CountSpan found = buckets.spanContaining(key);
-      if (found.keyCount > indexConfig.maxKeysPerBucket()) {
-        splitBucket(found, parentGroup);
-        found = buckets.spanContaining(key);
-      }
       bucket = found;
       return found;
     }
@@ -124,6 +128,10 @@ public final class CountBucketWriter {
       if (finished == null || parentGroup == null) {
         return;
       }
+      if (finished.keyCount > indexConfig.maxKeysPerBucket()) {
+        finished = splitBucket(finished, parentGroup);
+      }
+      changedKeys.clear();
       boolean shouldMerge =
           shrunk
               && finished.keyCount < CountIndexConfig.half(indexConfig.maxKeysPerBucket()) / 4 + 1;
@@ -160,24 +168,44 @@ public final class CountBucketWriter {
       groups.put(batch, finished);
     }
 
-    private void splitBucket(CountSpan span, CountSpan parentGroup) {
+    /** Returns the last part, which has yet to be written. */
+    private CountSpan splitBucket(CountSpan span, CountSpan parentGroup) {
       int half = CountIndexConfig.half(indexConfig.maxKeysPerBucket());
       CountSpan remainder = span;
       byte[] from = span.start.toByteArray();
       byte[] end = span.end == null ? null : span.end.toByteArray();
       try (RowIterator keyRows = backend.newIterator(ColumnFamily.KEYS, null, from, end, true)) {
-        for (int skipped = 0; remainder.keyCount >= 2L * half; keyRows.next(), skipped++) {
+        for (int skipped = 0; remainder.keyCount >= 2L * half; skipped++) {
+          ByteString key = nextKey(keyRows);
           if (skipped == half) {
             skipped = 0;
-            CountSpan upper =
-                buckets.split(remainder, keyAt(keyRows, 0), remainder.keyCount - half, 0);
+            ByteString start = ByteString.copyFrom(key.toByteArray()); // the request is not kept
+            CountSpan upper = buckets.split(remainder, start, remainder.keyCount - half, 0);
             buckets.put(batch, remainder);
             parentGroup.bucketCount++;
             remainder = upper;
           }
         }
       }
-      buckets.put(batch, remainder);
+      return remainder;
+    }
+
+    /** Returns the next key that is either stored or changed; one that is both is deleted. */
+    private ByteString nextKey(RowIterator keyRows) {
+      while (changedKeys.isEmpty() || keyRows.isValid()) {
+        ByteString stored = keyAt(keyRows, 0);
+        int order =
+            changedKeys.isEmpty() ? -1 : KeyComparator.compare(stored, changedKeys.element());
+        if (order > 0) {
+          break;
+        }
+        keyRows.next();
+        if (order < 0) {
+          return stored;
+        }
+        changedKeys.remove();
+      }
+      return changedKeys.remove();
     }
 
     private void splitGroup(CountSpan span) {

@@ -8,9 +8,8 @@ import io.tidemark.mvcc.rocksdb.RowBatch;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CountIndexConfig;
-import io.tidemark.mvcc.schema.StoreState;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
+import java.util.function.LongSupplier;
 
 /**
  * Builds rollups in the background, so that keys can be counted at a past revision without reading
@@ -33,7 +32,8 @@ public final class CountRollupBuilder implements AutoCloseable {
 
   private final RocksDbBackend backend;
   private final CountIndexConfig indexConfig;
-  private final Supplier<StoreState> stateSupplier;
+  private final LongSupplier storeRevision;
+  private final LongSupplier compactedRevision;
   private final Consumer<Throwable> failureHandler;
   private final Thread thread;
   private final Object lock = new Object();
@@ -51,14 +51,22 @@ public final class CountRollupBuilder implements AutoCloseable {
 
   private volatile boolean stopped;
 
+  /**
+   * Creates a builder that has yet to be started.
+   *
+   * @param compactedRevision the target of physical compaction. It may lag the compact revision
+   *     while a response still reads the revisions in between.
+   */
   public CountRollupBuilder(
       RocksDbBackend backend,
-      Supplier<StoreState> stateSupplier,
+      LongSupplier storeRevision,
+      LongSupplier compactedRevision,
       String memberName,
       Consumer<Throwable> failureHandler) {
     this.backend = backend;
     this.indexConfig = backend.countIndexConfig();
-    this.stateSupplier = stateSupplier;
+    this.storeRevision = storeRevision;
+    this.compactedRevision = compactedRevision;
     this.failureHandler = failureHandler;
     this.progress =
         CountRollupProgress.decode(
@@ -99,10 +107,10 @@ public final class CountRollupBuilder implements AutoCloseable {
     try {
       deleteIncompleteRollups();
       while (awaitRevisions()) {
-        StoreState now = stateSupplier.get();
-        build(now);
+        long newest = storeRevision.getAsLong();
+        build(newest, compactedRevision.getAsLong());
         synchronized (lock) {
-          builtRevision = now.revision();
+          builtRevision = newest;
           lock.notifyAll();
         }
       }
@@ -143,13 +151,13 @@ public final class CountRollupBuilder implements AutoCloseable {
     }
   }
 
-  private void build(StoreState now) {
-    long complete = now.revision() + 1;
+  private void build(long newest, long compacted) {
+    long complete = newest + 1;
     for (int level = 1; level <= indexConfig.levels() && !stopped; level++) {
       long stop = indexConfig.floorRollupStart(level, complete);
       // Start after the compact revision: counting keys at a readable revision needs only the
       // changes after it.
-      long oldest = indexConfig.ceilingRollupStart(level, Math.max(0, now.compactRevision() + 1));
+      long oldest = indexConfig.ceilingRollupStart(level, Math.max(0, compacted + 1));
       long at = Math.max(progress.builtUpTo(level), oldest);
       while (at < stop && !stopped) {
         boolean empty = !buildRollup(level, at);

@@ -27,9 +27,12 @@ public record RangeQuery(
     Objects.requireNonNull(bounds, "bounds");
   }
 
-  /** Returns whether the query may have to read the whole range, regardless of the limit. */
-  public boolean requiresFullScan() {
-    return !countOnly && !(isInKeyOrder() && bounds.isUnset());
+  /** Returns the most keys that the query reads, or the maximum if that may be the whole range. */
+  public long maxPassedKeys() {
+    if (countOnly) {
+      return 0;
+    }
+    return limit > 0 && isInKeyOrder() && bounds.isUnset() ? limit : Long.MAX_VALUE;
   }
 
   /**

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A page must not cost the rest of its range, but one step of RocksDB passes any number of
  * compacted rows. The cursor therefore reads {@code keys} in batches, and {@code history} only up
  * to the end of each batch. If many compacted rows are in between, it goes on one key at a time.
+ * After many keys that are invisible at its revision, it finds the next visible one by counting.
  */
 final class HistoricalCursor extends KeyValueCursor {
   /** A hot key has very many versions, so the cursor seeks after it has passed a few. */
@@ -27,19 +28,19 @@ final class HistoricalCursor extends KeyValueCursor {
   private static final int MAX_BATCH_ROWS = 256;
   private static final int MAX_BATCH_BYTES = 256 * 1024;
 
-  /** After this many invisible keys, it is worth counting whether a visible one remains. */
-  private static final int KEYS_BEFORE_COUNT = 512;
+  /** A search by counts costs about as much as passing the keys of this many buckets. */
+  private static final int BUCKETS_BEFORE_SEARCH = 16;
 
   /** This many consecutive compacted rows count as a gap. */
   private static final int GAP_ENTRIES = 256;
 
   private final StoreReader reader;
-  private final KeyRange range;
   private final long revision;
   private final boolean descending;
-  private final LatestCursor latest;
   private final ValueScanner values;
   private final ArrayDeque<KeyVersionRow> batch = new ArrayDeque<>();
+  private KeyRange range;
+  private LatestCursor latest;
   private int batchRows = MIN_BATCH_ROWS;
 
   private boolean latestEnded;
@@ -73,13 +74,15 @@ final class HistoricalCursor extends KeyValueCursor {
 
   @Override
   public boolean next() {
-    for (int invisible = 0; ; invisible++) {
+    int maxInvisible =
+        BUCKETS_BEFORE_SEARCH * reader.backend().countIndexConfig().maxKeysPerBucket();
+    for (int invisible = 1; ; invisible++) {
       if (unskipped != null) {
         skipVersions(Objects.requireNonNull(history), unskipped);
         unskipped = null;
       }
       while (metGap || (coveredRows == 0 && historyKey == null)) {
-        if (metGap ? isRestEmpty() : coversRest || rest().isEmpty()) {
+        if (metGap ? reader.count(rest(), revision) == 0 : coversRest || rest().isEmpty()) {
           return false;
         }
         openHistory();
@@ -87,19 +90,31 @@ final class HistoricalCursor extends KeyValueCursor {
       if (readNextKey()) {
         return true;
       }
-      if (invisible == KEYS_BEFORE_COUNT && isRestEmpty()) {
-        return false;
+      if (invisible % maxInvisible == 0) {
+        KeyRange nearer = VisibleKeySearch.skipInvisible(reader, revision, range, key, descending);
+        if (nearer == null) {
+          return false;
+        }
+        restart(nearer);
       }
     }
+  }
+
+  private void restart(KeyRange rest) {
+    latest.close();
+    latest = new LatestCursor(reader, rest, descending);
+    range = rest;
+    batch.clear();
+    batchRows = MIN_BATCH_ROWS;
+    coveredRows = 0;
+    historyKey = null;
+    unskipped = null;
+    latestEnded = coversRest = metGap = started = false;
   }
 
   /** Returns the part of the range after the current key. */
   private KeyRange rest() {
     return started ? range.after(UnsafeByteOperations.unsafeWrap(key), descending) : range;
-  }
-
-  private boolean isRestEmpty() {
-    return reader.count(rest(), revision) == 0;
   }
 
   private void readBatch() {

@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Iterates in key order over the keys of one state, and reads a value only when it is asked for.
  * The current key-value is exposed through fields, so that a range query allocates no message per
- * key. The key and the version remain valid after {@link #next()}. Not thread-safe.
+ * key. The key and the version remain valid after {@link #next()}, but a value must be read before.
+ * Not thread-safe.
  */
 public abstract class KeyValueCursor implements AutoCloseable {
   private static final VersionedValue NONE = VersionedValue.newTombstone(0, 0);

@@ -1,83 +1,136 @@
 package io.tidemark.mvcc.read;
 
+import com.google.common.collect.Iterators;
+import com.google.common.collect.PeekingIterator;
 import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.model.EarlierWrite;
+import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.KeyRange;
-import io.tidemark.mvcc.model.KeyRangeSet;
 import io.tidemark.mvcc.schema.VersionedValue;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.List;
-import java.util.NavigableMap;
-import java.util.Objects;
-import java.util.TreeMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Reads the state in the middle of a revision, as an operation of its transaction saw it. */
 public final class PartialRevisionReader implements RevisionReader {
   private final StoreReader store;
   private final long revisionBefore;
-  private final KeyRangeSet changed = new KeyRangeSet();
+  private final EarlierWrites writes;
 
-  /** The sub-revision of each key that is put, and not deleted again. */
-  private final NavigableMap<ByteString, Integer> puts = new TreeMap<>(KeyComparator::compare);
-
-  private PartialRevisionReader(StoreReader store, long revisionBefore) {
+  private PartialRevisionReader(StoreReader store, long revisionBefore, EarlierWrites writes) {
     this.store = store;
     this.revisionBefore = revisionBefore;
+    this.writes = writes;
   }
 
   /**
-   * Returns a reader of {@code range} at a revision, after the first writes of the next one.
+   * Returns a reader of a revision, after the first writes of the next one.
    *
    * @param revision from {@link StoreReader#resolve}
    */
-  public static RevisionReader of(
-      StoreReader store, long revision, List<EarlierWrite> writes, KeyRange range) {
-    PartialRevisionReader reader = null;
-    for (EarlierWrite write : writes) {
-      if (!range.isEmpty() && range.intersects(write.range())) {
-        reader = reader == null ? new PartialRevisionReader(store, revision) : reader;
-        reader.add(write);
-      }
-    }
-    return reader == null ? store.at(revision) : reader;
-  }
-
-  private void add(EarlierWrite write) {
-    changed.add(write.range());
-    if (write.sub() == EarlierWrite.DELETION) {
-      write.range().partOf(puts).clear();
-    } else {
-      puts.put(write.range().key(), write.sub());
-    }
+  public static RevisionReader of(StoreReader store, long revision, EarlierWrites writes) {
+    return writes.isEmpty()
+        ? store.at(revision)
+        : new PartialRevisionReader(store, revision, writes);
   }
 
   @Override
   public long count(KeyRange range) {
-    long count = range.partOf(puts).size();
-    for (KeyRange unchanged : changed.complementIn(range)) {
-      count += store.count(unchanged, revisionBefore);
+    if (range.isEmpty()) {
+      return 0;
+    }
+    long count = store.count(range, revisionBefore) + Iterators.size(writes.putsIn(range, false));
+    for (EarlierWrites.Segment segment : writes.segmentsIn(range)) {
+      count -= countStored(segment, range);
     }
     return count;
   }
 
-  @Override
-  public KeyValueCursor cursor(KeyRange range, boolean descending) {
-    List<KeyRange> parts = new ArrayList<>(changed.complementIn(range));
-    range.partOf(puts).keySet().forEach(key -> parts.add(KeyRange.single(key)));
-    Comparator<KeyRange> ascending = Comparator.comparing(KeyRange::key, KeyComparator::compare);
-    parts.sort(descending ? ascending.reversed() : ascending);
-    return new ConcatenatedCursor(
-        parts,
-        part ->
-            part.isSingle()
-                ? ListCursor.of(part.key(), readPut(part.key()), this)
-                : store.at(revisionBefore).cursor(part, descending));
+  private long countStored(EarlierWrites.Segment segment, KeyRange within) {
+    KeyRange part = within.intersection(segment.range);
+    if (!part.equals(segment.range)) {
+      return store.count(part, revisionBefore);
+    }
+    if (segment.storedKeys < 0) {
+      segment.storedKeys = store.count(part, revisionBefore);
+    }
+    return segment.storedKeys;
   }
 
-  private VersionedValue readPut(ByteString key) {
-    return store.event(revisionBefore + 1, Objects.requireNonNull(puts.get(key))).version();
+  @Override
+  public KeyValueCursor cursor(KeyRange range, boolean descending) {
+    return new Cursor(range, descending);
+  }
+
+  /** Merges the puts with the keys of the revision before that no write has changed. */
+  private final class Cursor extends KeyValueCursor {
+    private final KeyRange range;
+    private final boolean descending;
+    private final PeekingIterator<Map.Entry<ByteString, Integer>> puts;
+    private KeyValueCursor stored;
+
+    /** The key that {@link #stored} is on, or null if it must advance or has ended. */
+    private @Nullable ByteString storedKey;
+
+    private boolean storedEnded;
+
+    Cursor(KeyRange range, boolean descending) {
+      this.range = range;
+      this.descending = descending;
+      this.puts = Iterators.peekingIterator(writes.putsIn(range, descending));
+      this.stored = store.at(revisionBefore).cursor(range, descending);
+    }
+
+    @Override
+    public boolean next() {
+      for (EarlierWrites.Segment passed = null; ; ) {
+        if (storedKey == null && !storedEnded) {
+          storedEnded = !stored.next();
+          storedKey = storedEnded ? null : UnsafeByteOperations.unsafeWrap(stored.key);
+        }
+        if (puts.hasNext() && (storedKey == null || !precedes(storedKey, puts.peek().getKey()))) {
+          Map.Entry<ByteString, Integer> put = puts.next();
+          VersionedValue written = store.event(revisionBefore + 1, put.getValue()).version();
+          set(put.getKey().toByteArray(), written, null);
+          return true;
+        }
+        if (storedKey == null) {
+          return false;
+        }
+        EarlierWrites.Segment changed = writes.segmentOf(storedKey);
+        storedKey = null;
+        if (changed == null) {
+          copyFrom(stored);
+          return true;
+        }
+        if (changed == passed) {
+          seekPast(changed.range);
+        }
+        passed = changed;
+      }
+    }
+
+    private boolean precedes(ByteString one, ByteString other) {
+      return descending
+          ? KeyComparator.compare(one, other) > 0
+          : KeyComparator.compare(one, other) < 0;
+    }
+
+    private void seekPast(KeyRange deleted) {
+      KeyRange rest =
+          descending
+              ? range.after(deleted.key(), true)
+              : new KeyRange(deleted.rangeEnd(), range.rangeEnd());
+      storedEnded = rest.isEmpty() || (!descending && deleted.isUnbounded());
+      if (!storedEnded) {
+        stored.close();
+        stored = store.at(revisionBefore).cursor(rest, descending);
+      }
+    }
+
+    @Override
+    public void close() {
+      stored.close();
+    }
   }
 
   @Override

@@ -2,7 +2,6 @@ package io.tidemark.mvcc.read;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.tidemark.mvcc.model.EarlierWrite;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RangeResult;
@@ -27,7 +26,7 @@ public final class RangeScan {
   private static final Position START = new Position(0, 0, null);
 
   private final RangeQuery query;
-  private final List<EarlierWrite> earlierWrites;
+  private final EarlierWrites earlierWrites;
   private final int fieldNumber;
   private ByteString first = ByteString.EMPTY;
   private long size;
@@ -55,7 +54,7 @@ public final class RangeScan {
   public RangeScan(
       RevisionReader source,
       RangeQuery query,
-      List<EarlierWrite> earlierWrites,
+      EarlierWrites earlierWrites,
       int fieldNumber,
       long firstBytes,
       long maxSortBytes) {
@@ -224,7 +223,7 @@ public final class RangeScan {
     return query;
   }
 
-  public List<EarlierWrite> earlierWrites() {
+  public EarlierWrites earlierWrites() {
     return earlierWrites;
   }
 

@@ -11,7 +11,8 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -105,37 +106,49 @@ final class RangeSorter {
         : row;
   }
 
-  /** Splits the rows as quicksort does, until the values of each part fit into memory. */
   private void sort(List<KeyVersionRow> part) {
     if (!isByValue()) {
       part.sort(order);
-    } else if (part.stream().mapToLong(row -> row.version().valueBytes()).sum()
-        <= MAX_LOADED_BYTES) {
-      List<Map.Entry<KeyVersionRow, KeyVersionRow>> loaded = new ArrayList<>(part.size());
-      part.forEach(row -> loaded.add(Map.entry(comparable(row), row)));
-      loaded.sort(Map.Entry.comparingByKey(order));
-      for (int i = 0; i < part.size(); i++) {
-        part.set(i, loaded.get(i).getValue());
+      return;
+    }
+    // A samplesort, which reads each value about twice.
+    List<List<KeyVersionRow>> between = new ArrayList<>();
+    List<KeyVersionRow> pivots = partition(part, between);
+    part.clear();
+    for (int i = 0; i < between.size(); i++) {
+      if (between.get(i).size() > 1) {
+        sort(between.get(i));
       }
-    } else if (part.size() > 1) {
-      int pivot = partition(part);
-      sort(part.subList(0, pivot));
-      sort(part.subList(pivot + 1, part.size()));
+      part.addAll(between.set(i, List.of()));
+      if (i < pivots.size()) {
+        part.add(pivots.get(i));
+      }
     }
   }
 
-  /** Returns the final position of a random row. No two are equal, so the order is not random. */
-  private int partition(List<KeyVersionRow> part) {
-    int end = part.size() - 1;
-    Collections.swap(part, ThreadLocalRandom.current().nextInt(part.size()), end);
-    KeyVersionRow pivot = comparable(part.get(end));
-    int below = 0;
-    for (int i = 0; i < end; i++) {
-      if (order.compare(comparable(part.get(i)), pivot) < 0) {
-        Collections.swap(part, i, below++);
-      }
+  /**
+   * Sorts as many random rows as fit into memory with their values, and returns them. No two rows
+   * are equal, so the result of the sort is not random.
+   *
+   * @param between receives the other rows before each of those, and after the last
+   */
+  private List<KeyVersionRow> partition(
+      List<KeyVersionRow> part, List<List<KeyVersionRow>> between) {
+    NavigableMap<KeyVersionRow, KeyVersionRow> pivots = new TreeMap<>(order);
+    for (long loaded = 0; pivots.size() < part.size() && loaded < MAX_LOADED_BYTES; ) {
+      int next = pivots.size();
+      Collections.swap(part, next, ThreadLocalRandom.current().nextInt(next, part.size()));
+      KeyVersionRow withValue = comparable(part.get(next));
+      pivots.put(withValue, part.get(next));
+      loaded += withValue.heapBytes();
     }
-    Collections.swap(part, below, end);
-    return below;
+    List<KeyVersionRow> sorted = List.copyOf(pivots.keySet());
+    for (int i = 0; i <= sorted.size(); i++) {
+      between.add(new ArrayList<>(0));
+    }
+    for (KeyVersionRow row : part.subList(sorted.size(), part.size())) {
+      between.get(-1 - Collections.binarySearch(sorted, comparable(row), order)).add(row);
+    }
+    return List.copyOf(pivots.values());
   }
 }

@@ -22,6 +22,7 @@ final class ValueScanner implements ValueReader, AutoCloseable {
   private boolean onEvent;
 
   private @Nullable VersionedValue lastEvent;
+  private boolean closed;
 
   ValueScanner(StoreReader reader, boolean descending) {
     this.reader = reader;
@@ -49,7 +50,7 @@ final class ValueScanner implements ValueReader, AutoCloseable {
   }
 
   private @Nullable RowIterator findCopy(byte[] key) {
-    copies = copies == null ? reader.newLookupIterator(ColumnFamily.VALUES) : copies;
+    copies = open(copies, ColumnFamily.VALUES);
     onCopy = moveTo(copies, key, onCopy);
     return onCopy ? copies : null;
   }
@@ -62,9 +63,16 @@ final class ValueScanner implements ValueReader, AutoCloseable {
       onEvent = false;
       return null;
     }
-    events = events == null ? reader.newLookupIterator(ColumnFamily.EVENTS) : events;
+    events = open(events, ColumnFamily.EVENTS);
     onEvent = moveTo(events, version.revisionKey(), onEvent);
     return onEvent ? events : null;
+  }
+
+  private RowIterator open(@Nullable RowIterator opened, ColumnFamily family) {
+    if (closed) { // a closed iterator would crash the process
+      throw new IllegalStateException("a value is read after its cursor has been closed");
+    }
+    return opened == null ? reader.newLookupIterator(family) : opened;
   }
 
   private static boolean follows(VersionedValue first, VersionedValue second) {
@@ -92,6 +100,7 @@ final class ValueScanner implements ValueReader, AutoCloseable {
 
   @Override
   public void close() {
+    closed = true;
     if (copies != null) {
       copies.close();
     }

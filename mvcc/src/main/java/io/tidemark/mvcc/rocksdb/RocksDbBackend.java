@@ -449,6 +449,18 @@ public final class RocksDbBackend {
     flush(flushOptions);
   }
 
+  /** Flushes if the memtable has so many tombstones that RocksDB would then compact them. */
+  public void flushTombstones(ColumnFamily family) {
+    try {
+      if (db.getLongProperty(handle(family), "rocksdb.num-deletes-active-mem-table")
+          >= RocksDbOptions.TOMBSTONE_WINDOW_ENTRIES) {
+        flush();
+      }
+    } catch (RocksDBException e) {
+      throw storageException("reading a property", e);
+    }
+  }
+
   /**
    * Flushes like {@link #flush()}, but switches the memtables immediately, even if that stalls
    * writes. Under heavy writes, a non-stalling flush can start only after all memtables have been

@@ -76,7 +76,7 @@ final class RocksDbOptions implements AutoCloseable {
   private static final int L0_COMPACTION_TRIGGER_HISTORY = 8;
 
   // A file in which half of this many consecutive entries are tombstones is compacted soon.
-  private static final int TOMBSTONE_WINDOW_ENTRIES = 8192;
+  static final int TOMBSTONE_WINDOW_ENTRIES = 8192;
 
   private static final long UNLIMITED_RATE = 1L << 40;
   private static final long REFILL_MICROS = 20_000;
@@ -110,8 +110,8 @@ final class RocksDbOptions implements AutoCloseable {
       BlockBasedTableConfig tableConfig = newTableConfig(family, cache, bloom);
       ColumnFamilyOptions options =
           register(newColumnFamilyOptions(family, limits, autoCompaction, tableConfig));
-      columnFamilyOptions.put(
-          family, family == ColumnFamily.KEYS ? register(compactingTombstones(options)) : options);
+      boolean paged = family == ColumnFamily.KEYS || family == ColumnFamily.HISTORY;
+      columnFamilyOptions.put(family, paged ? register(compactingTombstones(options)) : options);
     }
     db =
         register(
@@ -200,8 +200,9 @@ final class RocksDbOptions implements AutoCloseable {
   }
 
   /**
-   * Returns a copy that compacts long runs of tombstones, which {@link TombstoneIndex} does not
-   * know after a restart. RocksJava has the setter only in {@link Options}.
+   * Returns a copy that compacts long runs of tombstones, which pages would have to pass. {@link
+   * TombstoneIndex} knows only those of {@code keys}, and not after a restart. RocksJava has the
+   * setter only in {@link Options}.
    */
   private ColumnFamilyOptions compactingTombstones(ColumnFamilyOptions options) {
     Options combined = register(new Options(register(new DBOptions()), options));

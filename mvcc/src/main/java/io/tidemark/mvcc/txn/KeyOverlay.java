@@ -245,6 +245,9 @@ public final class KeyOverlay implements RevisionReader {
     private boolean hasStored;
     private boolean started;
 
+    /** {@link #stored} advances only when it must, because that may close what loads its value. */
+    private boolean storedPassed = true;
+
     /** Creates a cursor. The caller may write the current key while iterating. */
     OverlayCursor(KeyValueCursor stored, NavigableMap<ByteString, VersionChain> writes) {
       this.stored = stored;
@@ -255,17 +258,20 @@ public final class KeyOverlay implements RevisionReader {
     public boolean next() {
       if (!started) {
         started = true;
-        hasStored = stored.next();
         nextWrite();
       }
       while (true) {
+        if (storedPassed) {
+          hasStored = stored.next();
+          storedPassed = false;
+        }
         Map.Entry<ByteString, VersionChain> write = writeEntry;
         if (write == null || (hasStored && Arrays.compareUnsigned(stored.key, writeKey) < 0)) {
-          return emitStored();
+          copyFrom(stored);
+          storedPassed = hasStored;
+          return hasStored;
         }
-        if (hasStored && Arrays.equals(stored.key, writeKey)) {
-          hasStored = stored.next();
-        }
+        storedPassed = hasStored && Arrays.equals(stored.key, writeKey);
         nextWrite();
         VersionedValue visible = write.getValue().newest();
         if (visible != null) {
@@ -273,15 +279,6 @@ public final class KeyOverlay implements RevisionReader {
           return true;
         }
       }
-    }
-
-    private boolean emitStored() {
-      if (!hasStored) {
-        return false;
-      }
-      copyFrom(stored);
-      hasStored = stored.next();
-      return true;
     }
 
     private void nextWrite() {

@@ -52,6 +52,11 @@ public final class RocksDbProbes {
     }
   }
 
+  /** Returns a number that changes whenever a flush or a compaction changes what a read passes. */
+  public static long superVersion(RocksDbBackend backend) {
+    return backend.sumProperty("rocksdb.current-super-version-number", "reading a property");
+  }
+
   /** Returns the tombstones in the files of a column family. */
   public static long tombstones(RocksDbBackend backend, ColumnFamily family) {
     try {

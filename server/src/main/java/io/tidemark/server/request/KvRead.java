@@ -7,12 +7,18 @@ import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a response with key-values, which may have any size. Used by one read thread at a time. */
+/**
+ * Reads a response with key-values, which may have any size. It begins as a short read, and is
+ * repeated as a scan if it has many keys to pass. Used by one read thread at a time.
+ */
 public class KvRead implements RepeatableRead {
+  private static final long MAX_SHORT_READ_KEYS = 2048;
+
   private final ResponseHeaders headers;
   private final Function<ReadView, KvResponse> reader;
   private volatile @Nullable KvResponse body;
   private int headerBytes;
+  private boolean repeated;
 
   /**
    * Creates a read.
@@ -31,6 +37,8 @@ public class KvRead implements RepeatableRead {
 
   @Override
   public ByteString apply(ReadView view) {
+    view.limitKeys(repeated ? Long.MAX_VALUE : MAX_SHORT_READ_KEYS);
+    repeated = true;
     KvResponse fields = reader.apply(view);
     ByteString header = headers.encodeField(revision(view));
     body = fields;

@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The thread pools for reads from the store. Reads block on disk I/O, so they never run on an event
- * loop. Short reads, scans and the reads for lease keep-alives use separate pools, to avoid
- * head-of-line blocking.
+ * loop. Short reads, scans and the reads for locks and for lease keep-alives use separate pools, to
+ * avoid head-of-line blocking.
  *
  * <p>Each pool is a {@link FairExecutor}.
  */
@@ -20,6 +20,7 @@ public final class ReadExecutors implements AutoCloseable {
   private final FairExecutor shortReads;
   private final FairExecutor scans;
   private final FairExecutor oversizeReads;
+  private final FairExecutor locks;
   private final FairExecutor leaseRenewals;
   private final FairExecutor healthProbes;
 
@@ -28,6 +29,7 @@ public final class ReadExecutors implements AutoCloseable {
     shortReads = new FairExecutor("tidemark-" + member + "-read-", threads);
     scans = new FairExecutor("tidemark-" + member + "-scan-", threads);
     oversizeReads = new FairExecutor("tidemark-" + member + "-oversize-", 1);
+    locks = new FairExecutor("tidemark-" + member + "-lock-", threads);
     leaseRenewals = new FairExecutor("tidemark-" + member + "-renew-", 1);
     healthProbes = new FairExecutor("tidemark-" + member + "-probe-", 1);
   }
@@ -49,6 +51,11 @@ public final class ReadExecutors implements AutoCloseable {
     return oversizeReads;
   }
 
+  /** Returns the executor for reading the waiters of locks and elections. */
+  public Executor locks() {
+    return locks;
+  }
+
   /** Returns the executor for the reads that authorize lease keep-alives. */
   public Executor leaseRenewals() {
     return leaseRenewals;
@@ -63,7 +70,7 @@ public final class ReadExecutors implements AutoCloseable {
   @Override
   public void close() {
     List<FairExecutor> executors =
-        List.of(shortReads, scans, oversizeReads, leaseRenewals, healthProbes);
+        List.of(shortReads, scans, oversizeReads, locks, leaseRenewals, healthProbes);
     executors.forEach(FairExecutor::shutdownNow);
     executors.forEach(pool -> pool.awaitTermination(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS));
   }

@@ -16,6 +16,7 @@ import io.tidemark.common.metrics.LabeledMetric;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.mvcc.PinnedView;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.model.LongReadException;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
 import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.server.flow.Charge;
@@ -417,14 +418,10 @@ public final class ReadHandler {
   /** Like {@link #read}, for the response of a write that is applied and authorized already. */
   void readApplied(
       Supplier<@Nullable ReadView> views,
-      boolean scans,
       Executor executor,
       Responder responder,
       RepeatableRead reader) {
-    submit(
-        scans ? scanExecutor : executor,
-        responder,
-        () -> readAndSend(views, responder, reader, maxResponseBytes));
+    submit(executor, responder, () -> readAndSend(views, responder, reader, maxResponseBytes));
   }
 
   private void readAndSend(
@@ -556,7 +553,7 @@ public final class ReadHandler {
     return maxResponseBytes;
   }
 
-  /** Returns the response, or null if the read will be repeated with a larger limit. */
+  /** Returns the response, or null if the read will be repeated on another executor. */
   private @Nullable ByteString readOrRetry(
       ReadView view,
       Supplier<@Nullable ReadView> views,
@@ -570,6 +567,9 @@ public final class ReadHandler {
     try {
       view.limitResponseBytes(maxBytes);
       response = reader.apply(view);
+    } catch (LongReadException e) {
+      submit(scanExecutor, responder, () -> again.accept(maxBytes));
+      return null;
     } catch (RuntimeException | Error e) {
       if (e instanceof ResponseTooLargeException && !oversize) {
         submitOversize(responder, again);

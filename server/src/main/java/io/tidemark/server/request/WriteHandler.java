@@ -81,7 +81,6 @@ public record WriteHandler(
     // Opening a view may block, and this is an event loop.
     readHandler.readApplied(
         new HeldView(hold, responder),
-        /* scans= */ !result.complete(),
         readExecutor,
         responder,
         new ResponseRead(

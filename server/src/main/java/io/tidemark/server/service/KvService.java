@@ -26,9 +26,6 @@ import org.jspecify.annotations.Nullable;
  * @param streamChunkBytes the target size of a RangeStream chunk
  */
 public record KvService(ServiceContext context, int streamChunkBytes) {
-  /** Ranges with a higher limit than this run on the scan executor. */
-  private static final long MAX_SHORT_READ_KEYS = 500;
-
   public void register(MethodRegistry methodRegistry) {
     methodRegistry
         .add(KVGrpc.getRangeMethod(), this::range)
@@ -57,12 +54,8 @@ public record KvService(ServiceContext context, int streamChunkBytes) {
       context
           .readHandler()
           .readKey(linearizable, context.readExecutors().shortReads(), required, responder, reader);
-    } else if (request.getLimit() > 0
-        && request.getLimit() <= MAX_SHORT_READ_KEYS
-        && !KvReader.requiresFullScan(request)) {
-      context.shortRead(linearizable, required, responder, reader);
     } else {
-      context.scan(linearizable, required, responder, reader);
+      context.shortRead(linearizable, required, responder, reader);
     }
   }
 
@@ -114,7 +107,7 @@ public record KvService(ServiceContext context, int streamChunkBytes) {
             context.responseHeaders(),
             view ->
                 KvReader.readOnlyTxn(view, request, context.store().counters(), responder::isDone));
-    context.scan(
+    context.shortRead(
         !context.validator().isSerializableRead(request),
         permissionChecker -> permissionChecker.checkTxn(request),
         responder,

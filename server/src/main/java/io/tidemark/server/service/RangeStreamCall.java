@@ -9,6 +9,7 @@ import io.tidemark.common.memory.MessageEncoder;
 import io.tidemark.mvcc.PinnedView;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.RangeQuery;
+import io.tidemark.mvcc.read.EarlierWrites;
 import io.tidemark.mvcc.read.RangeScan;
 import io.tidemark.server.request.RepeatableRead;
 import io.tidemark.server.request.ServiceContext;
@@ -16,7 +17,6 @@ import io.tidemark.server.rpc.CallStage;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.kv.RangeEvaluator;
 import io.tidemark.statemachine.kv.ResponseEncoder;
-import java.util.List;
 
 /**
  * A RangeStream call. Each message is read on a scan thread when the socket has taken the previous
@@ -66,7 +66,7 @@ final class RangeStreamCall {
       ReadView view) {
     view.measureOnly();
     RangeQuery query = RangeEvaluator.toQuery(request);
-    RangeScan scan = view.scan(query, List.of(), RangeResponse.KVS_FIELD_NUMBER);
+    RangeScan scan = view.scan(query, EarlierWrites.NONE, RangeResponse.KVS_FIELD_NUMBER);
     new RangeStreamCall(context, responder, scan, chunkBytes, view.pin())
         .readNext(0, query.isInKeyOrder() ? FIRST_KEYS : Integer.MAX_VALUE);
   }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.common.collect.Lists;
+import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.grpc.MethodDescriptor;
@@ -29,10 +30,12 @@ import io.tidemark.server.testing.ServiceFixture;
 import io.tidemark.server.testing.SingleMemberCluster;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -127,6 +130,37 @@ final class LargeResponsesTest {
     assertRange(Lists.reverse(stored), response.getResponses(0).getResponseRange());
     assertRange(stored, response.getResponses(1).getResponseRange());
     assertRange(byRevision, response.getResponses(2).getResponseRange());
+  }
+
+  @Test
+  void onlyReadsOfManyKeysWaitForTheScansOfOthers() throws Exception {
+    CountDownLatch scansEnd = new CountDownLatch(1);
+    for (int i = 0; i < MemoryBudget.DEFAULT.heap().readThreads(); i++) {
+      services.readExecutors.scans().execute(() -> Uninterruptibles.awaitUninterruptibly(scansEnd));
+    }
+    RangeRequest keys = all().setKeysOnly(true).build();
+    RangeRequest oldest = keys.toBuilder().setSortTarget(SortTarget.CREATE).setLimit(1).build();
+    TxnRequest lock =
+        TxnRequest.newBuilder().addSuccess(put(END, END)).addSuccess(op(oldest)).build();
+    TxnRequest many =
+        TxnRequest.newBuilder().addAllSuccess(Collections.nCopies(10, op(keys).build())).build();
+    List<FakeServerCall> scans =
+        List.of(
+            services.call(KVGrpc.getTxnMethod(), many),
+            services.call(
+                KVGrpc.getTxnMethod(), many.toBuilder().addSuccess(put(END, END)).build()),
+            services.call(
+                KVGrpc.getRangeMethod(), keys.toBuilder().setSortTarget(SortTarget.VALUE).build()));
+
+    assertEquals(KEYS, range(keys).getKvsCount());
+    assertEquals(1, range(oldest).getKvsCount());
+    assertEquals(2, TxnResponse.parseFrom(call(KVGrpc.getTxnMethod(), lock)).getResponsesCount());
+    scans.forEach(scan -> assertTrue(scan.messages.isEmpty()));
+
+    scansEnd.countDown();
+    for (FakeServerCall scan : scans) {
+      assertTrue(awaitResponse(scan).size() > KEYS);
+    }
   }
 
   @Test

@@ -2,50 +2,130 @@ package io.tidemark.statemachine.kv;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Compare;
+import io.tidemark.api.etcdserverpb.RequestOp;
+import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.KeyRangeSet;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** Evaluates the compares of a transaction, like etcd's {@code applyCompares}. */
+/**
+ * Evaluates the compares of one transaction, like etcd's {@code applyCompares}.
+ *
+ * <p>The compares of ranges, including the nested ones, are evaluated together when the first is
+ * needed. The store may pass any number of deleted keys between two existing ones, which no limit
+ * can count, because it differs between members. They are thus not passed again for each compare.
+ */
 final class CompareEvaluator {
   private static final Comparator<ByteString> UNSIGNED =
       ByteString.unsignedLexicographicalComparator();
 
-  private CompareEvaluator() {}
+  private final TxnRequest request;
+  private final KvView view;
+  private final Consumer<KeyValue> onCompared;
+  private final Map<Compare, Boolean> rangeResults = new IdentityHashMap<>(0);
 
-  /** Returns true if every compare succeeds or the list is empty. */
-  static boolean evaluateAll(KvView view, List<Compare> compares, Consumer<KeyValue> onCompared) {
+  CompareEvaluator(TxnRequest request, KvView view, Consumer<KeyValue> onCompared) {
+    this.request = request;
+    this.view = view;
+    this.onCompared = onCompared;
+  }
+
+  /** Returns true if each of these compares of the transaction succeeds. */
+  boolean evaluateAll(List<Compare> compares) {
     for (Compare compare : compares) {
-      if (!evaluate(view, compare, onCompared)) {
+      if (!evaluate(compare)) {
         return false;
       }
     }
     return true;
   }
 
-  private static boolean evaluate(KvView view, Compare compare, Consumer<KeyValue> onCompared) {
-    boolean withValue = compare.getTarget() == Compare.CompareTarget.VALUE;
+  private boolean evaluate(Compare compare) {
     if (compare.getRangeEnd().isEmpty()) {
-      KeyValue kv = view.get(compare.getKey(), withValue);
+      KeyValue kv = view.get(compare.getKey(), needsValue(compare));
       if (kv == null) {
         return matchesMissingKey(compare);
       }
       onCompared.accept(kv);
       return matches(compare, kv);
     }
-    // Stops at the first mismatch, so the last key decides.
-    boolean[] result = {matchesMissingKey(compare)};
-    view.forEach(
-        new KeyRange(compare.getKey(), compare.getRangeEnd()),
-        withValue,
-        kv -> {
+    if (rangeResults.isEmpty()) {
+      rangeCompares(request)
+          .sorted(Comparator.comparing(Compare::getKey, UNSIGNED))
+          .collect(Collectors.partitioningBy(CompareEvaluator::needsValue))
+          .forEach(this::evaluateRanges);
+    }
+    return Objects.requireNonNull(rangeResults.get(compare));
+  }
+
+  private static Stream<Compare> rangeCompares(TxnRequest txn) {
+    return Stream.concat(
+        txn.getCompareList().stream().filter(compare -> !compare.getRangeEnd().isEmpty()),
+        Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
+            .filter(RequestOp::hasRequestTxn)
+            .flatMap(nested -> rangeCompares(nested.getRequestTxn())));
+  }
+
+  /** Scans the union of the ranges, except where all compares have failed. */
+  private void evaluateRanges(boolean withValues, List<Compare> ascending) {
+    Queue<Compare> pending = new ArrayDeque<>();
+    KeyRangeSet union = new KeyRangeSet();
+    for (Compare compare : ascending) {
+      rangeResults.put(compare, matchesMissingKey(compare));
+      if (!rangeOf(compare).isEmpty()) {
+        union.add(rangeOf(compare));
+        pending.add(compare);
+      }
+    }
+    for (KeyRange part : union.intersection(KeyRange.ALL)) {
+      boolean hasKeys = true;
+      while (!pending.isEmpty() && part.contains(pending.element().getKey())) {
+        Compare first = pending.remove();
+        List<Compare> open = new ArrayList<>(List.of(first));
+        if (hasKeys) {
+          KeyRange rest = new KeyRange(first.getKey(), part.rangeEnd());
+          view.forEach(rest, withValues, kv -> visit(kv, pending, open));
+          hasKeys = open.isEmpty();
+        }
+      }
+    }
+  }
+
+  /** Returns whether any compare that has begun needs the next key. */
+  private boolean visit(KeyValue kv, Queue<Compare> pending, List<Compare> open) {
+    while (!pending.isEmpty() && UNSIGNED.compare(pending.element().getKey(), kv.getKey()) <= 0) {
+      open.add(pending.remove());
+    }
+    open.removeIf(
+        compare -> {
           onCompared.accept(kv);
-          result[0] = matches(compare, kv);
-          return result[0];
+          if (!rangeOf(compare).contains(kv.getKey())) {
+            return true;
+          }
+          boolean matches = matches(compare, kv);
+          rangeResults.put(compare, matches);
+          return !matches;
         });
-    return result[0];
+    return !open.isEmpty();
+  }
+
+  private static KeyRange rangeOf(Compare compare) {
+    return new KeyRange(compare.getKey(), compare.getRangeEnd());
+  }
+
+  private static boolean needsValue(Compare compare) {
+    return compare.getTarget() == Compare.CompareTarget.VALUE;
   }
 
   /**
@@ -54,8 +134,7 @@ final class CompareEvaluator {
    * wire.
    */
   private static boolean matchesMissingKey(Compare compare) {
-    return compare.getTarget() != Compare.CompareTarget.VALUE
-        && matches(compare, KeyValue.getDefaultInstance());
+    return !needsValue(compare) && matches(compare, KeyValue.getDefaultInstance());
   }
 
   private static boolean matches(Compare compare, KeyValue kv) {

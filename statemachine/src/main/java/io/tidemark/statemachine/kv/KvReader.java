@@ -6,7 +6,7 @@ import io.tidemark.api.etcdserverpb.ResponseOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.RevisionException;
-import java.util.List;
+import io.tidemark.mvcc.read.EarlierWrites;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 
@@ -27,12 +27,7 @@ public final class KvReader {
    * @throws RevisionException if the revision is compacted or in the future
    */
   public static KvResponse range(ReadView view, RangeRequest request) {
-    return KvResponse.ofRange(view, RangeEvaluator.toQuery(request), List.of());
-  }
-
-  /** Returns whether a range may read all its keys, whatever its limit. */
-  public static boolean requiresFullScan(RangeRequest request) {
-    return RangeEvaluator.toQuery(request).requiresFullScan();
+    return KvResponse.ofRange(view, RangeEvaluator.toQuery(request), EarlierWrites.NONE);
   }
 
   /**
@@ -55,9 +50,11 @@ public final class KvReader {
   public static KvResponse readOnlyTxn(
       ReadView view, TxnRequest request, KvCounters counters, BooleanSupplier cancelled) {
     ReadOnlyKvView kvView = new ReadOnlyKvView(view, cancelled);
-    TxnPlan plan = TxnPlan.of(request, kvView);
-    counters.countTxn(request, plan, /* readOnly= */ true);
-    return execute(plan, kvView);
+    TxnPlan plan = TxnPlan.of(request, kvView, kv -> kvView.checkedView());
+    KvResponse response = execute(plan, kvView);
+    counters.countTxn(
+        request, plan, /* readOnly= */ true); // not before, because it may be repeated
+    return response;
   }
 
   /** A range at an unreadable revision simply throws, because there is nothing to roll back. */

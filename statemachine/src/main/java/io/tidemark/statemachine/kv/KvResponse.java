@@ -5,9 +5,9 @@ import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.common.memory.MessageEncoder;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.model.EarlierWrite;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
+import io.tidemark.mvcc.read.EarlierWrites;
 import io.tidemark.mvcc.read.RangeScan;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,7 +39,7 @@ public final class KvResponse {
   private long currentOffset;
 
   /** Returns the fields of a {@code RangeResponse} that follow its header. */
-  static KvResponse ofRange(ReadView view, RangeQuery query, List<EarlierWrite> earlierWrites) {
+  static KvResponse ofRange(ReadView view, RangeQuery query, EarlierWrites earlierWrites) {
     RangeScan scan = view.scan(query, earlierWrites, RangeResponse.KVS_FIELD_NUMBER);
     return new KvResponse().add(scan).add(ResponseEncoder.rangeTail(scan.more(), scan.count()));
   }

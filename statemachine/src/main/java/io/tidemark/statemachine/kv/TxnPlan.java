@@ -30,22 +30,18 @@ public record TxnPlan(boolean succeeded, List<Step> steps) {
    *
    * @param request a validated request, which has no unset operation
    * @param before the state before the transaction
-   */
-  public static TxnPlan of(TxnRequest request, KvView before) {
-    return of(request, before, kv -> {});
-  }
-
-  /**
-   * Like {@link #of(TxnRequest, KvView)}.
-   *
    * @param onCompared receives each key that a compare reads, and may throw to abort
    */
   public static TxnPlan of(TxnRequest request, KvView before, Consumer<KeyValue> onCompared) {
-    boolean succeeded = CompareEvaluator.evaluateAll(before, request.getCompareList(), onCompared);
+    return of(request, new CompareEvaluator(request, before, onCompared));
+  }
+
+  private static TxnPlan of(TxnRequest request, CompareEvaluator compares) {
+    boolean succeeded = compares.evaluateAll(request.getCompareList());
     List<RequestOp> branch = succeeded ? request.getSuccessList() : request.getFailureList();
     List<Step> steps = new ArrayList<>(branch.size());
     for (RequestOp operation : branch) {
-      steps.add(toStep(operation, before, onCompared));
+      steps.add(toStep(operation, compares));
     }
     return new TxnPlan(succeeded, steps);
   }
@@ -59,12 +55,12 @@ public record TxnPlan(boolean succeeded, List<Step> steps) {
     return results;
   }
 
-  private static Step toStep(RequestOp operation, KvView before, Consumer<KeyValue> onCompared) {
+  private static Step toStep(RequestOp operation, CompareEvaluator compares) {
     return switch (operation.getRequestCase()) {
       case REQUEST_RANGE -> new Step.Range(operation.getRequestRange());
       case REQUEST_PUT -> new Step.Put(operation.getRequestPut());
       case REQUEST_DELETE_RANGE -> new Step.DeleteRange(operation.getRequestDeleteRange());
-      case REQUEST_TXN -> new Step.Nested(of(operation.getRequestTxn(), before, onCompared));
+      case REQUEST_TXN -> new Step.Nested(of(operation.getRequestTxn(), compares));
       case REQUEST_NOT_SET ->
           throw new IllegalArgumentException("operation without a request passed validation");
     };

@@ -11,10 +11,10 @@ import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.model.EarlierWrite;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RevisionException;
+import io.tidemark.mvcc.read.EarlierWrites;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import java.io.IOException;
@@ -27,14 +27,15 @@ import java.util.function.Function;
 
 /**
  * The response of a write, with queries of the store's history in place of its key-values. It is
- * derived from the command and its result, and refers to neither of them. Immutable.
+ * derived from the command and its result, and refers to neither of them. Used by one thread at a
+ * time.
  *
  * <p>Applying a command reads at most a few single keys for its response. The member that responds
  * reads all others here, after the entry is committed. It also reads them again for a slow client.
  */
 public final class WriteResponse {
   /** The heap of an operation, without its bytes and keys. */
-  private static final int OPERATION_BYTES = 320;
+  private static final int OPERATION_BYTES = 720;
 
   /** The tag of a transaction's {@code succeeded}, and of a deletion's {@code deleted}. */
   private static final byte OUTCOME_TAG = 2 << 3;
@@ -45,8 +46,8 @@ public final class WriteResponse {
   private record Operation(int fieldNumber, ByteString header, Body body) {}
 
   private final long revision;
-  private final List<EarlierWrite> writes = new ArrayList<>();
   private final Body body;
+  private EarlierWrites writes = new EarlierWrites();
   private int nextSub;
   private long heapBytes;
 
@@ -164,18 +165,17 @@ public final class WriteResponse {
   private Body range(RangeRequest request) {
     RangeQuery query = RangeEvaluator.toQuery(request);
     RangeQuery kept = query.at(keep(query.range()), query.revision());
-    int earlier = writes.size();
+    EarlierWrites earlier = writes;
     return view ->
         kept.revision() > 0
-            ? KvResponse.ofRange(view.checkedView(), kept, List.of())
-            : KvResponse.ofRange(
-                view.checkedView(), kept.at(kept.range(), before()), writes.subList(0, earlier));
+            ? KvResponse.ofRange(view.checkedView(), kept, EarlierWrites.NONE)
+            : KvResponse.ofRange(view.checkedView(), kept.at(kept.range(), before()), earlier);
   }
 
   private Body put(PutRequest request) {
     KeyRange key = keep(KeyRange.single(request.getKey()));
     Body previous = previous(request.getPrevKv(), key, PutResponse.PREV_KV_FIELD_NUMBER);
-    writes.add(new EarlierWrite(key, nextSub++));
+    writes = writes.thenPut(key.key(), nextSub++);
     return previous;
   }
 
@@ -185,7 +185,7 @@ public final class WriteResponse {
     }
     KeyRange range = keep(new KeyRange(request.getKey(), request.getRangeEnd()));
     Body previous = previous(request.getPrevKv(), range, DeleteRangeResponse.PREV_KVS_FIELD_NUMBER);
-    writes.add(new EarlierWrite(range, EarlierWrite.DELETION));
+    writes = writes.thenDelete(range);
     nextSub += (int) deleted;
     ByteString outcome =
         DeleteRangeResponse.newBuilder().setDeleted(deleted).build().toByteString();
@@ -196,11 +196,10 @@ public final class WriteResponse {
     if (!requested) {
       return view -> new KvResponse();
     }
-    int earlier = writes.size();
+    EarlierWrites earlier = writes;
     return view -> {
       RangeQuery query = RangeQuery.of(range, before());
-      return new KvResponse()
-          .add(view.checkedView().scan(query, writes.subList(0, earlier), fieldNumber));
+      return new KvResponse().add(view.checkedView().scan(query, earlier, fieldNumber));
     };
   }
 

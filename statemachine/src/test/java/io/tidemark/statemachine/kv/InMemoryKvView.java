@@ -3,6 +3,8 @@ package io.tidemark.statemachine.kv;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.KeyRange;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -11,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 final class InMemoryKvView implements KvView {
   private final TreeMap<ByteString, KeyValue> kvs =
       new TreeMap<>(ByteString.unsignedLexicographicalComparator());
+
+  /** The part of the keyspace that each scan has passed. */
+  final List<KeyRange> passed = new ArrayList<>();
 
   InMemoryKvView with(KeyValue kv) {
     kvs.put(kv.getKey(), kv);
@@ -37,9 +42,11 @@ final class InMemoryKvView implements KvView {
   public void forEach(KeyRange range, boolean withValues, Predicate<KeyValue> visitor) {
     for (KeyValue kv : kvs.values()) {
       if (range.contains(kv.getKey()) && !visitor.test(select(kv, withValues))) {
+        passed.add(new KeyRange(range.key(), KeyRange.single(kv.getKey()).exclusiveEnd()));
         return;
       }
     }
+    passed.add(range);
   }
 
   private static KeyValue select(KeyValue kv, boolean withValue) {

@@ -22,11 +22,17 @@ import io.tidemark.api.etcdserverpb.Compare.CompareResult;
 import io.tidemark.api.etcdserverpb.Compare.CompareTarget;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
+import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.statemachine.feature.FeatureLevel;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class TxnPlanTest {
   private final InMemoryKvView keys =
@@ -44,8 +50,12 @@ final class TxnPlanTest {
         .build();
   }
 
+  private TxnPlan plan(TxnRequest request) {
+    return TxnPlan.of(request, keys, kv -> {});
+  }
+
   private boolean evaluate(Compare compare) {
-    return TxnPlan.of(txn(List.of(compare), List.of(), List.of()), keys).succeeded();
+    return plan(txn(List.of(compare), List.of(), List.of())).succeeded();
   }
 
   private static Compare.Builder compare(String key, CompareTarget target, CompareResult result) {
@@ -149,8 +159,7 @@ final class TxnPlanTest {
     RequestOp inner =
         op(txn(List.of(exists("a")), List.of(op(put("n", "then"))), List.of(op(delete("n")))));
     TxnPlan plan =
-        TxnPlan.of(
-            txn(List.of(absent("a"), exists("b")), List.of(op(range("x"))), List.of(inner)), keys);
+        plan(txn(List.of(absent("a"), exists("b")), List.of(op(range("x"))), List.of(inner)));
     assertEquals(
         new TxnPlan(
             false,
@@ -162,12 +171,12 @@ final class TxnPlanTest {
 
   @Test
   void txnWithoutComparesSucceeds() {
-    assertTrue(TxnPlan.of(txn(), keys).succeeded());
+    assertTrue(plan(txn()).succeeded());
   }
 
   private @Nullable EtcdError validate(RequestOp... operations) {
     return TxnValidator.validate(
-        TxnPlan.of(txn(operations), keys), keys, id -> id == 7, FeatureLevel.BASELINE.limits());
+        plan(txn(operations)), keys, id -> id == 7, FeatureLevel.BASELINE.limits());
   }
 
   @Test
@@ -215,12 +224,51 @@ final class TxnPlanTest {
         validate(op(txn(op(range("a")), op(rangeAt("a", 99)))), op(unknownLease)));
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 5, 200})
+  void rangeComparesShareOneScan(int count) {
+    Random random = new Random(count);
+    for (int round = 0; round < 200; round++) {
+      InMemoryKvView view = new InMemoryKvView();
+      List<KeyValue> stored = new ArrayList<>();
+      for (int key = 10; key < 99; key += 1 + random.nextInt(12)) {
+        stored.add(kv("" + key, "" + random.nextInt(10), 1, 1, random.nextInt(10), 0));
+      }
+      stored.forEach(view::with);
+      TxnRequest.Builder request = TxnRequest.newBuilder();
+      List<TxnPlan.Step> expected = new ArrayList<>();
+      boolean byValue = random.nextBoolean();
+      for (int i = 0; i < count; i++) {
+        int from = 10 + random.nextInt(60);
+        String end = random.nextInt(10) == 0 ? "\0" : "" + (from + random.nextInt(-1, 30));
+        KeyRange range = new KeyRange(bytes("" + from), bytes(end));
+        Compare.Builder compare =
+            byValue
+                ? compare("" + from, CompareTarget.VALUE, CompareResult.GREATER)
+                    .setValue(bytes("1"))
+                : compare("" + from, CompareTarget.VERSION, CompareResult.LESS).setVersion(8);
+        request.addSuccess(
+            op(txn(List.of(compare.setRangeEnd(bytes(end)).build()), List.of(), List.of())));
+        List<Boolean> results =
+            stored.stream()
+                .filter(kv -> range.contains(kv.getKey()))
+                .map(kv -> byValue ? kv.getValue().byteAt(0) > '1' : kv.getVersion() < 8)
+                .toList();
+        boolean succeeds = results.isEmpty() ? !byValue : !results.contains(false);
+        expected.add(new TxnPlan.Step.Nested(new TxnPlan(succeeds, List.of())));
+      }
+
+      assertEquals(expected, TxnPlan.of(request.build(), view, kv -> {}).steps());
+      for (int i = 1; i < view.passed.size(); i++) {
+        assertFalse(view.passed.get(i).intersects(view.passed.get(i - 1)), view.passed::toString);
+      }
+    }
+  }
+
   @Test
   void theOtherBranchIsNotChecked() {
     TxnPlan plan =
-        TxnPlan.of(
-            txn(List.of(absent("a")), List.of(op(rangeAt("a", 99))), List.of(op(range("a")))),
-            keys);
+        plan(txn(List.of(absent("a")), List.of(op(rangeAt("a", 99))), List.of(op(range("a")))));
     assertNull(TxnValidator.validate(plan, keys, id -> false, FeatureLevel.BASELINE.limits()));
   }
 }

@@ -313,8 +313,7 @@ final class LocalKvClient {
 
   /**
    * Returns the executor for reading the keys of a lock or an election, which drops its tasks once
-   * the call is done. They are not in the client's flow, where a lock would pass to its next holder
-   * only after that client's scans.
+   * the call is done.
    */
   Executor executor() {
     CallScope scope = call.scope();
@@ -322,7 +321,7 @@ final class LocalKvClient {
       try {
         context
             .readExecutors()
-            .scans()
+            .locks()
             .execute(
                 new FairExecutor.Task(
                     Flow.INTERNAL, FairExecutor.TASK_OVERHEAD_BYTES, scope, scope.bind(read)));
