@@ -217,7 +217,7 @@ public final class MvccStore implements AutoCloseable {
   }
 
   private long compactionTarget() {
-    return compactor.state().targetRevision();
+    return Math.min(compactRevision(), compactor.state().targetRevision());
   }
 
   /**

@@ -3,6 +3,7 @@ package io.tidemark.common.flow;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.concurrent.DaemonThreads;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -14,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A fixed thread pool that takes its tasks from a {@link FairQueue}. How much a read scans is not
  * known in advance, so a flow is also charged for the time that its tasks run, at a byte per
- * nanosecond.
+ * nanosecond. A task is never interrupted, so a pool can keep spare threads for the clients that
+ * have none running.
  *
  * <p>A {@link Task} always waits for its turn. The memory for open calls bounds the queue, because
  * the tasks of ended calls are removed as it grows. Any other {@link Runnable} is rejected with
@@ -28,13 +30,19 @@ public final class FairExecutor implements Executor {
   static final int MIN_PURGE_SIZE = 1024;
 
   private final ExecutorService pool;
+  private final int threads;
+  private final int maxThreads;
 
   @GuardedBy("this")
   private final FairQueue<Task> queue = new FairQueue<>();
 
-  /** The calls of {@link #runNext} in the pool's own queue: at least one for each task. */
+  /** The client of each running task. */
   @GuardedBy("this")
-  private int scheduled;
+  private final List<ClientAccount> running = new ArrayList<>();
+
+  /** The calls of {@link #runTasks} that have been submitted and have not ended. */
+  @GuardedBy("this")
+  private int workers;
 
   /** The size of the queue at which the tasks of ended calls are removed. */
   @GuardedBy("this")
@@ -56,10 +64,21 @@ public final class FairExecutor implements Executor {
     }
   }
 
-  /** Creates the pool, whose threads start on demand. */
+  /** Creates a pool without spare threads. */
   public FairExecutor(String threadNamePrefix, int threads) {
+    this(threadNamePrefix, threads, 0);
+  }
+
+  /**
+   * Creates the pool, whose threads start on demand.
+   *
+   * @param spareThreads further threads, for clients that have no task running
+   */
+  public FairExecutor(String threadNamePrefix, int threads, int spareThreads) {
+    this.threads = threads;
+    this.maxThreads = threads + spareThreads;
     this.pool =
-        Executors.newFixedThreadPool(threads, DaemonThreads.numberedFactory(threadNamePrefix));
+        Executors.newFixedThreadPool(maxThreads, DaemonThreads.numberedFactory(threadNamePrefix));
   }
 
   @Override
@@ -71,9 +90,9 @@ public final class FairExecutor implements Executor {
         ended = queue.removeIf(queued -> queued.scope != null && queued.scope.isClosed());
         purgeSize = MIN_PURGE_SIZE + queue.size() + queue.size() / 4;
       }
-      if (scheduled == queue.size()) {
-        pool.execute(this::runNext);
-        scheduled++;
+      if (workers < maxThreads || pool.isShutdown()) { // a stopped pool rejects the task
+        pool.execute(this::runTasks);
+        workers++;
       }
       queue.add(task.flow, task, task.bytes);
     }
@@ -89,21 +108,32 @@ public final class FairExecutor implements Executor {
     return new Task(flow, TASK_OVERHEAD_BYTES, null, action);
   }
 
-  private void runNext() {
-    Task task;
-    synchronized (this) {
-      scheduled--;
-      task = queue.poll();
+  private void runTasks() {
+    for (Task task = takeNext(null, 0); task != null; ) {
+      long startNanos = System.nanoTime();
+      try {
+        task.run();
+      } catch (RuntimeException | Error e) {
+        Thread thread = Thread.currentThread();
+        thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
+      }
+      task = takeNext(task, System.nanoTime() - startNanos);
     }
-    if (task == null) {
-      return;
+  }
+
+  /** Returns the next task of a worker, or null if the worker must end. */
+  private synchronized @Nullable Task takeNext(@Nullable Task finished, long elapsedNanos) {
+    if (finished != null) {
+      running.remove(finished.flow.client());
+      queue.charge(finished.flow, elapsedNanos);
     }
-    long startNanos = System.nanoTime();
-    task.run();
-    long elapsedNanos = System.nanoTime() - startNanos;
-    synchronized (this) {
-      queue.charge(task.flow, elapsedNanos);
+    Task next = running.size() < threads ? queue.poll() : queue.pollExcept(running);
+    if (next == null || pool.isShutdown()) {
+      workers--;
+      return null;
     }
+    running.add(next.flow.client());
+    return next;
   }
 
   /** Interrupts the running tasks. Queued tasks never run. */

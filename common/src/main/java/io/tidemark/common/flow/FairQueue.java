@@ -1,6 +1,7 @@
 package io.tidemark.common.flow;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
@@ -164,10 +165,26 @@ public final class FairQueue<T> {
   /** Removes the next item and charges its cost to its flow. Returns null if the queue is empty. */
   public @Nullable T poll() {
     Level<T> level = nextLevel();
-    if (level == null) {
-      return null;
+    return level == null ? null : serve(level.byFinishTag.first());
+  }
+
+  /** Like {@link #poll}, but passes over some clients. Takes time linear in their number. */
+  @Nullable T pollExcept(Collection<ClientAccount> excluded) {
+    FlowQueue<T> next = null;
+    for (Level<T> level : levels.values()) {
+      if (next == null || level.servedUntil < next.level.servedUntil) {
+        next =
+            level.byFinishTag.stream()
+                .filter(queue -> !excluded.contains(queue.client))
+                .findFirst()
+                .orElse(next);
+      }
     }
-    FlowQueue<T> queue = level.byFinishTag.first();
+    return next == null ? null : serve(next);
+  }
+
+  private T serve(FlowQueue<T> queue) {
+    Level<T> level = queue.level;
     Entry<T> entry = queue.first;
     virtualTime = level.servedUntil;
     level.servedUntil += (entry.cost + entry.expectedWork) * level.stride;

@@ -250,6 +250,11 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
       return (int) Math.min(threads.readThreads(), Math.max(2, bytes / 16 / (2 * messageBytes)));
     }
 
+    /** Returns the further threads for scans, which serve only clients that have none running. */
+    public int spareScanThreads() {
+      return readThreads() / 2;
+    }
+
     /** Returns the largest response that each thread of the two read pools may build. */
     public long readBytes() {
       return bytes / 16 / (2L * readThreads());

@@ -62,6 +62,32 @@ final class FairExecutorTest {
   }
 
   @Test
+  void givesSpareThreadsOnlyToClientsThatHaveNoTaskRunning() throws InterruptedException {
+    FairExecutor pool = new FairExecutor("spare-", 2, 2);
+    BlockingQueue<String> started = new LinkedBlockingQueue<>();
+    Semaphore end = new Semaphore(0);
+    for (String name : List.of("two", "one", "last")) {
+      Flow flow = new Flow(new ClientAccount(name), Priority.NORMAL);
+      Runnable task =
+          () -> {
+            started.add(name);
+            end.acquireUninterruptibly();
+          };
+      for (int i = 0; i < 10; i++) {
+        pool.execute(new FairExecutor.Task(flow, 1, null, task));
+      }
+      for (int i = name.equals("two") ? 2 : 1; i > 0; i--) {
+        assertEquals(name, started.take());
+      }
+    }
+    end.release(30);
+    for (int i = 4; i < 30; i++) {
+      started.take();
+    }
+    pool.shutdownNow();
+  }
+
+  @Test
   void removesTasksOfEndedCallsWhileTheThreadIsBlocked() throws InterruptedException {
     submit(new ClientAccount("first"), 1);
     CallScope ended = new CallScope();

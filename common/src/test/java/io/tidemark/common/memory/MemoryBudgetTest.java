@@ -34,7 +34,7 @@ class MemoryBudgetTest {
                 + heap.logSegmentBytes() * 5 / 2
                 + heap.recentWriteBytes() * 9 / 8
                 + heap.leaseCacheBytes()
-                + heap.readBytes() * 2 * heap.readThreads()
+                + heap.readBytes() * (2 * heap.readThreads() + heap.spareScanThreads())
                 + heap.catchUpBytes() * 2
                 + heap.watchRingBytes()
                 + heap.watchCacheBytes() * 3 / 2;

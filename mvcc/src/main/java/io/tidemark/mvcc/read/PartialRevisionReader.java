@@ -87,8 +87,9 @@ public final class PartialRevisionReader implements RevisionReader {
           storedEnded = !stored.next();
           storedKey = storedEnded ? null : UnsafeByteOperations.unsafeWrap(stored.key);
         }
-        if (puts.hasNext() && (storedKey == null || !precedes(storedKey, puts.peek().getKey()))) {
-          Map.Entry<ByteString, Integer> put = puts.next();
+        Map.Entry<ByteString, Integer> put = puts.hasNext() ? puts.peek() : null;
+        if (put != null && (storedKey == null || !precedes(storedKey, put.getKey()))) {
+          puts.next();
           VersionedValue written = store.event(revisionBefore + 1, put.getValue()).version();
           set(put.getKey().toByteArray(), written, null);
           return true;

@@ -27,7 +27,7 @@ public final class ReadExecutors implements AutoCloseable {
   public ReadExecutors(String member, MemoryBudget.Heap heap) {
     int threads = heap.readThreads();
     shortReads = new FairExecutor("tidemark-" + member + "-read-", threads);
-    scans = new FairExecutor("tidemark-" + member + "-scan-", threads);
+    scans = new FairExecutor("tidemark-" + member + "-scan-", threads, heap.spareScanThreads());
     oversizeReads = new FairExecutor("tidemark-" + member + "-oversize-", 1);
     locks = new FairExecutor("tidemark-" + member + "-lock-", threads);
     leaseRenewals = new FairExecutor("tidemark-" + member + "-renew-", 1);

@@ -22,6 +22,10 @@ import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.common.flow.ClientAccount;
+import io.tidemark.common.flow.FairExecutor;
+import io.tidemark.common.flow.Flow;
+import io.tidemark.common.flow.Priority;
 import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.server.flow.MemoryPool;
 import io.tidemark.server.testing.Conditions;
@@ -132,12 +136,30 @@ final class LargeResponsesTest {
     assertRange(byRevision, response.getResponses(2).getResponseRange());
   }
 
+  private void occupyScanThreads(int clients, int tasksEach, CountDownLatch end) {
+    Runnable scan = () -> Uninterruptibles.awaitUninterruptibly(end);
+    for (int client = 0; client < clients; client++) {
+      Flow flow = new Flow(new ClientAccount("busy" + client), Priority.NORMAL);
+      for (int i = 0; i < tasksEach; i++) {
+        services.readExecutors.scans().execute(new FairExecutor.Task(flow, 1, null, scan));
+      }
+    }
+  }
+
+  @Test
+  void noReadWaitsForTheScansOfOneOtherClient() throws Exception {
+    CountDownLatch scansEnd = new CountDownLatch(1);
+    occupyScanThreads(1, 100, scansEnd);
+    assertRange(stored, range(all().build()));
+    assertEquals(KEYS, range(all().setSortTarget(SortTarget.VALUE).build()).getKvsCount());
+    scansEnd.countDown();
+  }
+
   @Test
   void onlyReadsOfManyKeysWaitForTheScansOfOthers() throws Exception {
     CountDownLatch scansEnd = new CountDownLatch(1);
-    for (int i = 0; i < MemoryBudget.DEFAULT.heap().readThreads(); i++) {
-      services.readExecutors.scans().execute(() -> Uninterruptibles.awaitUninterruptibly(scansEnd));
-    }
+    MemoryBudget.Heap heap = MemoryBudget.DEFAULT.heap();
+    occupyScanThreads(heap.readThreads() + heap.spareScanThreads(), 1, scansEnd);
     RangeRequest keys = all().setKeysOnly(true).build();
     RangeRequest oldest = keys.toBuilder().setSortTarget(SortTarget.CREATE).setLimit(1).build();
     TxnRequest lock =
