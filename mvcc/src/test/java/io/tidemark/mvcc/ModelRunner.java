@@ -484,7 +484,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
       }
       if (expected != null) {
         RangeQuery pinned = latest ? query.at(query.range(), txn.revision()) : query;
-        EarlierWrites earlier = latest ? writes.get() : EarlierWrites.NONE;
+        EarlierWrites earlier = latest ? requireNonNull(writes.get()) : EarlierWrites.NONE;
         laterReads.add(view -> checkScan(view, pinned, earlier, expected));
       }
       return null;
