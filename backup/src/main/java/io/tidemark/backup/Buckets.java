@@ -8,8 +8,8 @@ import io.tidemark.api.authpb.Permission;
 import io.tidemark.api.authpb.Role;
 import io.tidemark.api.authpb.User;
 import io.tidemark.api.etcdserverpb.AlarmMember;
-import io.tidemark.api.etcdserverpb.LeaseCheckpoint;
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.metadatapb.LeaseRecord;
 import io.tidemark.backup.bbolt.CorruptFileException;
 import io.tidemark.common.io.JsonText;
 import io.tidemark.mvcc.BulkLoader;
@@ -178,31 +178,36 @@ final class Buckets {
   }
 
   /**
-   * The key is the lease ID (8 bytes). The value has the ID (field 1) and the granted TTL in
-   * seconds (field 2), and thus the encoding of a {@link LeaseCheckpoint}. The remaining TTL is not
-   * exported, so a restored lease starts with its full TTL, as in etcd.
+   * The key is the lease ID (8 bytes). The value has the ID (field 1), the granted TTL (field 2)
+   * and, as in etcd, the remaining TTL of a checkpoint (field 3), both in seconds.
    */
   private static void exportLeases(ReadView view, EntrySink sink) {
     view.tableScanFrom(
         SystemTable.LEASE,
         sink.lastKey(),
         (key, row) -> {
-          long id = LeaseSchema.decodeId(key);
-          long ttl = LeaseSchema.decodeLease(row).ttlSeconds();
+          Lease lease = LeaseSchema.decodeLease(row);
           sink.accept(
               key,
-              LeaseCheckpoint.newBuilder().setID(id).setRemainingTTL(ttl).build().toByteString());
+              LeaseRecord.newBuilder()
+                  .setId(LeaseSchema.decodeId(key))
+                  .setTtl(lease.ttlSeconds())
+                  .setRemainingTtl(lease.isShortened() ? (lease.remainingMillis() + 999) / 1000 : 0)
+                  .build()
+                  .toByteString());
           return true;
         });
   }
 
   private static void restoreLease(ByteString key, ByteString value, BulkLoader loader)
       throws CorruptFileException {
-    LeaseCheckpoint parsed = parse(LeaseCheckpoint.parser(), value, "lease in the lease bucket");
-    if (!key.equals(LeaseSchema.encodeId(parsed.getID())) || parsed.getRemainingTTL() <= 0) {
+    LeaseRecord parsed = parse(LeaseRecord.parser(), value, "lease in the lease bucket");
+    if (!key.equals(LeaseSchema.encodeId(parsed.getId())) || parsed.getTtl() <= 0) {
       throw new CorruptFileException("malformed lease in the lease bucket");
     }
-    Lease lease = new Lease(parsed.getRemainingTTL(), Lease.NOT_LOGGED);
+    long remaining = parsed.getRemainingTtl();
+    boolean shortened = remaining > 0 && remaining < parsed.getTtl();
+    Lease lease = new Lease(parsed.getTtl(), 0, shortened ? remaining * 1000 : Lease.NO_CHECKPOINT);
     loader.tablePut(SystemTable.LEASE, key, LeaseSchema.encodeLease(lease));
   }
 

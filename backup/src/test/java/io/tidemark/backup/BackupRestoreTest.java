@@ -9,7 +9,6 @@ import static io.tidemark.backup.BackupFixtures.put;
 import static io.tidemark.backup.BackupFixtures.restore;
 import static io.tidemark.backup.BackupFixtures.utf8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -188,7 +187,7 @@ class BackupRestoreTest {
               batch.tablePut(
                   SystemTable.LEASE,
                   LeaseSchema.encodeId(id),
-                  LeaseSchema.encodeLease(new Lease(60 + id, 12)));
+                  LeaseSchema.encodeLease(new Lease(60 + id, 12, id == 5 ? 11_001 : 80_000)));
             }
             batch.tablePut(
                 SystemTable.AUTH, AuthSchema.STATUS_KEY, AuthSchema.encodeStatus(true, 8));
@@ -207,14 +206,11 @@ class BackupRestoreTest {
     restore(directory.resolve("f"), directory.resolve("b"), SAME_REVISIONS);
     try (MvccStore restored = open(directory.resolve("b"));
         ReadView view = restored.view()) {
-      Map<Long, Long> leases = new TreeMap<>();
-      LeaseReader.forEach(
-          view,
-          (id, lease) -> {
-            assertFalse(lease.hasLoggedRenewal());
-            leases.put(id, lease.ttlSeconds());
-          });
-      assertEquals(Map.of(5L, 65L, 9L, 69L, -3L, 57L), leases);
+      Map<Long, Lease> leases = new TreeMap<>();
+      LeaseReader.forEach(view, leases::put);
+      assertEquals(
+          Map.of(5L, new Lease(65, 0, 12_000), 9L, new Lease(69, 0, 0), -3L, new Lease(57, 0, 0)),
+          leases);
       assertEquals(List.of(utf8("k2")), LeaseReader.keys(view, 5));
       assertEquals(List.of(utf8("k1")), LeaseReader.keys(view, -3));
       assertEquals(List.of(), LeaseReader.keys(view, 9));

@@ -49,7 +49,7 @@ record ApplyDispatcher(
       membership.reload();
     }
     appliedIndex.advance(index);
-    leases.onApplied(entry);
+    leases.onApplied(entry, index);
     proposer.onApplied(entry, startNanos, endNanos);
     if (entry.membersChanged()) {
       onMembersChanged();
@@ -81,7 +81,7 @@ record ApplyDispatcher(
 
   @Override
   public void onRestored(long index) {
-    leases.onRestored();
+
     membership.reload();
     appliedIndex.advance(index);
     proposer.onRestored(replica::storedResults);

@@ -4,8 +4,6 @@ import io.tidemark.api.peerpb.ChangeMembersRequest;
 import io.tidemark.api.peerpb.ChangeMembersResponse;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
-import io.tidemark.api.peerpb.LeaseRenewRequest;
-import io.tidemark.api.peerpb.LeaseRenewResponse;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.member.lease.Lessor;
 import io.tidemark.member.maintenance.BackgroundTasks;
@@ -18,14 +16,12 @@ import io.tidemark.member.peer.MemberRpc;
 import io.tidemark.member.read.LinearizableReads;
 import io.tidemark.raftcore.peer.PeerHandler;
 import io.tidemark.raftcore.peer.PeerServices;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 
 /** Serves peer RPCs by delegating each to the responsible component. Called on gRPC threads. */
 final class PeerRpcHandler {
@@ -71,25 +67,13 @@ final class PeerRpcHandler {
   PeerServices services(MemberRpc rpc) {
     return new PeerServices(
         List.of(
-            new PeerHandler<>(rpc.leaseRenew, this::leaseRenew),
+            new PeerHandler<>(rpc.leaseRenew, lessor::renew),
             new PeerHandler<>(rpc.changeMembers, this::changeMembers)),
         List.of(
             new PeerHandler<>(rpc.hashKv, backgroundTasks::hashKv),
             new PeerHandler<>(rpc.status, statusReporter::localStats)),
         List.of(DiscoveryRpc.service(this::describe, backgroundTasks::join)),
         membership::hasRemoved);
-  }
-
-  private CompletableFuture<LeaseRenewResponse> leaseRenew(LeaseRenewRequest request) {
-    return lessor
-        .renew(IntStream.range(0, request.getIdsCount()).mapToLong(request::getIds).toArray())
-        .thenApply(
-            ttls -> {
-              LeaseRenewResponse.Builder response = LeaseRenewResponse.newBuilder();
-              Arrays.stream(ttls).forEach(response::addTtls);
-              return response.build();
-            })
-        .exceptionally(failure -> LeaseRenewResponse.getDefaultInstance());
   }
 
   private CompletableFuture<ChangeMembersResponse> changeMembers(ChangeMembersRequest request) {

@@ -16,8 +16,6 @@ import io.tidemark.member.config.MemberEnvironment;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.datadir.MemberStorage;
 import io.tidemark.member.datadir.StorageOpener;
-import io.tidemark.member.lease.KeepAliveBatcher;
-import io.tidemark.member.lease.LeaseClock;
 import io.tidemark.member.lease.LeaseManager;
 import io.tidemark.member.maintenance.BackgroundTasks;
 import io.tidemark.member.membership.ClusterAdmin;
@@ -186,7 +184,8 @@ public final class RaftMember implements AutoCloseable {
                 environment.leaseNanoClock(),
                 incarnationId,
                 replica,
-                node,
+                log,
+                appliedIndex,
                 rpc,
                 executors,
                 requestTimer::arm,
@@ -274,7 +273,7 @@ public final class RaftMember implements AutoCloseable {
   /**
    * Opens the store and the Raft log and joins the cluster. Returns without waiting for a leader.
    *
-   * @param environment the lease clock and the peer address mapping
+   * @param environment the clock for leases and the peer address mapping
    * @param errorHandler notified once if the member fails
    * @param metrics the registry for the metrics of this member and its Ratis server
    * @throws UncheckedIOException if the data directory or the peer port cannot be used
@@ -340,12 +339,8 @@ public final class RaftMember implements AutoCloseable {
     return backgroundTasks;
   }
 
-  public KeepAliveBatcher keepAlives() {
-    return leases.keepAlives();
-  }
-
-  public LeaseClock leaseClock() {
-    return leases.clock();
+  public LeaseManager leases() {
+    return leases;
   }
 
   public DiskSpaceMonitor diskSpace() {
@@ -583,7 +578,7 @@ public final class RaftMember implements AutoCloseable {
     node.expectClose();
     proposer.close();
     readIndexBatcher.close();
-    leases.keepAlives().close();
+    leases.close();
     // Use a dedicated thread: the handler may exit the process, and shutdown must not wait for the
     // calling thread.
     DaemonThreads.create("tidemark-" + config.name() + "-" + role, notification).start();
@@ -605,7 +600,7 @@ public final class RaftMember implements AutoCloseable {
     log.peers().tick();
     proposer.tick();
     readIndexBatcher.tick();
-    leases.keepAlives().tick();
+    leases.tickRequests();
   }
 
   /**

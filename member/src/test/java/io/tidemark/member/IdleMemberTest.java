@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.member.concurrent.MemberExecutors;
-import io.tidemark.member.lease.KeepAliveResult;
+import io.tidemark.member.lease.LeaseResult;
 import io.tidemark.member.testing.TestCluster;
 import io.tidemark.statemachine.command.Command;
 import java.nio.file.Path;
@@ -31,7 +31,7 @@ class IdleMemberTest {
       cluster.member(leader).proposals().propose(grant).get();
       for (int i = 0; i < 3; i++) {
         assertInstanceOf(
-            KeepAliveResult.Renewed.class, cluster.member(i).keepAlives().keepAlive(1).get());
+            LeaseResult.Ttl.class, cluster.member(i).leases().keepAlives().request(1).get());
         cluster.putSync(i, "k", "v");
         assertEquals("v", cluster.read(i, "k"));
       }
@@ -46,7 +46,7 @@ class IdleMemberTest {
       }
       // The leader's lease thread has come to rest only after expiring the lease.
       assertEquals(
-          new KeepAliveResult.Renewed(0), cluster.member(leader).keepAlives().keepAlive(1).get());
+          new LeaseResult.Ttl(0), cluster.member(leader).leases().keepAlives().request(1).get());
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }

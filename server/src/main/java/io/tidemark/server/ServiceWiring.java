@@ -179,10 +179,7 @@ record ServiceWiring(
     resources.add("watch service", watch).register();
     metrics.register("tidemark_watch_send_delay_seconds", watch.sendDelaySeconds());
     resources
-        .add(
-            "lease service",
-            new LeaseService(
-                context, leaderLoss, raft.keepAlives(), raft.leaseClock()::now, grants))
+        .add("lease service", new LeaseService(context, leaderLoss, raft.leases(), grants))
         .register(methods);
     resources
         .add(

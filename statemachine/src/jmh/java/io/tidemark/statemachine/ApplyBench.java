@@ -16,7 +16,6 @@ import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.lease.LeaseExpiry;
-import io.tidemark.statemachine.lease.LeaseRenewals;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -87,10 +86,12 @@ public class ApplyBench {
     apply(txns);
   }
 
-  /** Grants each lease, attaches a key, renews the lease and expires it. */
+  /** Grants each lease, attaches a key and expires the lease. */
   @Benchmark
   public void lifeOfALease() {
+    long granted = index + 1;
     leaseEntries.forEach(this::apply);
+    apply(encodeEach(id -> new Command.ExpireLease(new LeaseExpiry(TERM, id, granted))));
   }
 
   private void apply(List<ByteString> commands) {
@@ -104,17 +105,11 @@ public class ApplyBench {
   }
 
   private static List<List<ByteString>> leaseEntries() {
-    List<LeaseRenewals.Renewal> renewals =
-        IntStream.rangeClosed(1, COMMANDS)
-            .mapToObj(id -> new LeaseRenewals.Renewal(id, 0))
-            .toList();
     return List.of(
         encodeEach(
             id ->
                 new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(1).build())),
-        encodeEach(id -> new Command.Put(put(id).setLease(id).build())),
-        List.of(new Command.RenewLeases(new LeaseRenewals(TERM, 0, renewals)).encode()),
-        encodeEach(id -> new Command.ExpireLease(new LeaseExpiry(TERM, 2_000, id, 0))));
+        encodeEach(id -> new Command.Put(put(id).setLease(id).build())));
   }
 
   private static List<ByteString> encodeEach(IntFunction<Command> command) {

@@ -185,7 +185,7 @@ public final class KvStateMachine {
       txn.prefetch(PrefetchKeyCollector.collect(decoded.commands(), leases));
       AuthApplier auth = new AuthApplier(txn, index, authStore.state());
       AlarmApplier alarmApplier = new AlarmApplier(txn, activeAlarms);
-      LeaseTxn leaseTxn = new LeaseTxn(txn, leases);
+      LeaseTxn leaseTxn = new LeaseTxn(txn, index, leases);
       ClusterVersionApplier versionApplier =
           new ClusterVersionApplier(txn, supportedLevels, clusterVersion);
       CommandApplier applier =

@@ -199,8 +199,8 @@ final class ApplyCorpus {
     LeaseChanges leases = applied.leases();
     if (!leases.equals(LeaseChanges.NONE)) {
       lines.add(
-          "leases clock=%d granted=%s revoked=%d expired=%d"
-              .formatted(leases.clock(), leases.granted(), leases.revoked(), leases.expired()));
+          "leases granted=%s revoked=%s expired=%d"
+              .formatted(leases.granted(), leases.revoked(), leases.expired()));
     }
     if (applied.membersChanged()) {
       lines.add("members changed");

@@ -89,9 +89,8 @@ import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.cluster.MemberChange;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.feature.FeatureLevel;
-import io.tidemark.statemachine.lease.Lease;
+import io.tidemark.statemachine.lease.LeaseCheckpoints;
 import io.tidemark.statemachine.lease.LeaseExpiry;
-import io.tidemark.statemachine.lease.LeaseRenewals;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -285,25 +284,27 @@ final class ApplyCorpusCommands {
         attach("b", -2),
         attach("c", 0),
         write(key("d").setIgnoreLease(true)));
-    log.reject(
-        "expire before the first renewal", LEASE_NOT_FOUND, expire(1, 500, Lease.NOT_LOGGED));
-    log.accept("renew a known and an unknown lease", renew(1, 1_000), renew(9, 1_000));
-    log.accept("an earlier renewal is ignored", renew(1, 900));
+    long granted = log.grantIndex(1);
+    log.accept(
+        "checkpoint a known and an unknown lease",
+        checkpoint(4, log.grantIndex(4), 7_000),
+        checkpoint(9, granted, 1_000));
+    log.accept("the checkpoint of an earlier lease is ignored", checkpoint(4, granted - 1, 900));
+    log.accept("set and remove a checkpoint", checkpoint(1, granted, 1), checkpoint(1, granted, 0));
     log.reject(
         "commands of another term",
         LEADER_CHANGED,
-        new Command.RenewLeases(new LeaseRenewals(2, 99_000, List.of())),
-        new Command.ExpireLease(new LeaseExpiry(2, 99_000, 1, 1_000)));
+        new Command.CheckpointLeases(new LeaseCheckpoints(2, List.of())),
+        new Command.ExpireLease(new LeaseExpiry(2, 1, granted)));
     log.reject(
-        "expire 1 ms early, or after a renewal",
+        "expire an earlier or an unknown lease",
         LEASE_NOT_FOUND,
-        expire(1, 10_999, 1_000),
-        expire(1, 11_000, 900));
-    log.accept("expire", expire(1, 11_000, 1_000));
+        expire(1, granted - 1),
+        expire(9, granted));
+    log.accept("expire", expire(1, granted));
     log.accept("revoke with and without keys", revokeLease(-2), revokeLease(3));
     log.accept(
         "grant, attach and revoke in one entry", grantLease(1, 5), attach("f", 1), revokeLease(1));
-    log.reject("a rejected expiry advances the clock", LEASE_NOT_FOUND, expire(9, 12_000, 0));
   }
 
   private static void members(ApplyCorpusSection log) {
@@ -381,11 +382,11 @@ final class ApplyCorpusCommands {
         autoCompaction(4),
         grantLease(3, 1),
         revokeLease(1),
-        expire(1, 0, 0),
+        expire(1, 0),
         as("u", 1, write("c", "")));
     log.accept(
         "CORRUPT allows the rest",
-        renew(1, 0),
+        checkpoint(1, 0, 0),
         publish(5),
         update(5, "c"),
         roleAdd("r"),
@@ -524,8 +525,8 @@ final class ApplyCorpusCommands {
         as("root", now, revokeRole("root", "root")));
     log.accept(
         "no permission needed",
-        renew(1, 0),
-        expire(1, 1_000, 0),
+        checkpoint(1, 0, 0),
+        expire(1, log.grantIndex(1)),
         autoCompaction(2),
         publish(5),
         raiseAlarm(AlarmType.NOSPACE),
@@ -672,12 +673,12 @@ final class ApplyCorpusCommands {
     return new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build());
   }
 
-  static Command renew(long id, long clock) {
-    return new Command.RenewLeases(
-        new LeaseRenewals(1, clock, List.of(new LeaseRenewals.Renewal(id, clock))));
+  static Command checkpoint(long id, long grantIndex, long millis) {
+    return new Command.CheckpointLeases(
+        new LeaseCheckpoints(1, List.of(new LeaseCheckpoints.Checkpoint(id, grantIndex, millis))));
   }
 
-  static Command expire(long id, long clock, long renewedAt) {
-    return new Command.ExpireLease(new LeaseExpiry(1, clock, id, renewedAt));
+  static Command expire(long id, long grantIndex) {
+    return new Command.ExpireLease(new LeaseExpiry(1, id, grantIndex));
   }
 }

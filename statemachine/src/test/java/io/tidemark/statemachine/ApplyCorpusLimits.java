@@ -10,7 +10,6 @@ import static io.tidemark.statemachine.ApplyCorpusCommands.grantLease;
 import static io.tidemark.statemachine.ApplyCorpusCommands.key;
 import static io.tidemark.statemachine.ApplyCorpusCommands.raiseAlarm;
 import static io.tidemark.statemachine.ApplyCorpusCommands.remove;
-import static io.tidemark.statemachine.ApplyCorpusCommands.renew;
 import static io.tidemark.statemachine.ApplyCorpusCommands.revokeLease;
 import static io.tidemark.statemachine.ApplyCorpusCommands.transaction;
 import static io.tidemark.statemachine.ApplyCorpusCommands.write;
@@ -198,14 +197,8 @@ final class ApplyCorpusLimits {
       ByteString key = ByteString.copyFrom(new byte[] {(byte) (i >> 8), (byte) i});
       puts.add(op(PutRequest.newBuilder().setKey(key).setLease(1).build()));
     }
-    log.accept(
-        "three leases",
-        grantLease(1, 1),
-        grantLease(2, 1),
-        grantLease(3, 1),
-        renew(1, 0),
-        renew(2, 0),
-        renew(3, 0));
+    log.accept("three leases", grantLease(1, 1), grantLease(2, 1), grantLease(3, 1));
+    long granted = log.grantIndex(1);
     log.accept(
         "the first has one key less than the limit",
         attach("b", 2),
@@ -214,10 +207,10 @@ final class ApplyCorpusLimits {
     log.entry(
         "one key below the limit a lease expires; at the limit none does",
         List.of(OK, OK, TOO_MANY_REQUESTS),
-        expire(1, 1_000, 0),
-        expire(2, 1_000, 0),
-        expire(3, 1_000, 0));
-    log.accept("the next entry starts from zero", expire(3, 1_000, 0));
+        expire(1, granted),
+        expire(2, granted),
+        expire(3, granted));
+    log.accept("the next entry starts from zero", expire(3, granted));
   }
 
   private static void visitedKeys(ApplyCorpusSection log) {

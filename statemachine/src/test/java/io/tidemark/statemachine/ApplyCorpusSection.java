@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
@@ -58,6 +59,10 @@ final class ApplyCorpusSection {
 
   ApplyLimits limits() {
     return level().limits();
+  }
+
+  long grantIndex(long lease) {
+    return Objects.requireNonNull(fixture.stateMachine().leases().find(lease)).grantIndex();
   }
 
   long authRevision() {

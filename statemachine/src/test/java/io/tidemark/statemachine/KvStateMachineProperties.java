@@ -2,19 +2,20 @@ package io.tidemark.statemachine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.history.KvHash;
 import io.tidemark.mvcc.model.Change;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.mvcc.model.RevisionException;
-import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.kv.KvReader;
 import io.tidemark.statemachine.kv.RangeEvaluator;
 import io.tidemark.statemachine.lease.Lease;
+import io.tidemark.statemachine.lease.LeaseCheckpoints;
+import io.tidemark.statemachine.lease.LeaseCheckpoints.Checkpoint;
+import io.tidemark.statemachine.lease.LeaseExpiry;
 import io.tidemark.statemachine.lease.LeaseReader;
 import io.tidemark.statemachine.testing.CommandArbitraries;
 import io.tidemark.statemachine.testing.ReferenceStateMachine;
@@ -24,6 +25,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.LongBinaryOperator;
+import java.util.function.LongUnaryOperator;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -55,8 +58,9 @@ final class KvStateMachineProperties {
       int entry = 0;
       for (List<Command> commands : entries) {
         long before = model.revision();
-        List<CommandResult> expected = commands.stream().map(model::apply).toList();
-        AppliedEntry applied = batched.apply(commands);
+        List<CommandResult> expected =
+            resolve(commands, model::grantIndex).stream().map(model::apply).toList();
+        AppliedEntry applied = batched.apply(resolve(commands, batched));
         assertEquals(expected, applied.results());
         assertEquals(model.eventsAfter(before), events(applied.batches()));
         assertEquals(model.revision(), batched.store().revision());
@@ -64,7 +68,9 @@ final class KvStateMachineProperties {
         assertEquals(model.compactRevision(), batched.store().compactRevision());
         assertEquals(
             expected,
-            commands.stream().map(command -> unbatched.apply(command).results().get(0)).toList());
+            resolve(commands, unbatched).stream()
+                .map(command -> unbatched.apply(command).results().get(0))
+                .toList());
         if (entry == REOPEN_AFTER_ENTRY) {
           unbatched.reopen(); // losing the in-memory state must not change any result
         }
@@ -72,7 +78,7 @@ final class KvStateMachineProperties {
       }
       assertEquals(batched.published(), unbatched.published());
       assertEquals(kvHash(unbatched), kvHash(batched));
-      assertEquals(leaseRows(unbatched), leaseRows(batched));
+      assertLeasesMatch(model, unbatched);
       assertReadsMatch(model, batched, ranges);
       batched.reopen();
       assertLeasesMatch(model, batched);
@@ -87,12 +93,10 @@ final class KvStateMachineProperties {
         .leases()
         .forEach((id, lease) -> inMemory.put(id, toReferenceLease(lease)));
     assertEquals(model.leases(), inMemory);
-    assertEquals(model.leaseClock(), fixture.stateMachine().leases().clock());
     try (ReadView view = fixture.store().view()) {
       Map<Long, ReferenceStateMachine.Lease> stored = new TreeMap<>();
       LeaseReader.forEach(view, (id, lease) -> stored.put(id, toReferenceLease(lease)));
       assertEquals(model.leases(), stored);
-      assertEquals(model.leaseClock(), LeaseReader.clock(view));
       for (long id : List.of(7L, 8L, -9L)) {
         assertEquals(model.leaseKeys(id), LeaseReader.keys(view, id));
       }
@@ -100,20 +104,41 @@ final class KvStateMachineProperties {
   }
 
   private static ReferenceStateMachine.Lease toReferenceLease(Lease lease) {
-    return new ReferenceStateMachine.Lease(lease.ttlSeconds(), lease.renewedAt());
+    return new ReferenceStateMachine.Lease(lease.ttlSeconds(), lease.checkpointMillis());
   }
 
-  private static List<ByteString> leaseRows(StateMachineFixture fixture) {
-    List<ByteString> rows = new ArrayList<>();
-    try (ReadView view = fixture.store().view()) {
-      for (SystemTable systemTable :
-          List.of(SystemTable.LEASE, SystemTable.LEASE_KEY, SystemTable.META)) {
-        view.tableScan(systemTable, (key, row) -> rows.add(key.concat(row)));
+  private static List<Command> resolve(List<Command> commands, StateMachineFixture fixture) {
+    return resolve(
+        commands,
+        id -> {
+          Lease lease = fixture.stateMachine().leases().find(id);
+          return lease == null ? -1 : lease.grantIndex();
+        });
+  }
+
+  /** Makes the commands of a leader refer to the grants that precede their entry. */
+  private static List<Command> resolve(List<Command> commands, LongUnaryOperator grants) {
+    LongBinaryOperator index = (id, generated) -> generated < 0 ? -1 : grants.applyAsLong(id);
+    List<Command> resolved = new ArrayList<>();
+    for (Command command : commands) {
+      if (command instanceof Command.ExpireLease expire) {
+        LeaseExpiry old = expire.expiry();
+        long granted = index.applyAsLong(old.id(), old.grantIndex());
+        resolved.add(new Command.ExpireLease(new LeaseExpiry(old.term(), old.id(), granted)));
+      } else if (command instanceof Command.CheckpointLeases batch) {
+        List<Checkpoint> checkpoints = new ArrayList<>();
+        for (Checkpoint old : batch.checkpoints().checkpoints()) {
+          long granted = index.applyAsLong(old.id(), old.grantIndex());
+          checkpoints.add(new Checkpoint(old.id(), granted, old.millis()));
+        }
+        resolved.add(
+            new Command.CheckpointLeases(
+                new LeaseCheckpoints(batch.checkpoints().term(), checkpoints)));
+      } else {
+        resolved.add(command);
       }
     }
-    // The digest identifies the entries, and so depends on how the commands are batched.
-    rows.removeIf(row -> row.startsWith(ByteString.copyFromUtf8("log_digest")));
-    return rows;
+    return resolved;
   }
 
   /** Compares the random ranges, and a full scan at every revision. */

@@ -26,15 +26,14 @@ import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.lease.Lease;
 import io.tidemark.statemachine.lease.LeaseChanges;
+import io.tidemark.statemachine.lease.LeaseCheckpoints;
 import io.tidemark.statemachine.lease.LeaseExpiry;
 import io.tidemark.statemachine.lease.LeaseReader;
-import io.tidemark.statemachine.lease.LeaseRenewals;
-import io.tidemark.statemachine.lease.LeaseRenewals.Renewal;
 import io.tidemark.statemachine.lease.LeaseSchema;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -57,12 +56,21 @@ final class LeaseApplyTest {
     return new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build());
   }
 
-  private static Command renew(long clock, Renewal... renewals) {
-    return new Command.RenewLeases(new LeaseRenewals(1, clock, List.of(renewals)));
+  private static Command checkpoint(long id, long grantIndex, long millis) {
+    return new Command.CheckpointLeases(
+        new LeaseCheckpoints(1, List.of(new LeaseCheckpoints.Checkpoint(id, grantIndex, millis))));
   }
 
-  private static Command expire(long clock, long id, long renewedAt) {
-    return new Command.ExpireLease(new LeaseExpiry(1, clock, id, renewedAt));
+  private static Command expire(long id, long grantIndex) {
+    return new Command.ExpireLease(new LeaseExpiry(1, id, grantIndex));
+  }
+
+  private Lease lease(long id) {
+    return Objects.requireNonNull(fixture.stateMachine().leases().find(id));
+  }
+
+  private long granted(long id) {
+    return lease(id).grantIndex();
   }
 
   private static PutRequest leased(String key, long lease) {
@@ -179,65 +187,47 @@ final class LeaseApplyTest {
             grant(1, 30));
     assertEquals(EtcdError.LEASE_NOT_FOUND, StateMachineFixture.error(applied.results().get(3)));
     assertEquals(3, fixture.store().revision());
-    assertEquals(new Lease(30, Lease.NOT_LOGGED), fixture.stateMachine().leases().find(1));
-    assertEquals(
-        new LeaseChanges(LeaseChanges.CLOCK_UNCHANGED, List.of(1L, 1L), 1, 0), applied.leases());
+    assertEquals(new Lease(30, fixture.store().applied().index(), 0), lease(1));
+    assertEquals(new LeaseChanges(List.of(1L, 1L), List.of(1L), 0), applied.leases());
   }
 
   @Test
-  void renewalReturnsGrantedTtlOrZeroForUnknownLease() {
+  void checkpointIsSetAndRemoved() {
     fixture.apply(grant(1, 60));
-    AppliedEntry applied = fixture.apply(renew(5000, new Renewal(1, 4000), new Renewal(2, 4500)));
-    assertEquals(
-        new CommandResult.Success(
-            ByteString.copyFrom(HexFormat.of().parseHex("000000000000003c0000000000000000")), 1),
-        applied.results().get(0));
-    assertEquals(new LeaseChanges(5000, List.of(), 0, 0), applied.leases());
-    assertEquals(new Lease(60, 4000), fixture.stateMachine().leases().find(1));
-    assertEquals(5000, fixture.stateMachine().leases().clock());
+    fixture.apply(checkpoint(1, granted(1), 4000), checkpoint(2, granted(1), 4500));
+    assertEquals(4000, lease(1).remainingMillis());
+    assertNull(fixture.stateMachine().leases().find(2));
+    fixture.apply(checkpoint(1, granted(1), Lease.NO_CHECKPOINT));
+    assertEquals(60_000, lease(1).remainingMillis());
   }
 
   @Test
-  void clockAndRenewalTimeAreMonotonic() {
-    fixture.apply(grant(1, 60));
-    fixture.apply(renew(5000, new Renewal(1, 4000)));
-    AppliedEntry late = fixture.apply(renew(3000, new Renewal(1, 2000)));
-    assertEquals(LeaseChanges.NONE, late.leases());
-    assertEquals(new Lease(60, 4000), fixture.stateMachine().leases().find(1));
-    assertEquals(5000, fixture.stateMachine().leases().clock());
-  }
-
-  @Test
-  void rejectsRenewalAndExpiryFromAnotherTerm() {
+  void rejectsCheckpointAndExpiryFromAnotherTerm() {
     fixture.apply(grant(1, 1));
-    fixture.apply(renew(1000, new Renewal(1, 1000)));
+    Lease before = lease(1);
+    List<LeaseCheckpoints.Checkpoint> one =
+        List.of(new LeaseCheckpoints.Checkpoint(1, granted(1), 1));
     assertEquals(
         EtcdError.LEADER_CHANGED,
-        fixture.applyExpectingError(
-            new Command.RenewLeases(new LeaseRenewals(2, 9000, List.of(new Renewal(1, 9000))))));
+        fixture.applyExpectingError(new Command.CheckpointLeases(new LeaseCheckpoints(2, one))));
     assertEquals(
         EtcdError.LEADER_CHANGED,
-        fixture.applyExpectingError(new Command.ExpireLease(new LeaseExpiry(0, 9000, 1, 1000))));
-    assertEquals(new Lease(1, 1000), fixture.stateMachine().leases().find(1));
-    assertEquals(1000, fixture.stateMachine().leases().clock());
+        fixture.applyExpectingError(new Command.ExpireLease(new LeaseExpiry(0, 1, granted(1)))));
+    assertEquals(before, lease(1));
   }
 
   @Test
-  void expiryIsValidatedAgainstLastLoggedRenewal() {
+  void expiryAndCheckpointSpareALaterLeaseWithTheSameId() {
     fixture.apply(grant(1, 2));
-    assertEquals(
-        EtcdError.LEASE_NOT_FOUND, fixture.applyExpectingError(expire(9000, 1, Lease.NOT_LOGGED)));
-    fixture.apply(renew(9000, new Renewal(1, 9000)));
+    long first = granted(1);
+    fixture.apply(revoke(1), grant(1, 2));
     fixture.put(leased("k", 1));
-    assertEquals(
-        EtcdError.LEASE_NOT_FOUND,
-        fixture.applyExpectingError(expire(10_999, 1, 9000)),
-        "the lease has not expired yet");
-    fixture.apply(renew(10_500, new Renewal(1, 10_400)));
-    assertEquals(
-        EtcdError.LEASE_NOT_FOUND, fixture.applyExpectingError(expire(11_000, 1, 9000)), "renewed");
-    AppliedEntry applied = fixture.apply(expire(12_400, 1, 10_400));
-    assertEquals(new LeaseChanges(12_400, List.of(), 1, 1), applied.leases());
+    fixture.apply(checkpoint(1, first, 1));
+    assertEquals(EtcdError.LEASE_NOT_FOUND, fixture.applyExpectingError(expire(1, first)));
+    assertEquals(2000, lease(1).remainingMillis());
+
+    AppliedEntry applied = fixture.apply(expire(1, granted(1)));
+    assertEquals(new LeaseChanges(List.of(), List.of(1L), 1), applied.leases());
     assertEquals(
         List.of(bytes("k")), lastChanges().stream().map(c -> c.current().getKey()).toList());
     assertNull(fixture.stateMachine().leases().find(1));
@@ -246,23 +236,22 @@ final class LeaseApplyTest {
   @Test
   void everyExpiryHasARevisionOfItsOwn() {
     fixture.apply(grant(1, 1), grant(2, 1), grant(3, 1));
-    fixture.apply(renew(0, new Renewal(1, 0), new Renewal(2, 0), new Renewal(3, 0)));
     fixture.put(leased("a", 1));
     fixture.put(leased("b", 3));
     AppliedEntry applied =
-        fixture.apply(expire(1000, 3, 0), expire(1000, 2, 0), expire(1000, 1, 0));
+        fixture.apply(expire(3, granted(3)), expire(2, granted(2)), expire(1, granted(1)));
     assertEquals(List.of(4L, 5L), applied.batches().stream().map(RevisionBatch::revision).toList());
   }
 
   @Test
   void leasesSurviveRestart() {
     fixture.apply(grant(1, 60), grant(-2, 30));
-    fixture.apply(renew(5000, new Renewal(1, 4000)));
+    long granted = granted(1);
+    fixture.apply(checkpoint(1, granted, 4000));
     fixture.put(leased("k", 1));
     fixture.reopen();
-    assertEquals(new Lease(60, 4000), fixture.stateMachine().leases().find(1));
-    assertEquals(new Lease(30, Lease.NOT_LOGGED), fixture.stateMachine().leases().find(-2));
-    assertEquals(5000, fixture.stateMachine().leases().clock());
+    assertEquals(new Lease(60, granted, 4000), lease(1));
+    assertEquals(new Lease(30, granted, Lease.NO_CHECKPOINT), lease(-2));
     assertEquals(List.of(bytes("k")), keys(1));
   }
 
@@ -273,15 +262,12 @@ final class LeaseApplyTest {
   @Test
   void writesTheDocumentedRows() {
     fixture.apply(grant(-2, 60));
-    fixture.apply(renew(0x102, new Renewal(-2, 0x101)));
+    fixture.apply(checkpoint(-2, granted(-2), 0x101));
     fixture.put(leased("k", -2));
     assertEquals(
-        List.of("fffffffffffffffe 000000000000003c0000000000000101"), rows(SystemTable.LEASE));
+        List.of("fffffffffffffffe 000000000000003c%016x0000000000000101".formatted(granted(-2))),
+        rows(SystemTable.LEASE));
     assertEquals(List.of("fffffffffffffffe6b "), rows(SystemTable.LEASE_KEY));
-    String clock = HexFormat.of().formatHex("lease_clock".getBytes(StandardCharsets.US_ASCII));
-    assertEquals(
-        List.of(clock + " 0000000000000102"),
-        rows(SystemTable.META).stream().filter(row -> row.startsWith(clock)).toList());
   }
 
   private List<String> rows(SystemTable systemTable) {
@@ -301,13 +287,13 @@ final class LeaseApplyTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void largeLeaseEndsInOneRevision(boolean byExpiry) {
-    fixture.apply(grant(1, 60), grant(2, 60), renew(1, new Renewal(1, 1)));
+    fixture.apply(grant(1, 60), grant(2, 60));
     List<Command> puts = new ArrayList<>();
     for (int key = 0; key < 3_000; key++) {
       puts.add(new Command.Put(leased(key + "k".repeat(4_000), key % 1_000 == 999 ? 2 : 1)));
     }
     fixture.apply(puts);
-    Command end = byExpiry ? expire(60_001, 1, 1) : revoke(1);
+    Command end = byExpiry ? expire(1, granted(1)) : revoke(1);
     List<CommandResult> results =
         fixture.apply(new Command.Put(leased("z", 1)), end, grant(1, 60)).results();
     assertEquals(3_003, ((CommandResult.Success) results.get(1)).revision());

@@ -148,9 +148,8 @@ final class SimulatedReplica implements AutoCloseable {
         view.tableScan(systemTable, (key, row) -> state.add(key.concat(row)));
       }
     }
-    state.add(stateMachine.alarms().all());
+    state.add(stateMachine.alarms());
     state.add(stateMachine.clusterVersion());
-    state.add(stateMachine.leases().clock());
     Map<Long, Lease> leases = new TreeMap<>(); // sorted, because the lease table is unordered
     stateMachine.leases().forEach(leases::put);
     state.add(leases);

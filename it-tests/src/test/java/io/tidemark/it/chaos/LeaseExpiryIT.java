@@ -41,9 +41,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class LeaseExpiryIT {
   private static final long TTL_SECONDS = 4;
 
-  /** The lease clock's logging interval (1 s), one election (3 s) and a margin (1 s). */
+  /** One election (3 s), the TTL and the election timeout that follow it, and a margin (1 s). */
   private static final Duration MAX_EXPIRY_DELAY =
-      TimeoutScale.scale(Duration.ofSeconds(1 + 3 + 1));
+      TimeoutScale.scale(Duration.ofSeconds(3 + TTL_SECONDS + 1 + 1));
 
   private static final Duration RPC_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofMillis(500);

@@ -57,7 +57,8 @@ final class ForwardedEntryValidator {
   private static void validate(Command command) {
     if (command instanceof Command.Authenticated wrapper) {
       validate(wrapper.command());
-    } else if (command instanceof Command.RenewLeases || command instanceof Command.ExpireLease) {
+    } else if (command instanceof Command.CheckpointLeases
+        || command instanceof Command.ExpireLease) {
       throw new EntryFormatException("only the leader renews and expires leases");
     } else if (command instanceof Command.ChangeMembers) {
       throw new EntryFormatException("only a configuration entry changes the members");

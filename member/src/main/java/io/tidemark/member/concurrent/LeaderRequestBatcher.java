@@ -100,6 +100,9 @@ public abstract class LeaderRequestBatcher<R, W extends LeaderRequestBatcher.Wai
   @GuardedBy("this")
   private final Deque<W> byDeadline = new ArrayDeque<>();
 
+  @GuardedBy("this")
+  private final List<W> postponed = new ArrayList<>();
+
   /** Requests in flight, oldest first. */
   @GuardedBy("this")
   private final Deque<Request> inFlight = new ArrayDeque<>();
@@ -171,6 +174,13 @@ public abstract class LeaderRequestBatcher<R, W extends LeaderRequestBatcher.Wai
     return waiter.future;
   }
 
+  /** Sends an operation again at the next tick. Others do not wait for it. */
+  protected final synchronized void postpone(W waiter) {
+    if (!waiter.future.isDone()) {
+      postponed.add(waiter);
+    }
+  }
+
   /**
    * Handles a leader being elected or becoming ready. Requests in flight are resent, because the
    * old leader may never respond.
@@ -197,6 +207,8 @@ public abstract class LeaderRequestBatcher<R, W extends LeaderRequestBatcher.Wai
         operations -= byDeadline.element().operations;
         expired.add(byDeadline.remove());
       }
+      unsent.addAll(postponed);
+      postponed.clear();
       if (!expired.isEmpty()) {
         unsent.removeIf(waiter -> waiter.isDoneOrExpired(now));
       }

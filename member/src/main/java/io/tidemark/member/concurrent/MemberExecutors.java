@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>{@code completion} completes callers' futures in order; its queue holds at most one task per
  * waiting caller or awaited entry. {@code timer} runs timed tasks and handles leadership events;
- * its tasks must not block. {@code lease} runs the {@code Lessor}; its queue holds at most one task
- * per applied entry that grants a lease, plus four. {@code background} runs long tasks one at a
+ * its tasks must not block. {@code lease} runs the {@code Lessor}; its queue holds one task per
+ * request and per applied entry that changes leases. {@code background} runs long tasks one at a
  * time. {@code hash} hashes the store in slices; its queue holds one task. {@code disk} checks the
  * free disk space. {@code prober} probes the peers, and may fsync the timeline that they agree on.
  *

@@ -6,8 +6,8 @@ import java.util.TreeMap;
 import java.util.function.LongPredicate;
 
 /**
- * Orders lease IDs by the time of their next expiry check, in 100 ms slots. Comparable to etcd's
- * {@code LeaseExpiredNotifier}.
+ * Orders lease IDs by the time of their next check for an expiry or a checkpoint, in 100 ms slots.
+ * Comparable to etcd's {@code LeaseExpiredNotifier}.
  *
  * <p>Renewals do not update the queue: a lease that is still alive when checked is added again
  * under its new expiry time. Uses about 12 bytes per lease. Not thread-safe.
@@ -41,9 +41,8 @@ final class LeaseExpiryQueue {
   }
 
   /**
-   * Schedules a check of the lease for when the {@link LeaseClock} reads {@code millis}, rounded up
-   * to a multiple of 100 ms. If there are many slots, a distant check may come up to 1/64 of its
-   * delay early.
+   * Schedules a check of the lease for the time {@code millis}, rounded up to a multiple of 100 ms.
+   * If there are many slots, a distant check may come up to 1/64 of its delay early.
    */
   void add(long millis, long id) {
     long slot = Math.floorDiv(millis + SLOT_MILLIS - 1, SLOT_MILLIS);

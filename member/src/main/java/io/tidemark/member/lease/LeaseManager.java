@@ -2,12 +2,16 @@ package io.tidemark.member.lease;
 
 import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
+import io.tidemark.api.peerpb.LeaseRenewRequest;
+import io.tidemark.api.peerpb.LeaseRenewResponse;
 import io.tidemark.common.concurrent.OnDemandTimer;
 import io.tidemark.member.concurrent.MemberExecutors;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.peer.MemberRpc;
+import io.tidemark.raftcore.node.ReplicatedLog;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.raftcore.readindex.NotLeaderException;
 import io.tidemark.statemachine.AppliedEntry;
 import io.tidemark.statemachine.command.BatchId;
@@ -16,12 +20,12 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * Owns a member's lease components: its estimate of the {@link LeaseClock}, the {@link Lessor} that
- * runs while it is the leader, and the batcher that sends its keep-alives to the leader's lessor.
- * Thread-safe; no method blocks.
+ * Owns a member's lease components: the {@link Lessor} that runs while it is the leader, and the
+ * batchers that send its requests to the leader's lessor. Thread-safe; no method blocks.
  */
 public final class LeaseManager implements AutoCloseable {
   /** Timeout of a renewal RPC, which needs a quorum. The caller retries after a timeout. */
@@ -30,120 +34,144 @@ public final class LeaseManager implements AutoCloseable {
   private final RatisNode node;
   private final MemberRpc rpc;
   private final LeaseState state;
-  private final LeaseClock clock;
+  private final LeaseRequestBatcher timesToLive;
   private final LeaseMetrics metrics;
   private final Lessor lessor;
-  private final KeepAliveBatcher keepAlives;
+  private final LeaseRequestBatcher keepAlives;
 
   /**
    * Creates the components.
    *
    * @param incarnationId identifies this run of the member in the lessor's entries
-   * @param requestTick asks for a call of the batcher's {@code tick}
+   * @param requestTick asks for a call of {@link #tickRequests}
    */
   public LeaseManager(
       RaftMemberConfig config,
       LongSupplier nanoClock,
       BatchId incarnationId,
       LeaseState state,
-      RatisNode node,
+      ReplicatedLog log,
+      AppliedIndexTracker appliedIndex,
       MemberRpc rpc,
       MemberExecutors executors,
       Runnable requestTick,
       MetricRegistry registry) {
-    this.node = node;
+    this.node = log.node();
     this.rpc = rpc;
     this.state = state;
-    this.clock = new LeaseClock(nanoClock, state.leases().clock());
+
     this.metrics = new LeaseMetrics(registry);
     OnDemandTimer timer =
         new OnDemandTimer(executors.lease, Duration.ofMillis(Lessor.TICK_MILLIS), this::tickLessor);
     this.lessor =
         new Lessor(
-            new LocalLog(node),
+            new LocalLog(log, appliedIndex),
             state,
-            clock,
+            nanoClock,
             config.electionTimeout(),
             incarnationId,
-            new LeaseThread(executors.lease),
-            timer::arm,
+            new LeaseThread(executors.lease, timer),
             metrics);
-    this.keepAlives =
-        new KeepAliveBatcher(
-            this::renewOnLeader,
-            () -> node.leader() != null,
-            config.requestTimeout(),
-            config.memory().heap(),
-            requestTick,
-            executors.completion);
-  }
-
-  public LeaseClock clock() {
-    return clock;
+    Function<Boolean, LeaseRequestBatcher> batcher =
+        readOnly ->
+            new LeaseRequestBatcher(
+                request -> sendToLeader(request.setReadOnly(readOnly).build()),
+                () -> node.leader() != null,
+                config.requestTimeout(),
+                config.memory().heap(),
+                requestTick,
+                executors.completion);
+    this.keepAlives = batcher.apply(false);
+    this.timesToLive = batcher.apply(true);
   }
 
   public Lessor lessor() {
     return lessor;
   }
 
-  public KeepAliveBatcher keepAlives() {
+  public LeaseRequestBatcher keepAlives() {
     return keepAlives;
   }
 
-  /** Called on the apply thread. */
-  public void onApplied(AppliedEntry entry) {
-    if (entry.leases() != LeaseChanges.NONE) {
-      metrics.record(entry.leases(), state.leases());
-      if (entry.leases().clock() != LeaseChanges.CLOCK_UNCHANGED) {
-        clock.onLoggedTime(entry.leases().clock());
-      }
-    }
-    lessor.onApplied(entry);
+  /** Returns the batcher that asks for the remaining time of leases without renewing them. */
+  public LeaseRequestBatcher timesToLive() {
+    return timesToLive;
   }
 
-  /** Called on the apply thread, after a snapshot has replaced the store. */
-  public void onRestored() {
-    clock.onLoggedTime(state.leases().clock());
+  /** Called on the apply thread. */
+  public void onApplied(AppliedEntry entry, long index) {
+    if (entry.leases() != LeaseChanges.NONE) {
+      metrics.record(entry.leases(), state.leases());
+      lessor.onApplied(entry.leases(), index);
+    }
   }
 
   public void onLeaderEvent() {
     lessor.wakeUp();
     keepAlives.onLeaderEvent();
+    timesToLive.onLeaderEvent();
+  }
+
+  /** Times out and retries requests. */
+  public void tickRequests() {
+    keepAlives.tick();
+    timesToLive.tick();
   }
 
   @Override
   public void close() {
     keepAlives.close();
-    lessor.close();
+    timesToLive.close();
   }
 
   private void tickLessor() {
     lessor.tick();
   }
 
-  private CompletableFuture<long[]> renewOnLeader(long[] ids) {
+  private CompletableFuture<LeaseRenewResponse> sendToLeader(LeaseRenewRequest request) {
     String leader = node.leader();
     if (leader == null) {
       return CompletableFuture.failedFuture(new NotLeaderException());
     }
     return leader.equals(node.id())
-        ? lessor.renew(ids)
-        : rpc.keepAlive(leader, ids, RENEW_TIMEOUT_NANOS);
+        ? lessor.renew(request)
+        : rpc.renewLeases(leader, request, RENEW_TIMEOUT_NANOS);
   }
 
-  private record LocalLog(RatisNode node) implements LeaderLog {
+  private record LocalLog(ReplicatedLog log, AppliedIndexTracker applied) implements LeaderLog {
+    @Override
+    public long term() {
+      return log.node().term();
+    }
+
+    @Override
+    public long appliedIndex() {
+      return applied.get();
+    }
+
+    @Override
+    public CompletableFuture<Long> readIndex() {
+      return log.readIndexAsLeader();
+    }
+
     @Override
     public long readyLeaderTerm() {
-      return node.readyLeaderTerm();
+      return log.node().readyLeaderTerm();
     }
 
     @Override
     public CompletableFuture<SubmitResult> submit(ByteString entry) {
-      return node.submit(entry);
+      return log.node().submit(entry);
     }
   }
 
-  private record LeaseThread(ScheduledExecutorService thread) implements LeaseExecutor {
+  private record LeaseThread(ScheduledExecutorService thread, OnDemandTimer timer)
+      implements LeaseExecutor {
+    @Override
+    public void requestTick() {
+      timer.arm();
+    }
+
     @Override
     public void execute(Runnable task) {
       thread.execute(task);

@@ -34,7 +34,7 @@ public final class LeaseMetrics {
    */
   public void record(LeaseChanges changes, LeaseTable leases) {
     granted.inc(changes.granted().size());
-    revoked.inc(changes.revoked());
+    revoked.inc(changes.revoked().size());
     expired.inc(changes.expired());
     for (long id : changes.granted()) {
       Lease lease = leases.find(id);

@@ -13,9 +13,7 @@ import io.tidemark.api.peerpb.PeerStatusRequest;
 import io.tidemark.api.tidemarkpb.MemberStatus;
 import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.peer.PeerRpcMethods;
-import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
 
 /**
  * The methods that a member adds to the {@code Peer} service, and their client. Thread-safe. No
@@ -51,18 +49,10 @@ public final class MemberRpc {
             "Status", PeerStatusRequest.getDefaultInstance(), MemberStatus.getDefaultInstance());
   }
 
-  /**
-   * Sends a lease renewal request. The result has one TTL per lease, or is empty if the peer could
-   * not renew them.
-   */
-  public CompletableFuture<long[]> keepAlive(String peerId, long[] ids, long timeoutNanos) {
-    LeaseRenewRequest.Builder request = LeaseRenewRequest.newBuilder();
-    Arrays.stream(ids).forEach(request::addIds);
-    return peers
-        .callLeader(peerId, leaseRenew, request.build(), timeoutNanos)
-        .thenApply(
-            response ->
-                IntStream.range(0, response.getTtlsCount()).mapToLong(response::getTtls).toArray());
+  /** Sends leases to the leader. */
+  public CompletableFuture<LeaseRenewResponse> renewLeases(
+      String peerId, LeaseRenewRequest request, long timeoutNanos) {
+    return peers.callLeader(peerId, leaseRenew, request, timeoutNanos);
   }
 
   /** Sends a membership change to the leader. */

@@ -28,7 +28,7 @@ final class CommandReporter implements CommandObserver {
           Map.entry(Command.LeaseGrant.class, "LeaseGrant"),
           Map.entry(Command.LeaseRevoke.class, "LeaseRevoke"),
           Map.entry(Command.ExpireLease.class, "LeaseRevoke"),
-          Map.entry(Command.RenewLeases.class, "LeaseCheckpoint"),
+          Map.entry(Command.CheckpointLeases.class, "LeaseCheckpoint"),
           Map.entry(AuthChange.Enable.class, "AuthEnable"),
           Map.entry(AuthChange.Disable.class, "AuthDisable"),
           Map.entry(AuthChange.IssueToken.class, "Authenticate"),

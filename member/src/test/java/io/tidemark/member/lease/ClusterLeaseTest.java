@@ -22,7 +22,6 @@ import io.tidemark.statemachine.lease.LeaseReader;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -65,26 +64,24 @@ class ClusterLeaseTest {
   }
 
   @Test
-  void batchesRenewalsFromAllMembers() throws Exception {
+  void renewalsThroughAllMembersNeedNoLogEntry() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
       int leader = cluster.awaitLeader(-1);
       for (long id = 1; id <= 300; id++) {
         grant(cluster, (int) (id % 3), id, 60);
       }
       long before = cluster.committedIndex(leader);
-      List<CompletableFuture<KeepAliveResult>> renewals = new ArrayList<>();
+      List<CompletableFuture<LeaseResult>> renewals = new ArrayList<>();
       for (int round = 0; round < 10; round++) {
         for (long id = 1; id <= 301; id++) {
-          renewals.add(cluster.member((int) (id % 3)).keepAlives().keepAlive(id));
+          renewals.add(cluster.member((int) (id % 3)).leases().keepAlives().request(id));
         }
       }
       for (int n = 0; n < renewals.size(); n++) {
-        long expected = n % 301 == 300 ? 0 : 60;
-        assertEquals(
-            new KeepAliveResult.Renewed(expected), renewals.get(n).get(20, TimeUnit.SECONDS));
+        long expected = n % 301 == 300 ? 0 : 60_000;
+        assertEquals(new LeaseResult.Ttl(expected), renewals.get(n).get(20, TimeUnit.SECONDS));
       }
-      long entries = cluster.committedIndex(leader) - before;
-      assertTrue(entries < 100, "3010 renewals took " + entries + " entries");
+      assertEquals(before, cluster.committedIndex(leader));
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
   }
@@ -100,8 +97,8 @@ class ClusterLeaseTest {
       List<CompletableFuture<ProposalResult>> puts =
           Stream.generate(() -> cluster.put(follower, "k", value)).limit(3_000).toList();
       assertEquals(
-          new KeepAliveResult.Renewed(60),
-          cluster.member(follower).keepAlives().keepAlive(7).get(20, TimeUnit.SECONDS));
+          new LeaseResult.Ttl(60_000),
+          cluster.member(follower).leases().keepAlives().request(7).get(20, TimeUnit.SECONDS));
       assertFalse(puts.get(puts.size() - 1).isDone());
     }
   }
@@ -124,8 +121,8 @@ class ClusterLeaseTest {
         TestCluster.await("the key to be deleted", () -> member.store().revision() == 3);
       }
       assertEquals(
-          new KeepAliveResult.Renewed(0),
-          cluster.member(next).keepAlives().keepAlive(7).get(20, TimeUnit.SECONDS));
+          new LeaseResult.Ttl(0),
+          cluster.member(next).leases().keepAlives().request(7).get(20, TimeUnit.SECONDS));
     }
   }
 
@@ -133,20 +130,17 @@ class ClusterLeaseTest {
   void aRestartedMemberStillHasItsLeases() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       grant(cluster, 0, 7, 3600);
-      TestCluster.await("a lease clock checkpoint", () -> clock(cluster, 0) > 0);
-      long clock = clock(cluster, 0);
       cluster.stop(0);
       cluster.start(0);
       assertEquals(
-          new KeepAliveResult.Renewed(3600),
-          cluster.member(0).keepAlives().keepAlive(7).get(20, TimeUnit.SECONDS));
-      assertTrue(cluster.member(0).leaseClock().now() >= clock);
+          new LeaseResult.Ttl(3_600_000),
+          cluster.member(0).leases().keepAlives().request(7).get(20, TimeUnit.SECONDS));
     }
   }
 
   /** The new leader received the leases in a snapshot and never had them in its log. */
   @Test
-  void leaderRestoredFromSnapshotKeepsRemainingTtlAndExpiresLeases() throws Exception {
+  void leaderRestoredFromSnapshotGrantsTheFullTtlAndExpiresLeases() throws Exception {
     try (TestCluster cluster =
         new TestCluster(directory, 3, ClusterSnapshotTest.SMALL_LIMITS).startAll()) {
       int leader = cluster.awaitLeader(-1);
@@ -155,9 +149,6 @@ class ClusterLeaseTest {
       long grantNanos = System.nanoTime();
       grant(cluster, leader, 7, 600);
       grant(cluster, leader, 8, 8);
-      TestCluster.await(
-          "the logged lease clock to advance by two seconds",
-          () -> millisLeft(cluster, leader, 7, clock(cluster, leader)) <= 598_000);
       ClusterSnapshotTest.writeCheckpoints(cluster, leader, 2);
       long last = cluster.putSync(leader, "last", "l");
       cluster.start(follower);
@@ -165,22 +156,17 @@ class ClusterLeaseTest {
       TestCluster.await(
           "the snapshot to be installed",
           () -> cluster.counter(follower, "tidemark_snapshot_installs_total") == 1);
+      long moveNanos = System.nanoTime();
       cluster.moveLeaderTo(follower);
-
-      long left = millisLeft(cluster, follower, 7, cluster.member(follower).leaseClock().now());
-      long passed = 1 + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - grantNanos);
-      assertTrue(left >= 600_000 - passed && left <= 598_000, left + " ms left after " + passed);
+      LeaseResult result = cluster.member(leader).leases().timesToLive().request(7).get();
+      long left = assertInstanceOf(LeaseResult.Ttl.class, result).millis();
+      long passed = 1 + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - moveNanos);
+      assertTrue(left >= 600_000 - passed, left + " ms left after " + passed);
       assumeTrue(
           leaseExists(cluster, follower, 8),
           "the short lease expired too early for the rest of the test");
       TestCluster.await("the short lease to expire", () -> !leaseExists(cluster, follower, 8));
       assertTrue(System.nanoTime() - grantNanos >= TimeUnit.SECONDS.toNanos(8));
-    }
-  }
-
-  private static long millisLeft(TestCluster cluster, int i, long id, long clock) {
-    try (ReadView view = cluster.member(i).store().view()) {
-      return Objects.requireNonNull(LeaseReader.find(view, id)).remainingMillis(clock);
     }
   }
 
@@ -196,22 +182,22 @@ class ClusterLeaseTest {
         RaftMember renewing = cluster.member(id / 3 % 3);
         grant(cluster, revoking, id, 60);
         putLeased(cluster, revoking, "k", id);
-        CompletableFuture<KeepAliveResult> before = renewing.keepAlives().keepAlive(id);
+        CompletableFuture<LeaseResult> before = renewing.leases().keepAlives().request(id);
         CompletableFuture<ProposalResult> revoked =
             cluster
                 .member(revoking)
                 .proposals()
                 .propose(
                     new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
-        CompletableFuture<KeepAliveResult> concurrent = renewing.keepAlives().keepAlive(id);
+        CompletableFuture<LeaseResult> concurrent = renewing.leases().keepAlives().request(id);
         assertInstanceOf(ProposalResult.Applied.class, revoked.get(20, TimeUnit.SECONDS));
-        CompletableFuture<KeepAliveResult> after = renewing.keepAlives().keepAlive(id);
-        for (CompletableFuture<KeepAliveResult> racing : List.of(before, concurrent)) {
-          KeepAliveResult result = racing.get(20, TimeUnit.SECONDS);
-          long ttl = assertInstanceOf(KeepAliveResult.Renewed.class, result).ttlSeconds();
-          assertTrue(ttl == 60 || ttl == 0, result::toString);
+        CompletableFuture<LeaseResult> after = renewing.leases().keepAlives().request(id);
+        for (CompletableFuture<LeaseResult> racing : List.of(before, concurrent)) {
+          LeaseResult result = racing.get(20, TimeUnit.SECONDS);
+          long ttl = assertInstanceOf(LeaseResult.Ttl.class, result).millis();
+          assertTrue(ttl == 60_000 || ttl == 0, result::toString);
         }
-        assertEquals(new KeepAliveResult.Renewed(0), after.get(20, TimeUnit.SECONDS));
+        assertEquals(new LeaseResult.Ttl(0), after.get(20, TimeUnit.SECONDS));
         for (int i = 0; i < 3; i++) {
           cluster.committedIndex(i);
           assertFalse(leaseExists(cluster, i, id));
@@ -221,21 +207,15 @@ class ClusterLeaseTest {
     }
   }
 
-  private static long clock(TestCluster cluster, int i) {
-    try (ReadView view = cluster.member(i).store().view()) {
-      return LeaseReader.clock(view);
-    }
-  }
-
   @Test
   void withoutALeaderARenewalFails() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
       grant(cluster, 0, 7, 3600);
       cluster.stop(1);
       cluster.stop(2);
-      KeepAliveResult result =
-          cluster.member(0).keepAlives().keepAlive(7).get(20, TimeUnit.SECONDS);
-      KeepAliveResult.Failed failed = assertInstanceOf(KeepAliveResult.Failed.class, result);
+      LeaseResult result =
+          cluster.member(0).leases().keepAlives().request(7).get(20, TimeUnit.SECONDS);
+      LeaseResult.Failed failed = assertInstanceOf(LeaseResult.Failed.class, result);
       assertTrue(
           List.of(EtcdError.NO_LEADER, EtcdError.TIMEOUT).contains(failed.error()),
           failed.toString());

@@ -3,24 +3,21 @@ package io.tidemark.member.lease;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.raftcore.peer.SubmitResult;
-import io.tidemark.statemachine.command.Command;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Randomized model test of leases under leader changes, stalls and lost entries, with a fake clock.
- * Checks the client's guarantees: a lease lives for its TTL from the time its last acknowledged
- * renewal was sent, and expires soon after that while there is a leader.
+ * Checks the client's guarantees: a lease lives for its TTL from the response to its last renewal,
+ * and expires soon after that while there is a leader.
  */
 @Tag("slow")
 class LeaseModelTest {
@@ -28,11 +25,8 @@ class LeaseModelTest {
   private static final long FIRST_SEED = Long.getLong("lease.seed", 1);
   private static final int STEPS = 120;
 
-  /**
-   * The allowed expiry delay: the logged clock may lag by a second, and expiry is checked every 100
-   * ms.
-   */
-  private static final long LATE_MILLIS = 1_300;
+  /** The allowed expiry delay: the time for a response, and a tick for each of two roundings. */
+  private static final long LATE_MILLIS = Lessor.RESPONSE_MILLIS + 2 * Lessor.TICK_MILLIS;
 
   @TempDir Path directory;
 
@@ -73,14 +67,14 @@ class LeaseModelTest {
     }
   }
 
-  private record PendingRenewal(long id, long sentAt, CompletableFuture<long[]> response) {}
+  private record Response(long id, long at, List<Long> ttls) {}
 
   private static final class Run {
     private final LessorHarness harness;
     private final Random random;
     private final String name;
     private final Map<Long, ExpectedLease> leases = new HashMap<>();
-    private final List<PendingRenewal> renewals = new ArrayList<>();
+    private final List<Response> responses = new ArrayList<>();
     private long term;
     private long nextId = 1;
     private boolean leading;
@@ -106,7 +100,9 @@ class LeaseModelTest {
     }
 
     private void act() {
-      switch (random.nextInt(12)) {
+      switch (random.nextInt(14)) {
+        case 9 -> harness.setQuorum(random.nextInt(3) > 0);
+        case 10 -> stallDisk();
         case 0, 1 -> grant();
         case 2, 3, 4 -> renew();
         case 5 -> revoke();
@@ -119,16 +115,21 @@ class LeaseModelTest {
 
     private void grant() {
       long seconds = 2 + random.nextInt(5);
-      harness.grant(nextId, seconds);
-      leases.put(nextId, new ExpectedLease(seconds * 1_000, harness.millis()));
-      nextId++;
+      long id = random.nextBoolean() ? nextId : 1 + random.nextLong(nextId);
+      if (!leases.containsKey(id)) {
+        harness.grant(id, seconds);
+        leases.put(id, new ExpectedLease(seconds * 1_000, harness.millis()));
+        nextId = Math.max(nextId, id + 1);
+      }
     }
 
     private void renew() {
       for (int i = 0; i < 1 + random.nextInt(3) && nextId > 1; i++) {
         long id = 1 + random.nextLong(nextId - 1);
-        renewals.add(
-            new PendingRenewal(id, harness.millis(), harness.lessor.renew(new long[] {id})));
+        var unused =
+            harness
+                .renew(id)
+                .thenAccept(ttls -> responses.add(new Response(id, harness.millis(), ttls)));
         ExpectedLease expected = leases.get(id);
         if (expected != null) {
           expected.resetAllowance();
@@ -139,7 +140,7 @@ class LeaseModelTest {
     private void revoke() {
       if (!leases.isEmpty()) {
         long id = leases.keySet().iterator().next();
-        harness.apply(new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
+        harness.revoke(id);
         leases.remove(id);
       }
     }
@@ -170,7 +171,10 @@ class LeaseModelTest {
       term += 2;
       leading = true;
       harness.setLeaderTerm(term);
-      leases.values().forEach(expected -> expected.allowance += LATE_MILLIS);
+      for (ExpectedLease expected : leases.values()) {
+        expected.resetAllowance();
+        expected.allowance += LessorHarness.ELECTION_TIMEOUT.toMillis();
+      }
     }
 
     private void stall() {
@@ -179,6 +183,11 @@ class LeaseModelTest {
       harness.commitAll();
       // After a stall, the lessor defers expiries so that renewals can arrive.
       leases.values().forEach(expected -> expected.allowance += 1_000);
+    }
+
+    /** Time passes, and an entry stays in flight. */
+    private void stallDisk() {
+      harness.advanceTicking(random.nextInt(3_000));
     }
 
     private void dropEntry() {
@@ -202,8 +211,8 @@ class LeaseModelTest {
     }
 
     private void check() {
-      renewals.removeIf(this::checkIfCompleted);
-      assertTrue(harness.stateMachine.leases().clock() <= harness.clock.now(), name);
+      responses.forEach(this::checkResponse);
+      responses.clear();
       leases
           .entrySet()
           .removeIf(
@@ -224,19 +233,15 @@ class LeaseModelTest {
               });
     }
 
-    private boolean checkIfCompleted(PendingRenewal renewal) {
-      if (!renewal.response.isDone()) {
-        return false;
-      }
-      ExpectedLease expected = leases.get(renewal.id);
-      if (!renewal.response.isCompletedExceptionally() && expected != null) {
-        long ttl = renewal.response.join()[0] * 1_000;
-        if (ttl > 0) {
-          assertEquals(expected.ttl, ttl, name);
-          expected.validUntil = Math.max(expected.validUntil, renewal.sentAt + ttl);
+    private void checkResponse(Response response) {
+      ExpectedLease expected = leases.get(response.id);
+      if (expected != null && !response.ttls.isEmpty()) {
+        expected.resetAllowance();
+        if (response.ttls.get(0) != Lessor.RETRY) {
+          assertEquals(expected.ttl, response.ttls.get(0), name);
+          expected.validUntil = Math.max(expected.validUntil, response.at + expected.ttl);
         }
       }
-      return true;
     }
   }
 }

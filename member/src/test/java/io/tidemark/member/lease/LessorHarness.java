@@ -6,7 +6,10 @@ import io.tidemark.api.etcdserverpb.AlarmRequest;
 import io.tidemark.api.etcdserverpb.AlarmRequest.AlarmAction;
 import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
+import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.peerpb.LeaseRenewRequest;
+import io.tidemark.api.peerpb.LeaseRenewResponse;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.peer.SubmitResult;
@@ -37,7 +40,10 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
   static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
 
   final Deque<SubmittedEntry> submitted = new ArrayDeque<>();
-  final LeaseClock clock;
+
+  /** The ReadIndex rounds that wait while {@link #hasQuorum} is false. */
+  private final List<CompletableFuture<Long>> rounds = new ArrayList<>();
+
   final MetricRegistry registry = new MetricRegistry();
   final LeaseMetrics metrics = new LeaseMetrics(registry);
   final Lessor lessor;
@@ -47,7 +53,9 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
   private final List<DelayedTask> delayed = new ArrayList<>();
   private long nanos = 1_000_000_000L;
   private boolean tickRequested;
+  private boolean hasQuorum = true;
   private long term = -1;
+  private long lastTerm;
   private long index = -1;
 
   LessorHarness(Path directory) {
@@ -57,17 +65,8 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
   LessorHarness(Path directory, Duration electionTimeout) {
     store = MvccStore.open(directory, MvccLimits.defaults());
     stateMachine = new KvStateMachine(store, new InitialCluster(1, List.of()), new AuthStore());
-    clock = new LeaseClock(() -> nanos, stateMachine.leases().clock());
     lessor =
-        new Lessor(
-            this,
-            this,
-            clock,
-            electionTimeout,
-            new BatchId(7, 8, 0),
-            this,
-            () -> tickRequested = true,
-            metrics);
+        new Lessor(this, this, () -> nanos, electionTimeout, new BatchId(7, 8, 0), this, metrics);
   }
 
   /** An entry that the lessor has submitted. */
@@ -89,6 +88,7 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
   /** Makes this member the leader of the given term, or a follower if the term is -1. */
   void setLeaderTerm(long newTerm) {
     term = newTerm;
+    lastTerm = Math.max(lastTerm, newTerm);
     lessor.wakeUp();
     runTasks();
   }
@@ -153,11 +153,8 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
   /** Applies an entry from any source, possibly from another leader's term. */
   List<CommandResult> apply(ByteString entry) {
     AppliedEntry applied = stateMachine.apply(Math.max(term, 0), ++index, entry);
-    if (applied.leases().clock() >= 0) {
-      clock.onLoggedTime(applied.leases().clock());
-    }
     metrics.record(applied.leases(), stateMachine.leases());
-    lessor.onApplied(applied);
+    lessor.onApplied(applied.leases(), index);
     runTasks();
     return applied.results();
   }
@@ -167,6 +164,41 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
         EntryCodec.encode(
             new BatchId(1, 1, index + 1),
             List.of(commands).stream().map(Command::encode).toList()));
+  }
+
+  /** Sends one request. The future has the remaining times, or none if the attempt has failed. */
+  CompletableFuture<List<Long>> renew(Long... ids) {
+    return send(LeaseRenewRequest.newBuilder().addAllIds(List.of(ids)));
+  }
+
+  /** Returns the remaining time, which is reported 1 ms short. */
+  long timeToLive(long id) {
+    return send(LeaseRenewRequest.newBuilder().addIds(id).setReadOnly(true)).join().get(0) + 1;
+  }
+
+  private CompletableFuture<List<Long>> send(LeaseRenewRequest.Builder request) {
+    CompletableFuture<LeaseRenewResponse> response = lessor.renew(request.build());
+    runTasks();
+    return response.thenApply(LeaseRenewResponse::getTtlMillisList);
+  }
+
+  void setQuorum(boolean responds) {
+    hasQuorum = responds;
+    if (responds) {
+      rounds.forEach(round -> round.complete(index));
+      rounds.clear();
+      runTasks();
+    }
+  }
+
+  /** Starts the next term, in which this member is the leader again. */
+  void elect() {
+    setLeaderTerm(-1);
+    setLeaderTerm(lastTerm + 1);
+  }
+
+  void revoke(long id) {
+    apply(new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
   }
 
   void grant(long id, long ttl) {
@@ -220,6 +252,31 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
   }
 
   @Override
+  public long term() {
+    return lastTerm;
+  }
+
+  @Override
+  public long appliedIndex() {
+    return index;
+  }
+
+  @Override
+  public CompletableFuture<Long> readIndex() {
+    if (hasQuorum) {
+      return CompletableFuture.completedFuture(index);
+    }
+    CompletableFuture<Long> round = new CompletableFuture<>();
+    rounds.add(round);
+    return round;
+  }
+
+  @Override
+  public void requestTick() {
+    tickRequested = true;
+  }
+
+  @Override
   public long readyLeaderTerm() {
     return term;
   }
@@ -238,7 +295,11 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
 
   @Override
   public void schedule(Runnable task, long delayNanos) {
-    delayed.add(new DelayedTask(nanos + delayNanos, task));
+    if (delayNanos == 0) {
+      tasks.add(task);
+    } else {
+      delayed.add(new DelayedTask(nanos + delayNanos, task));
+    }
   }
 
   @Override

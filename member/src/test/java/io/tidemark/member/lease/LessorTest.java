@@ -1,28 +1,20 @@
 package io.tidemark.member.lease;
 
-import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmRequest.AlarmAction;
 import io.tidemark.api.etcdserverpb.AlarmType;
-import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.raftcore.peer.SubmitResult;
-import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
-import io.tidemark.statemachine.lease.LeaseExpiry;
-import io.tidemark.statemachine.lease.LeaseRenewals;
-import io.tidemark.statemachine.lease.LeaseRenewals.Renewal;
+import io.tidemark.statemachine.lease.Lease;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -30,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class LessorTest {
@@ -51,137 +44,151 @@ class LessorTest {
     return Objects.requireNonNull(harness);
   }
 
+  /** Asserts that a lease exists for this long and the response time, and at most a tick more. */
+  private void assertExpiresAfter(long id, long millis) {
+    harness().advanceCommitting(millis + Lessor.RESPONSE_MILLIS - 1);
+    assertTrue(harness().leaseExists(id));
+    harness().advanceCommitting(2 * Lessor.TICK_MILLIS);
+    assertFalse(harness().leaseExists(id));
+  }
+
+  private Lease lease(long id) {
+    return Objects.requireNonNull(harness().leases().find(id));
+  }
+
+  /** Advances until the lessor submits an entry, and returns it. */
+  private LessorHarness.SubmittedEntry awaitEntry() {
+    while (harness().submitted.isEmpty()) {
+      harness().stall(Lessor.TICK_MILLIS);
+    }
+    return harness().submitted.remove();
+  }
+
   @Test
   void aLeaseExpiresAtItsTtlAndNotBefore() {
     harness().setLeaderTerm(1);
     harness().grant(5, 2);
-    harness().advanceCommitting(1900);
-    assertTrue(harness().leaseExists(5));
-    harness().advanceCommitting(400);
-    assertFalse(harness().leaseExists(5));
+    assertExpiresAfter(5, 2000);
   }
 
   @Test
-  void renewalCompletesOnApplyAndCountsFromArrival() throws Exception {
+  void renewedLeasesNeedNoLogEntry() {
+    harness().setLeaderTerm(1);
+    harness().grant(5, 2);
+    for (int second = 0; second < 1000; second++) {
+      harness().advanceTicking(1000);
+      assertEquals(List.of(2000L, 0L), harness().renew(5L, 6L).getNow(List.of()));
+    }
+    assertEquals(List.of(), List.copyOf(harness().submitted));
+    assertExpiresAfter(5, 2000);
+  }
+
+  @Test
+  void renewalWaitsForAQuorumAndCountsFromItsResponse() {
     harness().setLeaderTerm(1);
     harness().grant(5, 2);
     harness().advanceCommitting(1500);
-    CompletableFuture<long[]> response = harness().lessor.renew(new long[] {5, 6});
-    harness().runTasks();
-    assertFalse(response.isDone(), "nothing is committed yet");
-    harness().commitAll();
-    assertArrayEquals(new long[] {2, 0}, response.get());
-    harness().advanceCommitting(1900);
-    assertTrue(harness().leaseExists(5));
-    harness().advanceCommitting(400);
-    assertFalse(harness().leaseExists(5));
+    harness().setQuorum(false);
+    CompletableFuture<List<Long>> response = harness().renew(5L);
+    harness().advanceCommitting(1500);
+    assertFalse(response.isDone());
+    harness().setQuorum(true);
+    assertEquals(List.of(2000L), response.join());
+    assertExpiresAfter(5, 2000);
   }
 
   @Test
-  void queuedRenewalCountsFromArrival() {
-    harness().setLeaderTerm(1);
+  void renewalFailsUnlessOneLeaderReceivesAndConfirmsIt() {
     harness().grant(5, 60);
-    harness().advanceCommitting(1000);
-    harness().lessor.renew(new long[] {5});
-    harness().runTasks();
-    harness().stall(100);
-    long arrival = harness().clock.now();
-    harness().lessor.renew(new long[] {5});
-    harness().stall(300);
-    assertEquals(1, harness().submitted.size(), "the renewal waits for the entry in flight");
-    harness().commitAll();
-    assertEquals(
-        arrival, Objects.requireNonNull(harness().stateMachine.leases().find(5)).renewedAt());
-  }
-
-  /** The fake clock does not advance, so a renewal that waited for a timer would never complete. */
-  @Test
-  void sequentialRenewalsTakeOneCommitEach() {
+    assertEquals(List.of(), harness().renew(5L).join());
     harness().setLeaderTerm(1);
-    harness().grant(5, 60);
-    harness().commitAll();
-    for (int i = 0; i < 10; i++) {
-      CompletableFuture<long[]> response = harness().lessor.renew(new long[] {5});
-      harness().runTasks();
-      assertEquals(1, harness().submitted.size());
-      harness().commit(harness().submitted.remove());
-      assertArrayEquals(new long[] {60}, response.getNow(new long[0]));
-    }
-    assertEquals(0, harness().submitted.size());
+    harness().setQuorum(false);
+    CompletableFuture<List<Long>> response = harness().renew(5L);
+    harness().elect();
+    harness().setQuorum(true);
+    assertEquals(List.of(), response.join());
   }
 
-  @Test
-  void batchesRenewalsWhileEntryIsInFlight() {
-    harness().setLeaderTerm(1);
-    harness().grant(5, 60);
-    harness().advanceCommitting(1000);
-    harness().lessor.renew(new long[] {5});
-    harness().runTasks();
-    CompletableFuture<long[]> second = harness().lessor.renew(new long[] {5});
-    CompletableFuture<long[]> third = harness().lessor.renew(new long[] {5});
-    harness().runTasks();
-    assertEquals(1, harness().submitted.size());
-    harness().commit(harness().submitted.remove());
-    assertEquals(
-        1, harness().submitted.size(), "the next entry is submitted immediately after the commit");
-    LeaseRenewals renewals =
-        assertInstanceOf(Command.RenewLeases.class, harness().submitted.element().commands().get(0))
-            .renewals();
-    assertEquals(2, renewals.renewals().size());
-    harness().commitAll();
-    assertTrue(second.isDone() && third.isDone());
-  }
-
-  @Test
-  void checkpointsClockEverySecondWhileLeasesExist() {
-    harness().setLeaderTerm(1);
-    harness().advanceCommitting(5000);
-    assertEquals(0, harness().stateMachine.leases().clock(), "no checkpoints without leases");
-    harness().grant(5, 60);
-    long from = harness().clock.now();
-    for (int second = 0; second < 5; second++) {
-      harness().advanceCommitting(1000);
-      long lag = harness().clock.now() - harness().stateMachine.leases().clock();
-      assertTrue(lag >= 0 && lag <= 1000, "the log is " + lag + " ms behind");
-    }
-    assertEquals(5000, harness().clock.now() - from);
-  }
-
-  @Test
-  void newLeaderKeepsRemainingTtl() {
+  @ParameterizedTest
+  @ValueSource(ints = {100, 1000, 50_000})
+  void newLeaderGrantsTheFullTtlAndAnElectionTimeout(int electionMillis) {
+    harness().close();
+    harness = new LessorHarness(directory.resolve("other"), Duration.ofMillis(electionMillis));
     harness().setLeaderTerm(1);
     harness().grant(5, 10);
-    harness().advanceCommitting(6000);
-    harness().setLeaderTerm(-1);
-    harness().stall(30_000);
-    harness().setLeaderTerm(3);
-    harness().advanceCommitting(3900);
-    assertTrue(harness().leaseExists(5), "time without a leader is not counted");
-    harness().advanceCommitting(1400);
-    assertFalse(harness().leaseExists(5), "4 s were left, and the log was at most 1 s behind");
+    harness().advanceCommitting(9900);
+    harness().elect();
+    harness().advanceCommitting(4000);
+    harness().elect();
+    assertEquals(10_000 + electionMillis, harness().timeToLive(5));
+    assertExpiresAfter(5, 10_000 + electionMillis);
   }
 
   @Test
-  void grantWithoutLoggedTimeKeepsFullTtl() {
+  void leaseGetsACheckpointAfterFiveMinutesAndLosesItWithItsFirstRenewal() {
     harness().setLeaderTerm(1);
-    harness().grant(1, 60);
-    harness().advanceCommitting(400_000 / 100);
-    harness().setLeaderTerm(-1);
-    harness().grant(5, 2);
-    // Another leader logs a much later clock without having seen the grant.
-    harness().apply(new Command.RenewLeases(new LeaseRenewals(0, 900_000, List.of())));
-    harness().setLeaderTerm(3);
-    harness().advanceCommitting(1900);
-    assertTrue(harness().leaseExists(5));
-    harness().advanceCommitting(500);
-    assertFalse(harness().leaseExists(5));
+    harness().grant(5, 3600);
+    harness().grant(6, 3600);
+    harness().advanceTicking(LeaseDeadlines.CHECKPOINT_INTERVAL_MILLIS - 100);
+    assertEquals(List.of(), List.copyOf(harness().submitted));
+    harness().advanceCommitting(LeaseDeadlines.CHECKPOINT_INTERVAL_MILLIS + 100);
+    harness().elect();
+    assertEquals((3600 + 60 - 600 + 1) * 1000, harness().timeToLive(5));
+
+    harness().grant(7, 10);
+    assertEquals(List.of(Lessor.RETRY, 10_000L), harness().renew(5L, 7L).join());
+    harness().commitAll();
+    assertEquals(List.of(3_600_000L), harness().renew(5L).join());
+    harness().elect();
+    assertEquals(3_601_000, harness().timeToLive(5));
+    assertEquals(3_061_000, harness().timeToLive(6));
+  }
+
+  /** The next leader may commit the checkpoint, even if this one has given up on its entry. */
+  @ParameterizedTest
+  @EnumSource(names = {"REJECTED", "UNKNOWN"})
+  void renewalIsNotAcknowledgedWhileACheckpointMayBeInTheLog(SubmitResult result) {
+    harness().setLeaderTerm(1);
+    harness().grant(5, 3600);
+    LessorHarness.SubmittedEntry checkpoint = awaitEntry();
+    assertEquals(List.of(Lessor.RETRY), harness().renew(5L).join());
+    checkpoint.result().complete(result);
+    assertEquals(List.of(Lessor.RETRY), harness().renew(5L).join());
+    harness().advanceCommitting(100);
+    assertEquals(List.of(Lessor.RETRY), harness().renew(5L).join());
+    harness().advanceCommitting(100);
+    assertEquals(List.of(3_600_000L), harness().renew(5L).join());
+    assertEquals(Lease.NO_CHECKPOINT, lease(5).checkpointMillis());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"10, 2", "10, 5", "10, 10", "60, 3", "60, 40", "3600, 20", "3600, 290"})
+  void abandonedLeaseEndsHoweverOftenLeadersChange(long ttlSeconds, long termSeconds) {
+    harness().setLeaderTerm(1);
+    harness().advanceTicking(LeaseDeadlines.CHECKPOINT_INTERVAL_MILLIS);
+    harness().grant(5, ttlSeconds);
+    long start = harness().millis();
+    while (harness().leaseExists(5)) {
+      assertTrue(harness().millis() - start <= (2 * ttlSeconds + 2 * termSeconds) * 1000);
+      harness().advanceCommitting(termSeconds * 1000);
+      harness().elect();
+    }
+    assertTrue(harness().millis() - start > ttlSeconds * 1000);
   }
 
   @Test
-  void theClockNeverGoesBehindTheLog() {
-    harness().apply(new Command.RenewLeases(new LeaseRenewals(0, 700_000, List.of())));
+  void punctualClientNeverWaitsForTheLogHoweverOftenLeadersChange() {
     harness().setLeaderTerm(1);
-    assertTrue(harness().clock.now() >= 700_000);
+    harness().grant(5, 12);
+    for (int second = 1; second <= 100; second++) {
+      harness().advanceCommitting(1000);
+      if (second % 3 == 0) {
+        harness().elect();
+      }
+      if (second % 4 == 0) {
+        assertEquals(List.of(12_000L), harness().renew(5L).join());
+      }
+    }
   }
 
   /**
@@ -192,22 +199,12 @@ class LessorTest {
   void expiryFromStalledLeaderDoesNotRevokeRenewedLease() {
     harness().setLeaderTerm(1);
     harness().grant(5, 2);
-    harness().advanceCommitting(200);
-    harness().advanceTicking(2500);
-    LessorHarness.SubmittedEntry held = harness().submitted.remove();
-    assertEquals(1, harness().stateMachine.leases().size());
-    // Meanwhile another leader renews the lease, and its entries are committed first.
-    harness().setLeaderTerm(-1);
-    long now = harness().clock.now();
-    harness()
-        .apply(
-            new Command.RenewLeases(new LeaseRenewals(0, now, List.of(new Renewal(5, now - 100)))));
-    harness().setLeaderTerm(4);
-    List<CommandResult> outcomes = harness().apply(held.entry());
-    for (CommandResult commandResult : outcomes) {
-      assertEquals(new CommandResult.Rejected(EtcdError.LEADER_CHANGED), commandResult);
-    }
-    assertTrue(harness().leaseExists(5));
+    LessorHarness.SubmittedEntry held = awaitEntry();
+    harness().elect();
+    assertEquals(List.of(2000L), harness().renew(5L).join());
+    assertEquals(
+        List.of(new CommandResult.Rejected(EtcdError.LEADER_CHANGED)), harness().commit(held));
+    assertExpiresAfter(5, 2000);
   }
 
   /**
@@ -215,83 +212,39 @@ class LessorTest {
    * expired lease.
    */
   @Test
-  void renewalCommittedBeforeExpiryWins() throws Exception {
+  void renewalAfterExpiryReturnsZeroTtl() {
     harness().setLeaderTerm(1);
     harness().grant(5, 2);
-    harness().advanceCommitting(1900);
-    assertTrue(harness().leaseExists(5));
-    long renewedAt = Objects.requireNonNull(harness().stateMachine.leases().find(5)).renewedAt();
-    CompletableFuture<long[]> response = harness().lessor.renew(new long[] {5});
-    harness().runTasks();
-    harness().commitAll();
-    assertArrayEquals(new long[] {2}, response.get());
-    assertEquals(
-        List.of(new CommandResult.Rejected(EtcdError.LEASE_NOT_FOUND)),
-        harness()
-            .apply(
-                new Command.ExpireLease(
-                    new LeaseExpiry(1, harness().clock.now() + 500, 5, renewedAt))));
-    assertTrue(harness().leaseExists(5));
-  }
-
-  /** The opposite order of the race: a late renewal is notified that the lease has expired. */
-  @Test
-  void renewalAfterExpiryReturnsZeroTtl() throws Exception {
-    harness().setLeaderTerm(1);
-    harness().grant(5, 2);
-    harness().advanceCommitting(2500);
-    assertFalse(harness().leaseExists(5));
-    CompletableFuture<long[]> response = harness().lessor.renew(new long[] {5});
-    harness().advanceCommitting(100);
-    assertArrayEquals(new long[] {0}, response.get());
+    harness().grant(6, 60);
+    LessorHarness.SubmittedEntry expiry = awaitEntry();
+    assertEquals(List.of(Lessor.RETRY, 60_000L), harness().renew(5L, 6L).join());
+    harness().commit(expiry);
+    assertEquals(List.of(0L), harness().renew(5L).join());
   }
 
   @Test
-  void stalledLeaderAcceptsRenewalsBeforeExpiring() throws Exception {
+  void expiryInFlightSparesALaterLeaseWithTheSameId() {
     harness().setLeaderTerm(1);
     harness().grant(5, 2);
+    LessorHarness.SubmittedEntry expiry = awaitEntry();
+    harness().revoke(5);
+    harness().grant(5, 3);
+    harness().commit(expiry);
+    assertExpiresAfter(5, 3000);
+  }
+
+  @Test
+  void stalledLeaderAcceptsRenewalsBeforeExpiring() {
+    harness().setLeaderTerm(1);
+    harness().grant(5, 2);
+    harness().grant(6, 2);
     harness().advanceCommitting(1000);
     harness().stall(3000);
     harness().commitAll();
-    assertTrue(harness().leaseExists(5), "a renewal may have been delayed by the stall");
-    CompletableFuture<long[]> response = harness().lessor.renew(new long[] {5});
-    harness().advanceCommitting(100);
-    assertArrayEquals(new long[] {2}, response.get());
-    harness().advanceCommitting(1800);
-    assertTrue(harness().leaseExists(5));
+    assertEquals(List.of(2000L), harness().renew(5L).join());
     harness().advanceCommitting(500);
-    assertFalse(harness().leaseExists(5));
-  }
-
-  /** The first step after a stall may be a queued poll or a submit result, not a tick. */
-  @Test
-  void stalledLeaderProposesNoExpiryBeforeNextTick() {
-    harness().setLeaderTerm(1);
-    harness().grant(5, 2);
-    harness().advanceCommitting(1000);
-    harness().lessor.renew(new long[] {5});
-    harness().commitAll();
-    harness().lessor.renew(new long[] {5});
-    assertEquals(0, harness().submitted.size(), "the poll is queued but has not run");
-    harness().advanceWithoutTick(3000);
-    LessorHarness.SubmittedEntry renewal = harness().submitted.remove();
-    assertEquals(List.of(), renewal.expiries());
-    harness().advanceWithoutTick(3000);
-    harness().commit(renewal);
-    for (LessorHarness.SubmittedEntry submittedEntry : harness().submitted) {
-      assertEquals(List.of(), submittedEntry.expiries());
-    }
-    assertTrue(harness().leaseExists(5));
-  }
-
-  @Test
-  void leaseExpiresAfterStallGracePeriod() {
-    harness().setLeaderTerm(1);
-    harness().grant(5, 2);
-    harness().advanceCommitting(1000);
-    harness().stall(3000);
-    harness().advanceCommitting(700);
-    assertFalse(harness().leaseExists(5));
+    assertFalse(harness().leaseExists(6));
+    assertExpiresAfter(5, 1500);
   }
 
   /** Over 10,000 leases expire per second, with gaps between the entries for other work. */
@@ -333,7 +286,7 @@ class LessorTest {
     for (int id = 1; id <= leases; id++) {
       harness().grant(id, 2);
     }
-    harness().advanceCommitting(1900);
+    harness().advanceCommitting(2200);
     assertEquals(leases, harness().stateMachine.leases().size());
     harness().stall(200);
   }
@@ -342,24 +295,9 @@ class LessorTest {
   void retriesLostExpiry() {
     harness().setLeaderTerm(1);
     harness().grant(5, 2);
-    harness().advanceCommitting(1900);
-    harness().stall(300);
-    harness().submitted.remove().result().complete(SubmitResult.REJECTED);
+    awaitEntry().result().complete(SubmitResult.REJECTED);
     harness().runTasks();
     harness().advanceCommitting(1500);
-    assertFalse(harness().leaseExists(5));
-  }
-
-  @Test
-  void logsGrantTimeAfterLostEntry() {
-    harness().setLeaderTerm(1);
-    harness().grant(5, 2);
-    harness().stall(100);
-    harness().submitted.remove().result().complete(SubmitResult.UNKNOWN);
-    harness().runTasks();
-    harness().advanceCommitting(1500);
-    assertTrue(Objects.requireNonNull(harness().stateMachine.leases().find(5)).hasLoggedRenewal());
-    harness().advanceCommitting(2000);
     assertFalse(harness().leaseExists(5));
   }
 
@@ -410,12 +348,10 @@ class LessorTest {
   void retriesExpiryRejectedByCorruptAlarm() {
     harness().setLeaderTerm(1);
     harness().grant(5, 2);
-    harness().advanceCommitting(1900);
-    harness().stall(300);
-    LessorHarness.SubmittedEntry inFlight = harness().submitted.remove();
+    LessorHarness.SubmittedEntry inFlight = awaitEntry();
     assertEquals(1, inFlight.expiries().size());
     harness().alarm(AlarmType.CORRUPT, AlarmAction.ACTIVATE);
-    assertEquals(new CommandResult.Rejected(EtcdError.CORRUPT), harness().commit(inFlight).get(1));
+    assertEquals(new CommandResult.Rejected(EtcdError.CORRUPT), harness().commit(inFlight).get(0));
     harness().advanceCommitting(3000);
     harness().alarm(AlarmType.CORRUPT, AlarmAction.DEACTIVATE);
     harness().advanceCommitting(1000);
@@ -432,64 +368,20 @@ class LessorTest {
     assertFalse(harness().leaseExists(5));
   }
 
-  /**
-   * Logging a grant's start time does not count as a renewal, nor does a keep-alive for an unknown
-   * lease.
-   */
   @Test
   void countsEachRenewalOfExistingLeaseOnce() {
     harness().setLeaderTerm(1);
     harness().grant(5, 2);
     harness().advanceCommitting(1000);
-    harness().lessor.renew(new long[] {5, 6});
-    harness().lessor.renew(new long[] {5});
+    assertEquals(List.of(2000L, 0L), harness().renew(5L, 6L).join());
+    assertEquals(List.of(2000L), harness().renew(5L).join());
+    assertEquals(2000, harness().timeToLive(5));
     harness().advanceCommitting(5000);
     assertEquals(1, harness().registry.counter("etcd_debugging_lease_granted_total").getCount());
     assertEquals(2, harness().registry.counter("etcd_debugging_lease_renewed_total").getCount());
     assertEquals(
         1, harness().registry.counter("etcd_debugging_server_lease_expired_total").getCount());
     assertEquals(1, harness().registry.counter("etcd_debugging_lease_revoked_total").getCount());
-  }
-
-  /** The renewal carries the follower's clock, which may be ahead of or behind the logged clock. */
-  @Test
-  void failsRenewalQueuedBeforeBecomingLeader() {
-    harness().grant(5, 60);
-    CompletableFuture<long[]> early = harness().lessor.renew(new long[] {5});
-    harness().setLeaderTerm(3);
-    assertTrue(early.isCompletedExceptionally());
-  }
-
-  @ParameterizedTest
-  @CsvSource({"600, 600", "1000, 1000", "3000, 1000", "50000, 1000"})
-  void newLeaderDefersExpiryByElectionTimeoutUpToOneSecond(int electionMillis, int graceMillis) {
-    try (LessorHarness harness =
-        new LessorHarness(directory.resolve("held"), Duration.ofMillis(electionMillis))) {
-      harness.setLeaderTerm(1);
-      harness.grant(5, 2);
-      harness.advanceCommitting(1900);
-      harness.lessor.renew(new long[] {6}); // checkpoints the clock just before lease 5 expires
-      harness.advanceCommitting(100);
-      harness.setLeaderTerm(-1);
-      harness.setLeaderTerm(3);
-      harness.advanceCommitting(graceMillis - 100);
-      assertTrue(harness.leaseExists(5));
-      harness.advanceCommitting(200);
-      assertFalse(harness.leaseExists(5));
-    }
-  }
-
-  /** The followers' clocks kept running while there was no leader. */
-  @Test
-  void firstEntryOfNewLeaderResetsFollowerClocks() {
-    harness().setLeaderTerm(1);
-    harness().grant(5, 60);
-    harness().advanceCommitting(3000);
-    long logged = harness().stateMachine.leases().clock();
-    harness().setLeaderTerm(-1);
-    harness().setLeaderTerm(3);
-    harness().commitAll();
-    assertEquals(logged + 1, harness().stateMachine.leases().clock());
   }
 
   @ParameterizedTest
@@ -512,26 +404,11 @@ class LessorTest {
     harness().grant(1, 2);
     for (int id = 2; id <= 5000; id++) {
       harness().grant(id, 86_400);
-      harness().apply(new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
+      harness().revoke(id);
     }
     harness().advanceCommitting(500);
     assertEquals(1, harness().lessor.expiryQueueSize());
     harness().advanceCommitting(1800);
     assertFalse(harness().leaseExists(1));
-  }
-
-  @Test
-  void failsRenewalsOnLeadershipLoss() {
-    CompletableFuture<long[]> never = harness().lessor.renew(new long[] {5});
-    harness().runTasks();
-    assertThrows(ExecutionException.class, never::get);
-    harness().setLeaderTerm(1);
-    harness().grant(5, 60);
-    harness().advanceCommitting(100);
-    CompletableFuture<long[]> inFlight = harness().lessor.renew(new long[] {5});
-    harness().runTasks();
-    harness().stall(20);
-    harness().setLeaderTerm(-1);
-    assertThrows(ExecutionException.class, inFlight::get);
   }
 }

@@ -24,7 +24,7 @@ import io.tidemark.statemachine.cluster.MemberChange;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.EntryCodec;
-import io.tidemark.statemachine.lease.LeaseRenewals;
+import io.tidemark.statemachine.lease.LeaseCheckpoints;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -123,7 +123,7 @@ class LargeProposalsTest {
     Command raise = new Command.RaiseFeatureLevel(1, "0.4");
     ByteString valid =
         EntryCodec.encode(id, List.of(noKey.encode(), raise.encode(), put(1).encode()));
-    Command leaderOnly = new Command.RenewLeases(new LeaseRenewals(1, -1, List.of()));
+    Command leaderOnly = new Command.CheckpointLeases(new LeaseCheckpoints(1, List.of()));
     Command unsupported = new Command.RaiseFeatureLevel(2, "99.0");
     Command removal = new Command.ChangeMembers(new MemberChange.Remove(7, false));
     List<ByteString> invalid =

@@ -168,11 +168,16 @@ public final class ReplicatedLog implements AutoCloseable {
       return CompletableFuture.failedFuture(new NotLeaderException());
     }
     return leader.equals(node.id())
-        ? retryingHeartbeats(node.readIndexCoordinator().readIndex())
+        ? readIndexAsLeader()
         : peers.readIndex(
             leader,
             ReadIndexRequest.newBuilder().setPeerId(node.id()).setTerm(node.term()).build(),
             timeoutNanos);
+  }
+
+  /** Like {@link #readIndex}, but fails unless this member is the leader. */
+  public CompletableFuture<Long> readIndexAsLeader() {
+    return retryingHeartbeats(node.readIndexCoordinator().readIndex());
   }
 
   /**

@@ -23,8 +23,8 @@ enum StoredState {
   MEMBERS_AND_ALARMS(EtcdError.MEMBER_QUOTA_EXCEEDED),
   LONG_KEYS(EtcdError.LONG_KEY_QUOTA_EXCEEDED);
 
-  /** The leader's expiry queue holds the ID of each lease, and as many of revoked ones. */
-  private static final long LEASE_BYTES = 24;
+  /** The leader holds each lease's deadline, and queues its ID and as many of revoked ones. */
+  private static final long LEASE_BYTES = 80;
 
   /** Includes the text in each status response. */
   private static final long ALARM_BYTES = 1024;

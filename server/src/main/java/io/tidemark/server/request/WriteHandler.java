@@ -63,6 +63,12 @@ public record WriteHandler(
                 responseHeaders.withHeader(mapResponse.apply(result.response()))));
   }
 
+  /** Like {@link #propose(Command, Responder)}, but leaves the sending to {@code send}. */
+  public void proposeThen(Command command, Responder responder, Consumer<ByteString> send) {
+    authorizeAndPropose(
+        command, responder, result -> send.accept(responseHeaders.withHeader(result.response())));
+  }
+
   /**
    * Sends a response with key-values. Those of a large one are read from the history, unless
    * applying has returned them and the client is fast. Nothing refers to the command afterwards.

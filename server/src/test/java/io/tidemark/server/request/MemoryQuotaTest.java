@@ -77,7 +77,7 @@ final class MemoryQuotaTest {
 
   @Test
   void burstOfGrantsStopsAtTheQuotaAndAtHalfOfItWithoutARole() {
-    heap = new MemoryBudget.Heap(100 * 24 * 16, heap.threads());
+    heap = new MemoryBudget.Heap(100 * 80 * 16, heap.threads());
     assertAccepted(addUser("guest"));
     server.enableAuth();
     assertEquals(50, fill(id -> as("guest", grant(id)), EtcdError.LEASE_QUOTA_EXCEEDED));

@@ -81,7 +81,7 @@ record AlarmGuard(ActiveAlarms activeAlarms) implements Command.Visitor<Optional
   }
 
   @Override
-  public Optional<EtcdError> renewLeases(Command.RenewLeases renew) {
+  public Optional<EtcdError> checkpointLeases(Command.CheckpointLeases checkpoint) {
     return Optional.empty();
   }
 

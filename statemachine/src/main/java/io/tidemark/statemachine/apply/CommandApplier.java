@@ -286,8 +286,8 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
   }
 
   @Override
-  public CommandResult renewLeases(Command.RenewLeases command) {
-    return leaseApplier.renew(command.renewals());
+  public CommandResult checkpointLeases(Command.CheckpointLeases command) {
+    return leaseApplier.checkpoint(command.checkpoints());
   }
 
   @Override

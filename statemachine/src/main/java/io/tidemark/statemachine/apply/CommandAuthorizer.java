@@ -63,7 +63,7 @@ public record CommandAuthorizer(PermissionChecker checker)
   }
 
   @Override
-  public Optional<EtcdError> renewLeases(Command.RenewLeases renew) {
+  public Optional<EtcdError> checkpointLeases(Command.CheckpointLeases checkpoint) {
     return Optional.empty();
   }
 

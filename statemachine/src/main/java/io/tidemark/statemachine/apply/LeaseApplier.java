@@ -1,7 +1,6 @@
 package io.tidemark.statemachine.apply;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrantResponse;
@@ -12,14 +11,13 @@ import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.kv.KvView;
 import io.tidemark.statemachine.kv.ResponseEncoder;
 import io.tidemark.statemachine.lease.Lease;
+import io.tidemark.statemachine.lease.LeaseCheckpoints;
 import io.tidemark.statemachine.lease.LeaseExpiry;
-import io.tidemark.statemachine.lease.LeaseRenewals;
 import io.tidemark.statemachine.lease.LeaseTxn;
-import java.nio.ByteBuffer;
 
 /**
- * Applies the lease commands of one log entry: grant, revoke, renewal and expiry. Confined to the
- * apply thread.
+ * Applies the lease commands of one log entry: grant, revoke, checkpoint and expiry. Confined to
+ * the apply thread.
  */
 final class LeaseApplier {
   private final ApplyLimits limits;
@@ -77,21 +75,12 @@ final class LeaseApplier {
     return success(ResponseEncoder.headerOnly(kvView.revision()));
   }
 
-  /**
-   * Applies lease renewals. The response contains the granted TTL of each lease as 8 bytes, or 0 if
-   * the lease does not exist.
-   */
-  CommandResult renew(LeaseRenewals renewals) {
-    if (renewals.term() != term) {
+  CommandResult checkpoint(LeaseCheckpoints command) {
+    if (command.term() != term) {
       return new CommandResult.Rejected(EtcdError.LEADER_CHANGED);
     }
-    leases.advanceClock(renewals.clock());
-    ByteBuffer granted = ByteBuffer.allocate(renewals.renewals().size() * Long.BYTES);
-    for (LeaseRenewals.Renewal renewal : renewals.renewals()) {
-      Lease lease = leases.renew(renewal.id(), renewal.renewedAt());
-      granted.putLong(lease == null ? 0 : lease.ttlSeconds());
-    }
-    return success(UnsafeByteOperations.unsafeWrap(granted.array()));
+    command.checkpoints().forEach(leases::checkpoint);
+    return success(ByteString.EMPTY);
   }
 
   /**
@@ -102,9 +91,9 @@ final class LeaseApplier {
     if (expiry.term() != term) {
       return new CommandResult.Rejected(EtcdError.LEADER_CHANGED);
     }
-    leases.advanceClock(expiry.clock());
+
     Lease lease = leases.find(expiry.id());
-    if (lease == null || !expiry.isValidFor(lease)) {
+    if (lease == null || lease.grantIndex() != expiry.grantIndex()) {
       return new CommandResult.Rejected(EtcdError.LEASE_NOT_FOUND);
     }
     if (expiredKeys >= limits.maxExpiredKeys()) {

@@ -14,8 +14,8 @@ import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.lease.LeaseCheckpoints;
 import io.tidemark.statemachine.lease.LeaseExpiry;
-import io.tidemark.statemachine.lease.LeaseRenewals;
 
 /**
  * A state change proposed by a client or a member, as stored in the Raft log. The counterpart of
@@ -58,7 +58,7 @@ public sealed interface Command {
 
     R leaseRevoke(LeaseRevoke revoke);
 
-    R renewLeases(RenewLeases renew);
+    R checkpointLeases(CheckpointLeases checkpoint);
 
     R expireLease(ExpireLease expire);
 
@@ -271,16 +271,16 @@ public sealed interface Command {
     }
   }
 
-  /** Records the leader's lease clock and a batch of lease renewals (keep-alives). */
-  record RenewLeases(LeaseRenewals renewals) implements Command {
+  /** Records how much time a new leader gives the leases that have not been renewed for long. */
+  record CheckpointLeases(LeaseCheckpoints checkpoints) implements Command {
     @Override
     public ByteString encode() {
-      return CommandCodec.encode(CommandKind.RENEW_LEASES, renewals.encode());
+      return CommandCodec.encode(CommandKind.CHECKPOINT_LEASES, checkpoints.encode());
     }
 
     @Override
     public <R> R accept(Visitor<R> visitor) {
-      return visitor.renewLeases(this);
+      return visitor.checkpointLeases(this);
     }
   }
 

@@ -17,8 +17,8 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.common.memory.MessageEncoder;
+import io.tidemark.statemachine.lease.LeaseCheckpoints;
 import io.tidemark.statemachine.lease.LeaseExpiry;
-import io.tidemark.statemachine.lease.LeaseRenewals;
 import java.nio.ByteBuffer;
 
 /**
@@ -73,7 +73,7 @@ final class CommandCodec {
             new Command.ChangeMembers(MemberCommandCodec.decode(kind, message));
         case LEASE_GRANT -> new Command.LeaseGrant(parse(LeaseGrantRequest.parser(), message));
         case LEASE_REVOKE -> new Command.LeaseRevoke(parse(LeaseRevokeRequest.parser(), message));
-        case RENEW_LEASES -> new Command.RenewLeases(LeaseRenewals.decode(message));
+        case CHECKPOINT_LEASES -> new Command.CheckpointLeases(LeaseCheckpoints.decode(message));
         case EXPIRE_LEASE -> new Command.ExpireLease(LeaseExpiry.decode(message));
         case AUTHENTICATED -> AuthCommandCodec.decodeAuthenticated(message);
         default -> new Command.Auth(AuthCommandCodec.decodeChange(kind, message));

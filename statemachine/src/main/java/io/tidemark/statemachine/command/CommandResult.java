@@ -19,8 +19,7 @@ public sealed interface CommandResult {
    *
    * @param response the serialized response of the command's RPC. Its header contains only the
    *     revision; the responding member adds the cluster ID, member ID and term. Empty for internal
-   *     commands, except {@link Command.RenewLeases}, whose response is the granted TTL of each
-   *     lease in order, 8 bytes each, or 0 if the lease does not exist
+   *     commands.
    * @param revision the revision that the command created, or the current revision if it changed no
    *     keys
    * @param complete false if the response lacks key-values, which must be read from the history

@@ -95,8 +95,8 @@ public final class EntrySummary {
     }
 
     @Override
-    public String renewLeases(Command.RenewLeases renew) {
-      return "lease renewals";
+    public String checkpointLeases(Command.CheckpointLeases checkpoint) {
+      return "lease checkpoints";
     }
 
     @Override

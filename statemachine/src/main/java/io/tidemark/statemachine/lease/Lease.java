@@ -1,40 +1,38 @@
 package io.tidemark.statemachine.lease;
 
 /**
- * The replicated state of a lease.
+ * The replicated state of a lease. Its deadline is only in the leader's memory.
  *
  * @param ttlSeconds the granted TTL
- * @param renewedAt time of the last renewal on the lease clock (the leader's elapsed milliseconds,
- *     as recorded in the Raft log), or {@link #NOT_LOGGED}
+ * @param grantIndex the index of the entry that granted it, which tells it from an earlier lease
+ *     with the same ID; 0 if it was restored from a backup
+ * @param checkpointMillis the most time that a new leader gives it, or {@link #NO_CHECKPOINT}
  */
-public record Lease(long ttlSeconds, long renewedAt) {
-  /**
-   * The {@code renewedAt} of a new lease until the leader writes its start time to the Raft log.
-   * The grant carries no time, because any member may propose it and only the leader's clock
-   * counts. Until then, the lease keeps its full TTL.
-   */
-  public static final long NOT_LOGGED = -1;
+public record Lease(long ttlSeconds, long grantIndex, long checkpointMillis) {
+  public static final long NO_CHECKPOINT = 0;
 
   public Lease {
-    if (ttlSeconds <= 0 || renewedAt < NOT_LOGGED) {
+    if (ttlSeconds <= 0 || checkpointMillis < 0) {
       throw new IllegalArgumentException(
-          "invalid lease: ttl " + ttlSeconds + ", renewed at " + renewedAt);
+          "invalid lease: ttl " + ttlSeconds + ", checkpoint " + checkpointMillis);
     }
   }
 
-  /**
-   * Returns whether the Raft log has recorded a start or renewal time, so that the TTL is running.
-   */
-  public boolean hasLoggedRenewal() {
-    return renewedAt != NOT_LOGGED;
+  public long ttlMillis() {
+    return ttlSeconds * 1000;
   }
 
-  /**
-   * Returns the remaining TTL in milliseconds when the leader's lease clock reads {@code clock};
-   * zero or negative if the lease has expired.
-   */
-  public long remainingMillis(long clock) {
+  public Lease withCheckpoint(long millis) {
+    return new Lease(ttlSeconds, grantIndex, millis);
+  }
 
-    return (hasLoggedRenewal() ? renewedAt - clock : 0) + ttlSeconds * 1000;
+  /** Returns whether a new leader would give it less than its TTL. */
+  public boolean isShortened() {
+    return checkpointMillis != NO_CHECKPOINT && checkpointMillis < ttlMillis();
+  }
+
+  /** Returns the time that a new leader gives it. */
+  public long remainingMillis() {
+    return isShortened() ? checkpointMillis : ttlMillis();
   }
 }

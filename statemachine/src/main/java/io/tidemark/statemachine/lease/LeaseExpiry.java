@@ -5,27 +5,19 @@ import com.google.protobuf.UnsafeByteOperations;
 import java.nio.ByteBuffer;
 
 /**
- * The leader's proposal to expire a lease. The expiry is checked again at apply time, so a renewal
- * that precedes it in the log wins.
+ * The leader's decision that a lease has expired.
  *
- * @param term the proposing leader's Raft term; the command has no effect in an entry of another
- *     term, because each leader has its own clock
- * @param clock lease clock time in milliseconds at which the leader detected the expiry
- * @param id the lease ID
- * @param renewedAt the time of the last renewal that the leader had seen
+ * @param term the leader's term; the command has no effect in an entry of another term, because
+ *     another leader may have renewed the lease
+ * @param grantIndex see {@link Lease#grantIndex}
  */
-public record LeaseExpiry(long term, long clock, long id, long renewedAt) {
-  private static final int BYTES = 4 * Long.BYTES;
+public record LeaseExpiry(long term, long id, long grantIndex) {
+  private static final int BYTES = 3 * Long.BYTES;
 
-  /** Encodes term, clock, ID and renewal time, 8 bytes each. */
+  /** Encodes the fields in their order, 8 bytes each. */
   public ByteString encode() {
     return UnsafeByteOperations.unsafeWrap(
-        ByteBuffer.allocate(BYTES)
-            .putLong(term)
-            .putLong(clock)
-            .putLong(id)
-            .putLong(renewedAt)
-            .array());
+        ByteBuffer.allocate(BYTES).putLong(term).putLong(id).putLong(grantIndex).array());
   }
 
   /**
@@ -39,16 +31,6 @@ public record LeaseExpiry(long term, long clock, long id, long renewedAt) {
           "lease expiry has an invalid length of " + bytes.size() + " bytes");
     }
     ByteBuffer in = bytes.asReadOnlyByteBuffer();
-    return new LeaseExpiry(in.getLong(), in.getLong(), in.getLong(), in.getLong());
-  }
-
-  /**
-   * Returns whether the lease has not been renewed since {@code renewedAt} and is expired at {@code
-   * clock}.
-   */
-  public boolean isValidFor(Lease lease) {
-    return lease.hasLoggedRenewal()
-        && lease.renewedAt() == renewedAt
-        && lease.remainingMillis(clock) <= 0;
+    return new LeaseExpiry(in.getLong(), in.getLong(), in.getLong());
   }
 }

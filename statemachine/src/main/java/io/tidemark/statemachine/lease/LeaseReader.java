@@ -74,13 +74,4 @@ public final class LeaseReader {
         SystemTable.LEASE,
         (key, row) -> visitor.accept(LeaseSchema.decodeId(key), LeaseSchema.decodeLease(row)));
   }
-
-  /**
-   * Returns the lease clock (the leader's elapsed milliseconds) as last recorded in the Raft log,
-   * or 0 if it never was.
-   */
-  public static long clock(ReadView view) {
-    ByteString row = view.tableGet(SystemTable.META, LeaseSchema.CLOCK_KEY);
-    return row == null ? 0 : LeaseSchema.decodeClock(row);
-  }
 }

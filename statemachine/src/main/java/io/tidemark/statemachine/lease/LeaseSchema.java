@@ -4,14 +4,8 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.nio.ByteBuffer;
 
-/**
- * Encodes lease rows, as specified in {@code docs/internals/format.md}.
- *
- * <p>The {@code LEASE} table maps a lease ID to its TTL and last renewal time. The {@code META}
- * table holds the lease clock: the leader's elapsed milliseconds, as last recorded in the Raft log.
- */
+/** Encodes lease rows, as specified in {@code docs/internals/format.md}. */
 public final class LeaseSchema {
-  static final ByteString CLOCK_KEY = ByteString.copyFromUtf8("lease_clock");
 
   /**
    * A META key that marks a store restored from a backup. Keys in such a store may refer to leases
@@ -33,21 +27,13 @@ public final class LeaseSchema {
 
   /** Returns the value of a lease's row. */
   public static ByteString encodeLease(Lease lease) {
-    return encodeLongs(lease.ttlSeconds(), lease.renewedAt());
+    return encodeLongs(lease.ttlSeconds(), lease.grantIndex(), lease.checkpointMillis());
   }
 
   /** The inverse of {@link #encodeLease}. */
   public static Lease decodeLease(ByteString row) {
     ByteBuffer in = row.asReadOnlyByteBuffer();
-    return new Lease(in.getLong(), in.getLong());
-  }
-
-  static ByteString encodeClock(long clock) {
-    return encodeLongs(clock);
-  }
-
-  static long decodeClock(ByteString row) {
-    return row.asReadOnlyByteBuffer().getLong();
+    return new Lease(in.getLong(), in.getLong(), in.getLong());
   }
 
   private static ByteString encodeLongs(long... numbers) {

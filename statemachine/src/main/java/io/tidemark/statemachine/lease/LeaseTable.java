@@ -21,13 +21,13 @@ import org.jspecify.annotations.Nullable;
  * consistent and may or may not reflect concurrent changes.
  */
 public final class LeaseTable {
-  private static final int CACHED_LEASE_BYTES = 96;
+  private static final int CACHED_LEASE_BYTES = 112;
 
   private final MvccStore store;
   private final long maxCached;
   private final Map<Long, Lease> leases = new ConcurrentHashMap<>();
   private final SingleKeyLeaseCache singleKeyCache;
-  private volatile long clock;
+
   private boolean restored;
 
   private volatile int size;
@@ -59,7 +59,7 @@ public final class LeaseTable {
             table.resize(1);
           });
       table.resize(0);
-      table.clock = LeaseReader.clock(view);
+
       table.restored = view.tableGet(SystemTable.META, LeaseSchema.RESTORED_KEY) != null;
     }
     return table;
@@ -85,14 +85,6 @@ public final class LeaseTable {
 
   public int size() {
     return size;
-  }
-
-  /**
-   * Returns the lease clock (the leader's elapsed milliseconds) as last recorded in the Raft log,
-   * or 0 if it never was.
-   */
-  public long clock() {
-    return clock;
   }
 
   /**
@@ -136,12 +128,11 @@ public final class LeaseTable {
    * Applies an entry's changes after its transaction has committed. Must be called on the apply
    * thread.
    */
-  void publish(Map<Long, Optional<Lease>> changes, int sizeChange, long newClock) {
+  void publish(Map<Long, Optional<Lease>> changes, int sizeChange) {
     changes.forEach(
         (id, lease) ->
             lease.ifPresentOrElse(present -> cache(id, present), () -> leases.remove(id)));
     resize(sizeChange);
-    clock = newClock;
   }
 
   private void cache(long id, Lease lease) {

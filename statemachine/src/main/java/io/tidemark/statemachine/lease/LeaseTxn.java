@@ -18,19 +18,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaseTxn {
   private final WriteTxn txn;
+  private final long index;
   private final LeaseTable table;
   private final SingleKeyLeaseCache singleKeyCache;
   private final Map<Long, Optional<Lease>> pendingChanges = new LinkedHashMap<>();
   private final List<Long> granted = new ArrayList<>();
-  private long clock;
-  private int revoked;
+  private final List<Long> revoked = new ArrayList<>();
   private int expired;
 
-  public LeaseTxn(WriteTxn txn, LeaseTable table) {
+  public LeaseTxn(WriteTxn txn, long index, LeaseTable table) {
+    this.index = index;
     this.txn = txn;
     this.table = table;
     this.singleKeyCache = table.singleKeyCache();
-    this.clock = table.clock();
   }
 
   /** Returns the lease, or null if it does not exist. */
@@ -50,38 +50,18 @@ public final class LeaseTxn {
 
   /** Creates a lease. The ID must not be in use. */
   public void grant(long id, long ttlSeconds) {
-    set(id, new Lease(ttlSeconds, Lease.NOT_LOGGED));
+    set(id, new Lease(ttlSeconds, index, Lease.NO_CHECKPOINT));
     if (!table.isRestored() || allKeysMatch(id, key -> false)) {
       singleKeyCache.onGrant(id);
     }
     granted.add(id);
   }
 
-  /**
-   * Records a renewal, unless a later one is already recorded. Returns the lease, or null if it
-   * does not exist.
-   */
-  public @Nullable Lease renew(long id, long renewedAt) {
-    Lease lease = find(id);
-    if (lease == null) {
-      return null;
-    }
-    if (lease.renewedAt() >= renewedAt) {
-      return lease;
-    }
-    Lease renewed = new Lease(lease.ttlSeconds(), renewedAt);
-    set(id, renewed);
-    return renewed;
-  }
-
-  /**
-   * Stores the leader's elapsed milliseconds, against which TTLs are measured. An earlier time is
-   * ignored, so this clock is monotonic.
-   */
-  public void advanceClock(long to) {
-    if (to > clock) {
-      clock = to;
-      txn.tablePut(SystemTable.META, LeaseSchema.CLOCK_KEY, LeaseSchema.encodeClock(to));
+  /** Sets or removes a checkpoint, unless its lease has ended. */
+  public void checkpoint(LeaseCheckpoints.Checkpoint checkpoint) {
+    Lease lease = find(checkpoint.id());
+    if (lease != null && lease.grantIndex() == checkpoint.grantIndex()) {
+      set(checkpoint.id(), lease.withCheckpoint(checkpoint.millis()));
     }
   }
 
@@ -106,7 +86,7 @@ public final class LeaseTxn {
     pendingChanges.put(id, Optional.empty());
     txn.tableDelete(SystemTable.LEASE, LeaseSchema.encodeId(id));
     singleKeyCache.onRevoke(id);
-    revoked++;
+    revoked.add(id);
     expired += byExpiry ? 1 : 0;
     return deleted;
   }
@@ -134,13 +114,11 @@ public final class LeaseTxn {
    * entry's transaction has committed.
    */
   public LeaseChanges publish() {
-    boolean clockMoved = clock != table.clock();
-    if (pendingChanges.isEmpty() && !clockMoved) {
+    if (pendingChanges.isEmpty()) {
       return LeaseChanges.NONE;
     }
-    table.publish(pendingChanges, granted.size() - revoked, clock);
-    return new LeaseChanges(
-        clockMoved ? clock : LeaseChanges.CLOCK_UNCHANGED, granted, revoked, expired);
+    table.publish(pendingChanges, granted.size() - revoked.size());
+    return new LeaseChanges(granted, revoked, expired);
   }
 
   private void set(long id, Lease lease) {

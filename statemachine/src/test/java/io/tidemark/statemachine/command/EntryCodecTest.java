@@ -9,8 +9,8 @@ import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.lease.LeaseCheckpoints;
 import io.tidemark.statemachine.lease.LeaseExpiry;
-import io.tidemark.statemachine.lease.LeaseRenewals;
 import io.tidemark.statemachine.testing.TestRequests;
 import java.util.HexFormat;
 import java.util.List;
@@ -38,9 +38,9 @@ final class EntryCodecTest {
           new Command.AutoCompact(TestRequests.compact(7)),
           new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).setID(9).build()),
           new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(9).build()),
-          new Command.RenewLeases(
-              new LeaseRenewals(3, 0x102, List.of(new LeaseRenewals.Renewal(9, 0x101)))),
-          new Command.ExpireLease(new LeaseExpiry(3, 0x102, -2, 0x101)),
+          new Command.CheckpointLeases(
+              new LeaseCheckpoints(3, List.of(new LeaseCheckpoints.Checkpoint(9, 0x102, 0x101)))),
+          new Command.ExpireLease(new LeaseExpiry(3, -2, 0x101)),
           new Command.Downgrade(
               1, DowngradeInfo.newBuilder().setEnabled(true).setTargetVersion("0.4").build()),
           new Command.RaiseFeatureLevel(0x102, "99.0"));
@@ -92,12 +92,12 @@ final class EntryCodecTest {
           + "11" // lease revoke
           + "00000002"
           + "0809"
-          + "12" // renew leases
+          + "12" // checkpoint leases
           + "00000020"
-          + "0000000000000003000000000000010200000000000000090000000000000101"
+          + "0000000000000003000000000000000900000000000001020000000000000101"
           + "13" // expire lease
-          + "00000020"
-          + "00000000000000030000000000000102fffffffffffffffe0000000000000101"
+          + "00000018"
+          + "0000000000000003fffffffffffffffe0000000000000101"
           + "08" // downgrade
           + "0000000b"
           + "00000001" // level

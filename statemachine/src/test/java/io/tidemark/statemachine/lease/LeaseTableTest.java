@@ -8,6 +8,7 @@ import io.tidemark.mvcc.model.MvccLimits;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,16 +24,17 @@ final class LeaseTableTest {
       LeaseTable table = LeaseTable.load(store, cached);
       for (int index = 1; index <= 500; index++) {
         try (WriteTxn txn = store.begin(1, index)) {
-          LeaseTxn leases = new LeaseTxn(txn, table);
+          LeaseTxn leases = new LeaseTxn(txn, index, table);
           for (int command = 0; command < 3; command++) {
             long id = 1 + random.nextLong(10);
             assertEquals(model.get(id), leases.find(id));
             if (!model.containsKey(id)) {
               leases.grant(id, id);
-              model.put(id, new Lease(id, Lease.NOT_LOGGED));
+              model.put(id, new Lease(id, index, Lease.NO_CHECKPOINT));
             } else if (random.nextBoolean()) {
-              leases.renew(id, index);
-              model.put(id, new Lease(id, index));
+              Lease lease = Objects.requireNonNull(model.get(id));
+              leases.checkpoint(new LeaseCheckpoints.Checkpoint(id, lease.grantIndex(), index));
+              model.put(id, lease.withCheckpoint(index));
             } else {
               leases.revoke(id, false);
               model.remove(id);

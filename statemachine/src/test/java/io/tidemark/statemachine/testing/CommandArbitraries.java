@@ -14,8 +14,8 @@ import io.tidemark.api.etcdserverpb.RangeRequest.SortTarget;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.lease.LeaseCheckpoints;
 import io.tidemark.statemachine.lease.LeaseExpiry;
-import io.tidemark.statemachine.lease.LeaseRenewals;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
@@ -38,7 +38,7 @@ public final class CommandArbitraries {
                 .map(revision -> new Command.Compact(TestRequests.compact(revision)))),
         tuple(2, grants()),
         tuple(1, revokes()),
-        tuple(2, renewals()),
+        tuple(2, checkpoints()),
         tuple(2, expiries()));
   }
 
@@ -61,25 +61,26 @@ public final class CommandArbitraries {
         .map(id -> new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
   }
 
-  /** Generates lease clock values that may go backwards, like those of a deposed leader. */
-  private static Arbitrary<Long> clocks() {
-    return Arbitraries.longs().between(0, 9).map(half -> half * 500);
+  /** Generates 0, which a test replaces with the index of the lease's grant, or a stale index. */
+  private static Arbitrary<Long> grantIndexes() {
+    return Arbitraries.frequency(Tuple.of(4, 0L), Tuple.of(1, -1L));
   }
 
   private static Arbitrary<Long> terms() {
     return Arbitraries.frequency(Tuple.of(9, ReferenceStateMachine.TERM), Tuple.of(1, 2L));
   }
 
-  private static Arbitrary<Command> renewals() {
-    Arbitrary<LeaseRenewals.Renewal> renewal =
-        Combinators.combine(leases(), clocks()).as(LeaseRenewals.Renewal::new);
-    return Combinators.combine(terms(), clocks(), renewal.list().ofMaxSize(3))
-        .as(LeaseRenewals::new)
-        .map(Command.RenewLeases::new);
+  private static Arbitrary<Command> checkpoints() {
+    Arbitrary<LeaseCheckpoints.Checkpoint> checkpoint =
+        Combinators.combine(leases(), grantIndexes(), Arbitraries.longs().between(0, 3))
+            .as(LeaseCheckpoints.Checkpoint::new);
+    return Combinators.combine(terms(), checkpoint.list().ofMaxSize(3))
+        .as(LeaseCheckpoints::new)
+        .map(Command.CheckpointLeases::new);
   }
 
   private static Arbitrary<Command> expiries() {
-    return Combinators.combine(terms(), clocks(), leases(), clocks())
+    return Combinators.combine(terms(), leases(), grantIndexes())
         .as(LeaseExpiry::new)
         .map(Command.ExpireLease::new);
   }

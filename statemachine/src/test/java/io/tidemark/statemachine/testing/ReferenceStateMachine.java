@@ -17,9 +17,8 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.Change;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.lease.LeaseCheckpoints;
 import io.tidemark.statemachine.lease.LeaseExpiry;
-import io.tidemark.statemachine.lease.LeaseRenewals;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +40,8 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
 
   private final TreeMap<Long, List<Change>> events = new TreeMap<>();
   private final Map<Long, Lease> leases = new TreeMap<>();
-  private long leaseClock;
+  private final Map<Long, Long> grantIndexes = new TreeMap<>();
+  private long grants;
   private long compactRevision = -1;
 
   public ReferenceStateMachine() {
@@ -185,7 +185,8 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
     if (leases.containsKey(request.getID())) {
       return new CommandResult.Rejected(EtcdError.LEASE_EXIST);
     }
-    leases.put(request.getID(), new Lease(request.getTTL(), -1));
+    leases.put(request.getID(), new Lease(request.getTTL(), 0));
+    grantIndexes.put(request.getID(), ++grants);
     LeaseGrantResponse response =
         LeaseGrantResponse.newBuilder()
             .setHeader(header(revision()))
@@ -207,22 +208,17 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
   }
 
   @Override
-  public CommandResult renewLeases(Command.RenewLeases command) {
-    if (command.renewals().term() != TERM) {
+  public CommandResult checkpointLeases(Command.CheckpointLeases command) {
+    if (command.checkpoints().term() != TERM) {
       return new CommandResult.Rejected(EtcdError.LEADER_CHANGED);
     }
-    leaseClock = Math.max(leaseClock, command.renewals().clock());
-    ByteString ttls = ByteString.EMPTY;
-    for (LeaseRenewals.Renewal renewal : command.renewals().renewals()) {
-      Lease lease = leases.get(renewal.id());
-      long ttl = 0;
-      if (lease != null) {
-        ttl = lease.ttl();
-        leases.put(renewal.id(), new Lease(ttl, Math.max(lease.renewedAt(), renewal.renewedAt())));
+    for (LeaseCheckpoints.Checkpoint checkpoint : command.checkpoints().checkpoints()) {
+      if (checkpoint.grantIndex() == grantIndex(checkpoint.id())) {
+        leases.computeIfPresent(
+            checkpoint.id(), (id, lease) -> new Lease(lease.ttl(), checkpoint.millis()));
       }
-      ttls = ttls.concat(ByteString.copyFrom(ByteBuffer.allocate(8).putLong(0, ttl)));
     }
-    return new CommandResult.Success(ttls, revision());
+    return new CommandResult.Success(ByteString.EMPTY, revision());
   }
 
   @Override
@@ -231,14 +227,7 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
     if (expiry.term() != TERM) {
       return new CommandResult.Rejected(EtcdError.LEADER_CHANGED);
     }
-    leaseClock = Math.max(leaseClock, expiry.clock());
-    Lease lease = leases.get(expiry.id());
-    boolean expired =
-        lease != null
-            && lease.renewedAt() >= 0
-            && lease.renewedAt() == expiry.renewedAt()
-            && lease.renewedAt() + lease.ttl() * 1000 <= expiry.clock();
-    if (!expired) {
+    if (!leases.containsKey(expiry.id()) || expiry.grantIndex() != grantIndex(expiry.id())) {
       return new CommandResult.Rejected(EtcdError.LEASE_NOT_FOUND);
     }
     leases.remove(expiry.id());
@@ -273,12 +262,13 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
         .toList();
   }
 
-  public long leaseClock() {
-    return leaseClock;
+  /** Returns a number that is unique to the grant of a lease, or -1 if it does not exist. */
+  public long grantIndex(long id) {
+    return leases.containsKey(id) ? grantIndexes.getOrDefault(id, -1L) : -1;
   }
 
-  /** A lease's TTL in seconds and its last logged renewal time, or -1 if there is none. */
-  public record Lease(long ttl, long renewedAt) {}
+  /** A lease's TTL in seconds and its checkpoint, or 0 if there is none. */
+  public record Lease(long ttl, long checkpoint) {}
 
   /** Executes a range outside a transaction. */
   public CommandResult range(RangeRequest request) {

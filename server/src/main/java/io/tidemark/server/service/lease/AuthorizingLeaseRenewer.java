@@ -9,8 +9,8 @@ import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.FairExecutor;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
-import io.tidemark.member.lease.KeepAliveBatcher;
-import io.tidemark.member.lease.KeepAliveResult;
+import io.tidemark.member.lease.LeaseRequestBatcher;
+import io.tidemark.member.lease.LeaseResult;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ServiceContext;
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  */
 record AuthorizingLeaseRenewer(
     ServiceContext context,
-    KeepAliveBatcher keepAlives,
+    LeaseRequestBatcher keepAlives,
     Metadata credentials,
     Attributes attributes) {
   private static final Logger LOG = LoggerFactory.getLogger(AuthorizingLeaseRenewer.class);
@@ -39,9 +39,9 @@ record AuthorizingLeaseRenewer(
    * Authorizes and renews a lease. The future never fails, and never completes once the scope is
    * closed. The renewal counts as pending for as long as it is queued, even then.
    */
-  CompletableFuture<KeepAliveResult> renew(long id, ClientAccount client, CallScope scope) {
+  CompletableFuture<LeaseResult> renew(long id, ClientAccount client, CallScope scope) {
     if (!context.authorizer().authState().isEnabled()) {
-      return counted(keepAlives.keepAlive(id), client, scope);
+      return counted(keepAlives.request(id), client, scope);
     }
     CompletableFuture<Optional<EtcdError>> ready =
         context.authorizer().needsReadBarrier(credentials)
@@ -59,7 +59,7 @@ record AuthorizingLeaseRenewer(
         step.whenComplete((result, failure) -> client.add(Usage.PENDING_RENEWALS, -1)));
   }
 
-  private CompletableFuture<KeepAliveResult> authorizeAndRenew(
+  private CompletableFuture<LeaseResult> authorizeAndRenew(
       long id, ClientAccount client, CallScope scope) {
     // Priorities do not apply to renewals: the lease of a low-priority client must not expire.
     Flow flow = new Flow(client, Priority.NORMAL);
@@ -83,14 +83,14 @@ record AuthorizingLeaseRenewer(
               rejection ->
                   rejection.isPresent()
                       ? failed(rejection.get())
-                      : counted(keepAlives.keepAlive(id), client, scope))
+                      : counted(keepAlives.request(id), client, scope))
           .exceptionally(
               storeClosed -> {
                 LOG.atWarn()
                     .addKeyValue("lease-id", Long.toHexString(id))
                     .addKeyValue("error", storeClosed.toString())
                     .log("failed to renew lease");
-                return new KeepAliveResult.Failed(EtcdError.STOPPED);
+                return new LeaseResult.Failed(EtcdError.STOPPED);
               });
     } catch (RejectedExecutionException stopped) {
       return failed(EtcdError.STOPPED);
@@ -107,7 +107,7 @@ record AuthorizingLeaseRenewer(
     }
   }
 
-  private static CompletableFuture<KeepAliveResult> failed(EtcdError error) {
-    return CompletableFuture.completedFuture(new KeepAliveResult.Failed(error));
+  private static CompletableFuture<LeaseResult> failed(EtcdError error) {
+    return CompletableFuture.completedFuture(new LeaseResult.Failed(error));
   }
 }

@@ -12,7 +12,7 @@ import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.Limit;
-import io.tidemark.member.lease.KeepAliveResult;
+import io.tidemark.member.lease.LeaseResult;
 import io.tidemark.server.flow.Charge;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.rpc.CallAttributes;
@@ -28,7 +28,7 @@ import java.util.function.Consumer;
 
 /**
  * One LeaseKeepAlive stream. Each request is passed to the replica immediately, so that pipelined
- * renewals share a Raft entry, and responses are sent in request order. After the client
+ * renewals share a request to the leader, and responses are sent in request order. After the client
  * half-closes, the call ends with the last response.
  *
  * <p>At most {@value #MAX_PENDING_RENEWALS} renewals are pending, and only one while the client's
@@ -107,18 +107,31 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
           methodRegistry
               .parse(message, LeaseKeepAliveRequest.getDefaultInstance(), call.getAttributes())
               .getID();
-      // Read the revision before the renewal, so that the response proves that the lease was alive
-      // at that revision.
-      long revision = renewer.context().store().revision();
-      PendingRenewal renewal = new PendingRenewal(id, revision, renewer.renew(id, client, scope));
-      pending.add(renewal);
-
-      Futures.logFailure(renewal.result.thenRun(this::onRenewalDone));
+      pending.add(renew(id, pending.isEmpty()));
     } catch (MethodRegistry.InvalidMessageException e) {
       end(e.status());
       return;
     }
     requestNextMessage();
+  }
+
+  private PendingRenewal renew(long id, boolean lastAttempt) {
+    // Read the revision before the renewal, so that the response proves that the lease was alive
+    // at that revision.
+    long revision = renewer.context().store().revision();
+    CompletableFuture<LeaseResult> result = renewer.renew(id, client, scope);
+    Futures.logFailure(result.thenRun(this::onRenewalDone));
+    return new PendingRenewal(id, revision, result, System.nanoTime(), lastAttempt);
+  }
+
+  /**
+   * Renews the leases whose responses have waited behind another, since a TTL counts from those.
+   */
+  private void renewLate() {
+    for (int i = pending.size(); i > 0; i--) {
+      PendingRenewal renewal = pending.remove();
+      pending.add(renewal.isLate() ? renew(renewal.id, true) : renewal);
+    }
   }
 
   @Override
@@ -181,6 +194,10 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     for (PendingRenewal head = pending.peek();
         !closed && head != null && head.result.isDone();
         head = pending.peek()) {
+      if (head.isLate()) {
+        renewLate();
+        continue;
+      }
       pending.remove();
       unsent++;
       head.result.join().accept(new ResponseSender(head));
@@ -233,9 +250,19 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
   }
 
   private record PendingRenewal(
-      long id, long revision, CompletableFuture<KeepAliveResult> result) {}
+      long id,
+      long revision,
+      CompletableFuture<LeaseResult> result,
+      long startNanos,
+      boolean lastAttempt) {
+    boolean isLate() {
+      return !lastAttempt
+          && result.getNow(null) instanceof LeaseResult.Ttl
+          && LeaseService.isLate(startNanos);
+    }
+  }
 
-  private final class ResponseSender implements KeepAliveResult.Visitor<Boolean> {
+  private final class ResponseSender implements LeaseResult.Visitor<Boolean> {
     private final PendingRenewal renewal;
 
     ResponseSender(PendingRenewal renewal) {
@@ -243,12 +270,12 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     }
 
     @Override
-    public Boolean renewed(KeepAliveResult.Renewed renewed) {
+    public Boolean ttl(LeaseResult.Ttl ttl) {
       ByteString response =
           LeaseKeepAliveResponse.newBuilder()
               .setHeader(renewer.context().header(renewal.revision))
               .setID(renewal.id)
-              .setTTL(renewed.ttlSeconds())
+              .setTTL(ttl.millis() / 1000)
               .build()
               .toByteString();
 
@@ -258,7 +285,7 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     }
 
     @Override
-    public Boolean failed(KeepAliveResult.Failed failed) {
+    public Boolean failed(LeaseResult.Failed failed) {
       EtcdError error = failed.error();
       if (error == EtcdError.TOO_MANY_REQUESTS) {
         client.recordRejection(Limit.PENDING_WORK);

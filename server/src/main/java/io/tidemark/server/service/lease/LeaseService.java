@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
+import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.api.etcdserverpb.LeaseLeasesRequest;
@@ -12,7 +13,9 @@ import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.LeaseStatus;
 import io.tidemark.api.etcdserverpb.LeaseTimeToLiveRequest;
 import io.tidemark.api.etcdserverpb.LeaseTimeToLiveResponse;
-import io.tidemark.member.lease.KeepAliveBatcher;
+import io.tidemark.member.lease.LeaseManager;
+import io.tidemark.member.lease.LeaseResult;
+import io.tidemark.member.lease.Lessor;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.request.BackendQuota;
 import io.tidemark.server.request.LeaderLossMonitor;
@@ -33,11 +36,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.LongSupplier;
+import java.util.concurrent.TimeUnit;
 
 /**
- * Implements {@code etcdserverpb.Lease}. Every member serves all lease RPCs; the remaining TTL is
- * computed from the lease clock that is replicated through the Raft log.
+ * Implements {@code etcdserverpb.Lease}. Every member serves all lease RPCs, and asks the leader
+ * for renewals and for the remaining TTL.
  */
 public final class LeaseService implements AutoCloseable {
   private static final long TTL_NOT_FOUND = -1;
@@ -47,21 +50,18 @@ public final class LeaseService implements AutoCloseable {
 
   private final LeaderLossMonitor leaderLossMonitor;
   private final ServiceContext context;
-  private final KeepAliveBatcher keepAlives;
-  private final LongSupplier leaseClock;
+  private final LeaseManager leases;
   private final LeaseGrantFactory grantFactory;
   private final Set<KeepAliveCall> openStreams = ConcurrentHashMap.newKeySet();
 
   public LeaseService(
       ServiceContext context,
       LeaderLossMonitor leaderLossMonitor,
-      KeepAliveBatcher keepAlives,
-      LongSupplier leaseClock,
+      LeaseManager leases,
       LeaseGrantFactory grantFactory) {
     this.leaderLossMonitor = leaderLossMonitor;
     this.context = context;
-    this.keepAlives = keepAlives;
-    this.leaseClock = leaseClock;
+    this.leases = leases;
     this.grantFactory = grantFactory;
   }
 
@@ -91,8 +91,39 @@ public final class LeaseService implements AutoCloseable {
    */
   private void grant(LeaseGrantRequest request, Responder responder) {
     if (context.quota().checkAvailable(BackendQuota.LEASE_COST, responder::fail)) {
-      context.writeHandler().propose(grantFactory.create(request), responder);
+      Command.LeaseGrant grant = grantFactory.create(request);
+      long id = grant.request().getID();
+      long startNanos = System.nanoTime();
+      context
+          .writeHandler()
+          .proposeThen(
+              grant, responder, response -> sendGrant(id, startNanos, response, responder));
     }
+  }
+
+  /**
+   * The TTL has run since the leader applied the grant. If this member may have done so much later,
+   * it renews the lease first, so that the TTL counts from the response.
+   */
+  private void sendGrant(long id, long startNanos, ByteString response, Responder responder) {
+    if (!isLate(startNanos)) {
+      responder.sendAndClose(response);
+      return;
+    }
+    responder.after(
+        leases.keepAlives().request(id),
+        result -> {
+          if (result instanceof LeaseResult.Ttl ttl && ttl.millis() > 0) {
+            responder.sendAndClose(response);
+          } else {
+            responder.fail(EtcdError.TIMEOUT);
+          }
+        });
+  }
+
+  /** Returns whether a TTL that began at this time would end too soon for a response sent now. */
+  static boolean isLate(long startNanos) {
+    return System.nanoTime() - startNanos > TimeUnit.MILLISECONDS.toNanos(Lessor.RESPONSE_MILLIS);
   }
 
   private void revoke(LeaseRevokeRequest request, Responder responder) {
@@ -100,8 +131,19 @@ public final class LeaseService implements AutoCloseable {
   }
 
   private void timeToLive(LeaseTimeToLiveRequest request, Responder responder) {
-    // The TTL changes, but it is among the first bytes, which are never read again.
-    RepeatableRead reader = view -> timeToLive(view, request);
+    responder.after(
+        leases.timesToLive().request(request.getID()),
+        result -> {
+          if (result instanceof LeaseResult.Ttl ttl) {
+            timeToLive(request, ttl.millis(), responder);
+          } else {
+            responder.fail(((LeaseResult.Failed) result).error());
+          }
+        });
+  }
+
+  private void timeToLive(LeaseTimeToLiveRequest request, long millis, Responder responder) {
+    RepeatableRead reader = view -> timeToLive(view, request, millis);
     if (request.getKeys()) {
       context.scan(true, checker -> checker.checkLeaseRead(request.getID()), responder, reader);
     } else {
@@ -109,18 +151,16 @@ public final class LeaseService implements AutoCloseable {
     }
   }
 
-  private ByteString timeToLive(ReadView view, LeaseTimeToLiveRequest request) {
+  private ByteString timeToLive(ReadView view, LeaseTimeToLiveRequest request, long millis) {
     LeaseTimeToLiveResponse.Builder response =
         LeaseTimeToLiveResponse.newBuilder()
             .setHeader(context.header(view.revision()))
             .setID(request.getID());
     Lease lease = LeaseReader.find(view, request.getID());
-    if (lease == null) {
+    if (lease == null || millis == 0) {
       return response.setTTL(TTL_NOT_FOUND).build().toByteString();
     }
-    response
-        .setTTL(Math.max(0, lease.remainingMillis(leaseClock.getAsLong()) / 1000))
-        .setGrantedTTL(lease.ttlSeconds());
+    response.setTTL(millis / 1000).setGrantedTTL(lease.ttlSeconds());
     if (request.getKeys()) {
       response.addAllKeys(LeaseReader.keys(view, request.getID()));
     }
@@ -128,23 +168,22 @@ public final class LeaseService implements AutoCloseable {
   }
 
   private void leases(LeaseLeasesRequest request, Responder responder) {
-    long clock = leaseClock.getAsLong();
-    RepeatableRead reader = view -> leases(view, clock);
-    context.scan(false, PermissionChecker::checkLeaseList, responder, reader);
+    context.scan(false, PermissionChecker::checkLeaseList, responder, this::listLeases);
   }
 
-  private ByteString leases(ReadView view, long clock) {
+  /** Renewals change the order, so the response cannot be read again. */
+  private ByteString listLeases(ReadView view) {
     List<RemainingTtl> remainingTtls = new ArrayList<>();
     LeaseReader.forEach(
         view,
         (id, lease) -> {
           view.reserveResponseBytes(LISTED_LEASE_BYTES);
-          remainingTtls.add(new RemainingTtl(id, lease.remainingMillis(clock)));
+          remainingTtls.add(new RemainingTtl(id, leases.lessor().deadline(id, lease)));
         });
     remainingTtls.sort(
         Comparator.comparingLong(RemainingTtl::millis).thenComparingLong(RemainingTtl::id));
-    ByteString.Output leases = ByteString.newOutput();
-    CodedOutputStream out = CodedOutputStream.newInstance(leases);
+    ByteString.Output encoded = ByteString.newOutput();
+    CodedOutputStream out = CodedOutputStream.newInstance(encoded);
     try {
       for (RemainingTtl lease : remainingTtls) {
         out.writeMessage(
@@ -155,7 +194,7 @@ public final class LeaseService implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return context.responseHeaders().encodeField(view.revision()).concat(leases.toByteString());
+    return context.responseHeaders().encodeField(view.revision()).concat(encoded.toByteString());
   }
 
   private ServerCall.Listener<RawRequest> keepAlive(
@@ -166,7 +205,7 @@ public final class LeaseService implements AutoCloseable {
             methodRegistry,
             new AuthorizingLeaseRenewer(
                 context,
-                keepAlives,
+                leases.keepAlives(),
                 context.authorizer().credentials(metadata),
                 call.getAttributes()),
             this::unregister);

@@ -90,8 +90,7 @@ final class KeepAliveFaultTest {
             new LeaseService(
                 services.newContext(),
                 leaderLossMonitor,
-                server.member.raft().keepAlives(),
-                server.member.raft().leaseClock()::now,
+                server.member.raft().leases(),
                 new LeaseGrantFactory(second))) {
       leases.register(services.methodRegistry);
       services.classifier =

@@ -8,26 +8,36 @@ import io.tidemark.tools.chaos.nemesis.FaultRecord;
 import io.tidemark.tools.process.TimeoutScale;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Checks that leases expire neither early nor late.
  *
- * <p>A lease must not expire, or be reported as not found, less than one TTL after its last
- * acknowledged keep-alive was sent. It must expire within a bounded delay after its deadline. If a
- * fault overlaps that period, the TTL counts from when all members were ready again, because a
- * keep-alive may have been queued in a member. Clock jumps do not extend the deadline, because
- * lease expiry must not depend on the wall clock.
+ * <p>A lease must not expire, or be reported as not found, less than one TTL after the response to
+ * its last keep-alive. A new leader must grant it the full TTL, unless it may have a checkpoint. It
+ * must expire within a bounded delay after its deadline. If a fault overlaps that period, the TTL
+ * counts from when all members were ready again, because a keep-alive may have been queued in a
+ * member. Clock jumps do not extend the deadline, because lease expiry must not depend on the wall
+ * clock.
  */
 final class LeaseChecker {
   /**
-   * How late a lease may expire: the interval at which the leader writes its elapsed lease time to
-   * the Raft log (1 s), plus one election (3 s) and a margin (2 s).
+   * How late a lease may expire: one election that no fault has caused (3 s), the TTL and the
+   * election timeout that its winner grants (6 s), and a margin (2 s).
    */
   private static final Duration MAX_EXPIRY_DELAY =
-      TimeoutScale.scale(Duration.ofSeconds(1 + 3 + 2));
+      TimeoutScale.scale(Duration.ofSeconds(3 + 6 + 2));
+
+  /** The time that a response may take on a busy machine, beyond what the leader allows for. */
+  private static final Duration MAX_RESPONSE_DELAY = TimeoutScale.scale(Duration.ofMillis(500));
+
+  /** Other faults can hold up a response that has been sent. */
+  private static final Set<FaultKind> PROMPT_FAULTS =
+      EnumSet.of(FaultKind.KILL, FaultKind.SLOW_DISK, FaultKind.DISK_STALL, FaultKind.DISK_FULL);
 
   private final Map<String, Long> deletedAtNanos = new HashMap<>();
   private final List<FaultRecord> delayingFaults;
@@ -78,23 +88,12 @@ final class LeaseChecker {
     long ttl = Duration.ofSeconds(lease.ttlSeconds()).toNanos();
     long deletedNanos = deletedAtNanos.getOrDefault(lease.key(), endNanos);
     boolean expired = deletedAtNanos.containsKey(lease.key());
-    if (expired && deletedNanos - lease.lastRenewalSentNanos() < ttl) {
-      violations.add(
-          new Violation(
-              Violation.Kind.LEASE_EARLY,
-              lease
-                  + " expired "
-                  + Duration.ofNanos(deletedNanos - lease.lastRenewalSentNanos())
-                  + " after its last acknowledged keep-alive was sent"));
+    long promisedNanos = startNanos(lease, ttl) + ttl;
+    if (expired) {
+      checkNotEarly(lease + " expired ", promisedNanos - deletedNanos, violations);
     }
-    if (lease.notFoundNanos() != 0 && lease.notFoundNanos() - lease.lastRenewalSentNanos() < ttl) {
-      violations.add(
-          new Violation(
-              Violation.Kind.LEASE_EARLY,
-              lease
-                  + " was reported as not found "
-                  + Duration.ofNanos(lease.notFoundNanos() - lease.lastRenewalSentNanos())
-                  + " after its last acknowledged keep-alive was sent"));
+    if (lease.notFoundNanos() != 0) {
+      checkNotEarly(lease + " was not found ", promisedNanos - lease.notFoundNanos(), violations);
     }
     long dueNanos = lease.lastAttemptNanos() + ttl;
     for (FaultRecord fault : delayingFaults) {
@@ -112,6 +111,36 @@ final class LeaseChecker {
                   + (expired ? " expired " : " still existed ")
                   + Duration.ofNanos(deletedNanos - dueNanos)
                   + " after its deadline"));
+    }
+  }
+
+  /** Returns the latest time from which the lease is known to have had its full TTL. */
+  private long startNanos(LeaseLifetimeRecord lease, long ttl) {
+    long sent = lease.lastRenewalSentNanos();
+    long byResponse = Math.max(sent, lease.lastResponseNanos() - MAX_RESPONSE_DELAY.toNanos());
+    long byElection = sent;
+    for (FaultRecord fault : delayingFaults) {
+      long start = fault.startNanos();
+      boolean during = fault.readyNanos() == 0 || fault.readyNanos() >= sent;
+      if (during
+          && start <= lease.lastResponseNanos()
+          && !PROMPT_FAULTS.contains(fault.scheduled().kind())) {
+        byResponse = sent;
+      }
+      // A checkpoint has no effect within half of the TTL.
+      long elected = start + Duration.ofMillis(fault.failoverMillis()).toNanos();
+      if (fault.failoverMillis() >= 0 && start < sent + ttl / 2 && elected < sent + ttl) {
+        byElection = Math.max(byElection, start);
+      }
+    }
+    return Math.max(byResponse, byElection);
+  }
+
+  private static void checkNotEarly(String what, long earlyNanos, List<Violation> violations) {
+    if (earlyNanos > 0) {
+      violations.add(
+          new Violation(
+              Violation.Kind.LEASE_EARLY, what + Duration.ofNanos(earlyNanos) + " early"));
     }
   }
 }

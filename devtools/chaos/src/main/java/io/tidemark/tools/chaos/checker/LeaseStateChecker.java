@@ -14,10 +14,7 @@ import java.util.TreeMap;
  * granted TTL and expiry, and each lease has exactly the keys whose key-value pairs name it.
  */
 final class LeaseStateChecker {
-  /**
-   * How far members may disagree on when a lease expires. A follower learns the leader's elapsed
-   * time from the Raft log, so it lags by the time that an entry takes to be applied.
-   */
+  /** How far members may disagree on when a lease expires. They all ask the leader. */
   private static final Duration MAX_CLOCK_LAG = TimeoutScale.scale(Duration.ofSeconds(2));
 
   private final List<MemberState> members;

@@ -7,6 +7,7 @@ package io.tidemark.tools.chaos.load;
  * @param key the attached key, which is deleted when the lease expires
  * @param ttlSeconds the granted TTL
  * @param lastRenewalSentNanos the time at which the last acknowledged keep-alive was sent
+ * @param lastResponseNanos the time at which its response, or else that of the grant, arrived
  * @param lastAttemptNanos the completion time of the last keep-alive attempt, acknowledged or not
  * @param notFoundNanos the time at which a keep-alive reported the lease as not found, or 0 if none
  *     did
@@ -15,5 +16,6 @@ public record LeaseLifetimeRecord(
     String key,
     long ttlSeconds,
     long lastRenewalSentNanos,
+    long lastResponseNanos,
     long lastAttemptNanos,
     long notFoundNanos) {}

@@ -79,6 +79,7 @@ public final class LeaseWorkload extends Workload<LeaseLifetimeRecord> {
       sleep(RETRY_DELAY);
       return;
     }
+    long lastResponseNanos = System.nanoTime();
     String key = PREFIX + id;
     if (!put(randomClient(random), key, id)) {
       sleep(RETRY_DELAY);
@@ -95,10 +96,14 @@ public final class LeaseWorkload extends Workload<LeaseLifetimeRecord> {
         notFoundNanos = lastAttemptNanos;
         break;
       }
-      lastAckedSendNanos = remainingTtl > 0 ? sendNanos : lastAckedSendNanos;
+      if (remainingTtl > 0) {
+        lastAckedSendNanos = sendNanos;
+        lastResponseNanos = lastAttemptNanos;
+      }
     }
     records.add(
-        new LeaseLifetimeRecord(key, ttl, lastAckedSendNanos, lastAttemptNanos, notFoundNanos));
+        new LeaseLifetimeRecord(
+            key, ttl, lastAckedSendNanos, lastResponseNanos, lastAttemptNanos, notFoundNanos));
   }
 
   private MemberClient randomClient(Random random) {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 /** Tests {@link LeaseChecker} with handwritten lease histories. Times are in seconds. */
 class LeaseCheckerTest {
   private static final LeaseLifetimeRecord LEASE =
-      new LeaseLifetimeRecord("life/1", 4, nanos(10), nanos(11), 0);
+      new LeaseLifetimeRecord("life/1", 4, nanos(10), nanos(10), nanos(11), 0);
 
   private static final Duration MAX_EXPIRY_DELAY = Duration.ofSeconds(5);
 
@@ -107,14 +107,14 @@ class LeaseCheckerTest {
   void detectsEarlyKeepAliveRejection() {
     MergedEventLog log = expiredAt(14.1);
     LeaseLifetimeRecord denied =
-        new LeaseLifetimeRecord("life/1", 4, nanos(10), nanos(11), nanos(13.9));
+        new LeaseLifetimeRecord("life/1", 4, nanos(10), nanos(10), nanos(11), nanos(13.9));
     assertEquals(
         List.of(Violation.Kind.LEASE_EARLY),
         LeaseChecker.check(log, List.of(denied), List.of(), nanos(30), MAX_EXPIRY_DELAY).stream()
             .map(Violation::kind)
             .toList());
     LeaseLifetimeRecord expired =
-        new LeaseLifetimeRecord("life/1", 4, nanos(10), nanos(11), nanos(14));
+        new LeaseLifetimeRecord("life/1", 4, nanos(10), nanos(10), nanos(11), nanos(14));
     assertEquals(
         List.of(),
         LeaseChecker.check(log, List.of(expired), List.of(), nanos(30), MAX_EXPIRY_DELAY));
@@ -123,6 +123,26 @@ class LeaseCheckerTest {
   @Test
   void detectsEarlyExpiryDuringFault() {
     assertEquals(List.of(Violation.Kind.LEASE_EARLY), check(expiredAt(13.9), 30, fault(12, 20)));
+  }
+
+  @Test
+  void countsFromTheResponseUnlessAFaultMayHaveHeldItUp() {
+    List<LeaseLifetimeRecord> slow =
+        List.of(new LeaseLifetimeRecord("life/1", 40, nanos(10), nanos(30), nanos(30), 0));
+    for (FaultKind kind : List.of(FaultKind.DISK_STALL, FaultKind.PAUSE)) {
+      List<FaultRecord> faults = List.of(fault(kind, 9, 31));
+      assertEquals(
+          kind == FaultKind.PAUSE ? 0 : 1,
+          LeaseChecker.check(expiredAt(51), slow, faults, nanos(60), MAX_EXPIRY_DELAY).size());
+    }
+  }
+
+  @Test
+  void detectsANewLeaderThatGrantsLessThanTheTtl() {
+    ScheduledFault kill = fault(FaultKind.KILL, 0, 0).scheduled();
+    FaultRecord failover = new FaultRecord(kill, "m0", nanos(11), nanos(12), nanos(13), 900, "e");
+    assertEquals(List.of(Violation.Kind.LEASE_EARLY), check(expiredAt(14.9), 30, failover));
+    assertEquals(List.of(), check(expiredAt(15), 30, failover));
   }
 
   @Test

@@ -226,7 +226,7 @@ final class RecordingFixtures {
             watchRecording(1, WatchRecording.Purpose.EVENT_LOG, second),
             watchRecording(1, WatchRecording.Purpose.CLIENT, first)),
         List.of(new LockHoldRecord(1, "lock/contended/1", 4, nanos(42), nanos(48))),
-        List.of(new LeaseLifetimeRecord("life/1", 3, nanos(100), nanos(200), 0)),
+        List.of(new LeaseLifetimeRecord("life/1", 3, nanos(100), nanos(100), nanos(200), 0)),
         List.of(new CompactionRecord(3, nanos(50), nanos(60))),
         CHANGES,
         BACKUPS,
