@@ -267,8 +267,8 @@ tests:
 
   - interval: 1m
     input_series:
-      - {series: 'tidemark_disk_available_bytes{job="a", instance="1", directory="data"}', values: '2000000000x30'}
-      - {series: 'tidemark_disk_available_bytes{job="a", namespace="b", instance="1", directory="data"}', values: '2000000000x30'}
+      - {series: 'tidemark_disk_available_bytes{job="a", instance="1", directory="data"}', values: '200000000x30'}
+      - {series: 'tidemark_disk_available_bytes{job="a", namespace="b", instance="1", directory="data"}', values: '200000000x30'}
       - {series: 'etcd_mvcc_db_total_size_in_bytes{job="a", instance="1"}', values: '1000000000x30'}
       - {series: 'etcd_mvcc_db_total_size_in_bytes{job="a", namespace="b", instance="1"}', values: '1000x30'}
     alert_rule_test:

@@ -58,6 +58,7 @@ record ApplyDispatcher(
     }
 
     diskSpaceTimer.arm();
+    backgroundTasks.watchAlarms();
   }
 
   private void onMembersChanged() {

@@ -263,9 +263,7 @@ public final class RaftMember implements AutoCloseable {
 
     this.leaderContact =
         new LeaderContactMonitor(config.name(), config.electionTimeout().multipliedBy(3));
-    this.diskSpace =
-        new DiskSpaceMonitor(
-            config, replica, proposer, node.snapshotter()::triggerAtNextEntry, node::isReadReplica);
+    this.diskSpace = new DiskSpaceMonitor(config, replica, proposer, node.snapshotter());
     this.compactionMetrics = new CompactionMetrics(registry);
     this.applyLatency = new ApplyLatencyRecorder(writeMetrics, config.slowApplyThreshold());
   }
@@ -341,10 +339,6 @@ public final class RaftMember implements AutoCloseable {
 
   public LeaseManager leases() {
     return leases;
-  }
-
-  public DiskSpaceMonitor diskSpace() {
-    return diskSpace;
   }
 
   public PeerProber prober() {

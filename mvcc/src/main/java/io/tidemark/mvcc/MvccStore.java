@@ -393,6 +393,14 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
+  /**
+   * Reclaims space in the background, if obsolete rows and copies of values are too large for the
+   * disk space that is free now. Does not block.
+   */
+  public void checkDiskSpace() {
+    compactor.checkDiskSpace();
+  }
+
   /** Reads the applied position of a {@linkplain #checkpoint checkpoint} without modifying it. */
   public static AppliedPosition positionOf(Path checkpointDirectory) {
     return StoreMetadata.readPosition(checkpointDirectory);

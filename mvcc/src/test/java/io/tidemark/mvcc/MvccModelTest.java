@@ -158,7 +158,7 @@ class MvccModelTest {
 
   /** Returns a value of any size class. Some values are equal, and some are prefixes of others. */
   private static ByteString randomValue(Random random) {
-    int[] sizes = {0, 100, 512, 513, 3_000, 8_191, 8_192, 20_000, 40_000, 50_000};
+    int[] sizes = {0, 100, 512, 513, 3_000, 4_095, 4_096, 8_191, 8_192, 20_000, 40_000, 50_000};
     byte[] value = new byte[sizes[random.nextInt(sizes.length)]];
     new Random(random.nextInt(10)).nextBytes(value);
     return ByteString.copyFrom(value);

@@ -105,8 +105,8 @@ class StorageFormatTest {
   void encodesValuesOfEverySize() {
     String small = "61".repeat(512);
     String medium = "62".repeat(513);
-    String longestMedium = "63".repeat(8191);
-    String large = "64".repeat(8192);
+    String longestMedium = "63".repeat(4095);
+    String large = "64".repeat(4096);
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
       try (WriteTxn txn = store.begin(1, 1)) {
         txn.put(utf8("a"), ByteString.fromHex(small), 0);
@@ -126,8 +126,8 @@ class StorageFormatTest {
           ColumnFamily.KEYS,
           row("61", "0000000000000002 00000000" + created + "00000200" + small),
           row("62", "0000000000000002 00000001" + created + "00000201"),
-          row("63", "0000000000000002 00000002" + created + "00001fff"),
-          row("64", "0000000000000003 00000000" + updated + "00002000"));
+          row("63", "0000000000000002 00000002" + created + "00000fff"),
+          row("64", "0000000000000003 00000000" + updated + "00001000"));
       assertRows(
           store,
           ColumnFamily.HISTORY,

@@ -25,6 +25,7 @@ import java.security.Security;
 import java.util.List;
 import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sun.misc.Signal;
@@ -36,10 +37,19 @@ import sun.misc.Signal;
  * was removed from its cluster, 1 after a startup failure or a fatal error, 2 for an invalid
  * configuration, 3 when the heap is exhausted, and 128 + n after any other signal n. On a signal,
  * the member transfers leadership before it exits.
+ *
+ * <p>A member whose disk is full is closed, and started again in the same process when there is
+ * space.
  */
 public final class Main {
   private static final int EXIT_FAILURE = 1;
   private static final int EXIT_BAD_CONFIG = 2;
+
+  /** Stands for an exit status when the process goes on. */
+  private static final int DISK_FULL = -1;
+
+  /** A member that does not close in this time may still hold its files, so the process exits. */
+  private static final long CLOSE_TIMEOUT_MILLIS = 30_000;
 
   /** Matches the exit status of {@code -XX:+ExitOnOutOfMemoryError}. */
   private static final int EXIT_OUT_OF_MEMORY = 3;
@@ -212,21 +222,41 @@ public final class Main {
   }
 
   private static int run(MemberConfig config, Logger log) {
+    DiskSpaceWaiter space = new DiskSpaceWaiter(config);
+    AtomicBoolean hasStarted = new AtomicBoolean();
+    try {
+      startFailpointControllers();
+      while (true) {
+        int status = runMember(hasStarted.get() ? config.forRestart() : config, hasStarted, log);
+        if (status != DISK_FULL) {
+          return status;
+        }
+        space.await();
+      }
+    } catch (IOException | InterruptedException e) {
+      printToStderr("failed to start: " + e.getMessage());
+      return EXIT_FAILURE;
+    }
+  }
+
+  private static int runMember(MemberConfig config, AtomicBoolean hasStarted, Logger log) {
     ExitHandler exitHandler = new ExitHandler(log);
     boolean dataDirExisted = Files.exists(config.dataDir(), LinkOption.NOFOLLOW_LINKS);
     Member member;
     try {
       loadNativeLibraries(config);
-      startFailpointControllers();
-      member =
-          Member.start(
-              config, EmbeddingOptions.defaults().withFatalErrorHandler(exitHandler), true);
+      EmbeddingOptions options = EmbeddingOptions.defaults().withFatalErrorHandler(exitHandler);
+      member = Member.start(config, options, /* ownsJvm= */ !hasStarted.get());
+      hasStarted.set(true);
     } catch (IOException | RuntimeException e) {
       // The message of an IOException is meant for the operator, and a stack trace would bury it.
       log.atError()
           .setCause(e instanceof IOException && !log.isDebugEnabled() ? null : e)
           .log("member {} failed to start: {}", config.name(), e.getMessage());
       printToStderr("failed to start: " + e.getMessage());
+      if (RecoveryAdvice.isDiskFull(e)) {
+        return DISK_FULL;
+      }
       if (!dataDirExisted) {
         // The directory was created for the native libraries. File.delete() removes it only if it
         // is empty.
@@ -234,8 +264,25 @@ public final class Main {
       }
       return EXIT_FAILURE;
     }
-    Runtime.getRuntime()
-        .addShutdownHook(new Thread(() -> stop(member, exitHandler, log), "tidemark-stop"));
+    Thread hook = new Thread(() -> stop(member, exitHandler, log), "tidemark-stop");
+    Runtime.getRuntime().addShutdownHook(hook);
+    announceWhenReady(member, config, log);
+    int status = exitHandler.exitStatus.join();
+    if (status != DISK_FULL) {
+      return status;
+    }
+    return close(member, CLOSE_TIMEOUT_MILLIS) && removeShutdownHook(hook) ? status : EXIT_FAILURE;
+  }
+
+  private static boolean removeShutdownHook(Thread hook) {
+    try {
+      return Runtime.getRuntime().removeShutdownHook(hook);
+    } catch (IllegalStateException exiting) {
+      return false;
+    }
+  }
+
+  private static void announceWhenReady(Member member, MemberConfig config, Logger log) {
     Futures.logFailure(
         member
             .ready()
@@ -252,7 +299,6 @@ public final class Main {
                     printToStderr(READY_MESSAGE);
                   }
                 }));
-    return exitHandler.exitStatus.join();
   }
 
   /**
@@ -287,7 +333,7 @@ public final class Main {
       }
       log.error("member {} failed: {}", member, what, cause);
       printToStderr("fatal error: " + what + ": " + RecoveryAdvice.forFailure(cause));
-      exitStatus.complete(EXIT_FAILURE);
+      exitStatus.complete(RecoveryAdvice.isDiskFull(cause) ? DISK_FULL : EXIT_FAILURE);
     }
 
     @Override
@@ -311,14 +357,7 @@ public final class Main {
     }
     log.atInfo().addKeyValue("name", member.name()).log("closing etcd server");
 
-    Thread closeThread = DaemonThreads.create("tidemark-" + member.name() + "-stop", member::close);
-    closeThread.start();
-    try {
-      closeThread.join(SHUTDOWN_TIMEOUT_MILLIS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-    if (closeThread.isAlive()) {
+    if (!close(member, SHUTDOWN_TIMEOUT_MILLIS)) {
       log.atInfo()
           .addKeyValue("name", member.name())
           .log("shutdown timed out; exiting, the next start recovers from the Raft log");
@@ -328,5 +367,17 @@ public final class Main {
       log.atInfo().addKeyValue("name", member.name()).log("closed etcd server");
     }
     LoggingConfigurator.flush();
+  }
+
+  /** Closes the member, which transfers its leadership, and returns whether that ended in time. */
+  private static boolean close(Member member, long timeoutMillis) {
+    Thread closeThread = DaemonThreads.create("tidemark-" + member.name() + "-stop", member::close);
+    closeThread.start();
+    try {
+      closeThread.join(timeoutMillis);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    return !closeThread.isAlive();
   }
 }

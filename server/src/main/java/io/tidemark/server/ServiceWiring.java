@@ -66,13 +66,13 @@ record ServiceWiring(
         new ResponseHeaders(
             raftConfig.clusterId(), raftConfig.memberId(), raft.statusReporter()::term);
 
+    raft.statusReporter().setQuotaBytes(limits.quotaBackendBytes());
     BackendQuota quota =
         new BackendQuota(
             store,
             raft.proposals(),
             limits.quotaBackendBytes(),
             raft.prober()::memory,
-            raft.diskSpace()::isLow,
             raft.statusReporter()::isReadReplica,
             raftConfig.memberId());
     ReadHandler readHandler =

@@ -14,12 +14,14 @@ import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.statemachine.cluster.ActiveAlarms;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.feature.ClusterVersion;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.testing.TestRequests;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -45,6 +47,21 @@ class AlarmApplyTest {
         ResponseHeader.newBuilder().setRevision(fixture.store().revision()).build(),
         response.getHeader());
     return response.getAlarmsList();
+  }
+
+  @Test
+  void alarmCountsAsRaisedUnlessAClientHasActivatedIt() {
+    AlarmMember first = alarm(1, AlarmType.NOSPACE);
+    AlarmMember second = alarm(2, AlarmType.NOSPACE);
+    fixture.apply(new Command.RaiseAlarm(first), new Command.RaiseAlarm(second));
+    applyAlarm(AlarmAction.ACTIVATE, 2, AlarmType.NOSPACE);
+    fixture.apply(new Command.RaiseAlarm(second));
+    ActiveAlarms expected = new ActiveAlarms(List.of(first, second), Set.of(first));
+    assertEquals(expected, fixture.stateMachine().alarms());
+    fixture.reopen();
+    assertEquals(expected, fixture.stateMachine().alarms());
+    applyAlarm(AlarmAction.DEACTIVATE, 1, AlarmType.NOSPACE);
+    assertEquals(Set.of(), fixture.stateMachine().alarms().raised());
   }
 
   @Test

@@ -7,13 +7,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmRequest;
-import io.tidemark.api.etcdserverpb.AlarmRequest.AlarmAction;
-import io.tidemark.api.etcdserverpb.AlarmType;
-import io.tidemark.api.etcdserverpb.DefragmentRequest;
-import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
-import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.PutResponse;
+import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.tools.client.CallResult;
 import io.tidemark.tools.client.MemberClient;
@@ -27,7 +23,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeAll;
@@ -35,15 +33,20 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that a member raises the NOSPACE alarm before its file system is full. */
+/** Tests members on file systems of 160 MiB, which their data or another program fills. */
 class DiskSpaceIT {
   private static final String NO_SPACE =
       "RESOURCE_EXHAUSTED etcdserver: mvcc: database space exceeded";
+  private static final String STOPPED = "the disk is full; this member has stopped";
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
   private final Random random = new Random(1);
+  private final Map<String, ByteString> acknowledged = new HashMap<>();
 
   @BeforeAll
   static void requireTmpfs() {
@@ -52,80 +55,75 @@ class DiskSpaceIT {
 
   @Test
   @Tag("operations")
-  void alarmLastsUntilSpaceIsFreed() throws IOException {
+  void memberOnAFullDiskResumesWithEveryAcknowledgedWrite() throws IOException {
     ProcessCluster cluster = clusters.start(ClusterSpec.of(1).smallDisks(Set.of(0)));
-    assertAlarmLastsUntilSpaceIsFreed(cluster, cluster.member(0).spec().dataDir());
+    assertResumes(cluster, 0, fill(cluster, 0, cluster.member(0).spec().dataDir()));
   }
 
   @Test
   @Tag("long")
-  void walDirectoryIsChecked(@TempDir Path wal) throws IOException {
+  void memberResumesWhenItsWalDirectoryHasSpaceAgain(@TempDir Path wal) throws IOException {
     try (TmpfsDisk disk = TmpfsDisk.mount(wal);
         ProcessCluster cluster = ClusterSpec.of(1).flags("--wal-dir=" + wal).start()) {
-      assertAlarmLastsUntilSpaceIsFreed(cluster, wal);
+      assertResumes(cluster, 0, fill(cluster, 0, wal));
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  @Tag("long")
+  void othersKeepTakingWrites(boolean leaderIsFull) throws IOException {
+    ProcessCluster cluster = clusters.start(ClusterSpec.of(3).smallDisks(Set.of(0, 1, 2)));
+    int full = leaderIsFull ? cluster.awaitLeader() : cluster.otherThan(cluster.awaitLeader());
+    Path filler = fill(cluster, full, cluster.member(full).spec().dataDir());
+    cluster.awaitLeader(cluster.allBut(full));
+    // So much that the member needs a snapshot.
+    for (int i = 0; i < 200; i++) {
+      put(cluster.client(cluster.otherThan(full)), "key" + i % 10, 256 << 10).orThrow();
+    }
+    assertResumes(cluster, full, filler);
   }
 
   @Test
   @Tag("long")
-  void followerStopsWritesAndRecoversByCompaction() {
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(3).smallDisks(Set.of(0)));
-    MemberClient client = cluster.client(1);
-    CallResult<PutResponse> result;
-    int keys = 0;
-    do {
-      result = put(client, "key" + keys++, 256 << 10);
-    } while (result.isSuccess());
-    assertEquals(NO_SPACE, result.describe());
-    assertEquals(List.of(alarmOf(cluster.client(0))), alarms(client));
-
-    DeleteRangeRequest all =
-        DeleteRangeRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8("key"))
-            .setRangeEnd(ByteString.copyFromUtf8("kez"))
-            .build();
-    client.compact(client.delete(all).orThrow().getHeader().getRevision()).orThrow();
-    cluster.client(0).get("key").orThrow(); // waits until it has applied the compaction
-    MaintenanceGrpc.newBlockingStub(cluster.client(0).channel())
-        .defragment(DefragmentRequest.getDefaultInstance());
-    Await.until(
-        "the space to be reclaimed",
-        TIMEOUT,
-        () ->
-            cluster.metrics(0).get("tidemark_disk_available_bytes{directory=\"data\"}") > 80 << 20);
-    disarm(cluster.client(0));
-    put(client, "key", 1).orThrow();
+  void memberThatIsStartedOnAFullDiskWaitsForSpace() throws IOException {
+    ProcessCluster cluster = clusters.start(ClusterSpec.of(1).smallDisks(Set.of(0)));
+    MemberProcess member = cluster.member(0);
+    put(cluster.client(0), "key", 1).orThrow();
+    cluster.kill(0);
+    Path filler = leave(member.spec().dataDir(), 0);
+    member.start();
+    Await.until("the member to wait", TIMEOUT, () -> member.recentOutput().contains(STOPPED));
+    assertResumes(cluster, 0, filler);
   }
 
-  private void assertAlarmLastsUntilSpaceIsFreed(ProcessCluster cluster, Path directory)
-      throws IOException {
+  /** The history is written six times over, and etcd's log alone would not fit. */
+  @ParameterizedTest
+  @CsvSource({"400, 20000", "4000, 5000", "100000, 200"})
+  @Tag("long")
+  void logSnapshotsAndObsoleteValuesFitBesideTheData(int valueBytes, int keys) {
+    ProcessCluster cluster = clusters.start(ClusterSpec.of(1).smallDisks(Set.of(0)));
     MemberClient client = cluster.client(0);
-    put(client, "key", 1).orThrow();
-    // The reserve is a quarter of the file system, which is 40 MiB.
-    int fillerBytes = (int) directory.toFile().getUsableSpace() - (30 << 20);
-    Path filler = Files.write(directory.resolve("filler"), new byte[fillerBytes]);
-    List<AlarmMember> expected = List.of(alarmOf(client));
-    Await.until("the alarm", TIMEOUT, () -> alarms(client).equals(expected));
-    assertTrue(cluster.member(0).recentOutput().contains("file system is almost full"));
-
-    // These puts would fill the reserve if they reached the Raft log.
-    for (int i = 0; i < 40; i++) {
-      assertEquals(NO_SPACE, put(client, "key", 1 << 20).describe());
+    int keysPerTxn = Math.min(100, 500_000 / valueBytes);
+    for (int txn = 1; txn <= 7 * keys / keysPerTxn; txn++) {
+      TxnRequest.Builder puts = TxnRequest.newBuilder();
+      for (int i = 0; i < keysPerTxn; i++) {
+        PutRequest put = request("key" + (txn * keysPerTxn + i) * 7 % keys, valueBytes);
+        puts.addSuccessBuilder().setRequestPut(put);
+        acknowledged.put(put.getKey().toStringUtf8(), put.getValue());
+      }
+      long revision = client.txn(puts.build()).orThrow().getHeader().getRevision();
+      if (txn % 10 == 0) {
+        client.compact(revision).orThrow();
+      }
     }
-    client.compact(client.delete("key").orThrow().getHeader().getRevision()).orThrow();
-    disarm(client);
-    Await.until("the alarm to return", TIMEOUT, () -> alarms(client).equals(expected));
-
-    Files.delete(filler);
-    disarm(client);
-    put(client, "key", 1).orThrow();
-    assertEquals(List.of(), alarms(client));
+    assertHasEveryAcknowledgedWrite(client);
   }
 
   @Test
   @Tag("long")
-  void readReplicaWithoutSpaceStopsNoWrites() throws IOException {
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(1).smallDisks(Set.of(1)));
+  void readReplicaOverItsQuotaStopsNoWrites() {
+    ProcessCluster cluster = clusters.start(ClusterSpec.of(1));
     MemberClient voter = cluster.client(0);
     MemberProcess process = cluster.member(cluster.allocateMember());
     MemberSpec spec = process.spec();
@@ -136,52 +134,63 @@ class DiskSpaceIT {
             List.of("--initial-cluster-state=existing", "--quota-backend-bytes=500000")));
     process.start();
     cluster.awaitServing(1);
-    MemberClient replica = cluster.client(1);
-
-    assertEquals(NO_SPACE, put(replica, "key", 1 << 20).describe());
+    assertEquals(NO_SPACE, put(cluster.client(1), "key", 1 << 20).describe());
     put(voter, "key", 1 << 20).orThrow();
-
-    int fillerBytes = (int) spec.dataDir().toFile().getUsableSpace() - (30 << 20);
-    Files.write(spec.dataDir().resolve("filler"), new byte[fillerBytes]);
-    Await.until(
-        "the warning",
-        TIMEOUT,
-        () -> process.recentOutput().contains("this read replica stops when it is full"));
-    for (int i = 0; i < 80; i++) {
-      put(voter, "key", 1 << 20).orThrow();
-    }
-    assertEquals(1, process.awaitExit(TIMEOUT));
-    put(voter, "key", 1).orThrow();
     assertEquals(List.of(), alarms(voter));
   }
 
-  private CallResult<PutResponse> put(MemberClient client, String key, int bytes) {
-    byte[] value = new byte[bytes];
-    random.nextBytes(value);
-    return client.put(
-        PutRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8(key))
-            .setValue(ByteString.copyFrom(value))
-            .build());
+  /** Leaves little space, and writes until the member has stopped. Returns the file to delete. */
+  private Path fill(ProcessCluster cluster, int member, Path directory) throws IOException {
+    Path filler = leave(directory, 2 << 20);
+    for (int i = 0; put(cluster.client(member), "key" + i, 100_000).isSuccess(); i++) {
+      assertTrue(i < 100, "the disk is not full");
+    }
+    Await.until(
+        "the member to stop",
+        TIMEOUT,
+        () -> cluster.member(member).recentOutput().contains(STOPPED));
+    return filler;
   }
 
-  private static AlarmMember alarmOf(MemberClient member) {
-    long id = member.status().orThrow().getHeader().getMemberId();
-    return AlarmMember.newBuilder().setMemberID(id).setAlarm(AlarmType.NOSPACE).build();
+  private static Path leave(Path directory, int freeBytes) throws IOException {
+    int fillerBytes = (int) directory.toFile().getUsableSpace() - freeBytes;
+    return Files.write(directory.resolve("filler"), new byte[fillerBytes]);
+  }
+
+  private void assertResumes(ProcessCluster cluster, int member, Path filler) throws IOException {
+    Files.delete(filler);
+    cluster.awaitServing(member);
+    MemberClient client = cluster.client(member);
+    put(client, "after", 1).orThrow();
+    assertEquals(List.of(), alarms(client));
+    assertHasEveryAcknowledgedWrite(client);
+  }
+
+  private void assertHasEveryAcknowledgedWrite(MemberClient client) {
+    acknowledged.forEach(
+        (key, value) ->
+            assertTrue(value.equals(client.get(key).orThrow().getKvs(0).getValue()), key));
+  }
+
+  private PutRequest request(String key, int bytes) {
+    byte[] value = new byte[bytes];
+    random.nextBytes(value);
+    return PutRequest.newBuilder()
+        .setKey(ByteString.copyFromUtf8(key))
+        .setValue(ByteString.copyFrom(value))
+        .build();
+  }
+
+  private CallResult<PutResponse> put(MemberClient client, String key, int bytes) {
+    PutRequest request = request(key, bytes);
+    CallResult<PutResponse> result = client.put(request);
+    if (result.isSuccess()) {
+      acknowledged.put(key, request.getValue());
+    }
+    return result;
   }
 
   private static List<AlarmMember> alarms(MemberClient client) {
     return client.alarm(AlarmRequest.getDefaultInstance()).orThrow().getAlarmsList();
-  }
-
-  private static void disarm(MemberClient member) {
-    member
-        .alarm(
-            AlarmRequest.newBuilder()
-                .setAction(AlarmAction.DEACTIVATE)
-                .setAlarm(AlarmType.NOSPACE)
-                .setMemberID(alarmOf(member).getMemberID())
-                .build())
-        .orThrow();
   }
 }

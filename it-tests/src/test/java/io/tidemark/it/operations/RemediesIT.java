@@ -5,16 +5,12 @@ import static io.tidemark.it.support.Remedies.assertHasKey;
 import static io.tidemark.it.support.Remedies.awaitLog;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.google.protobuf.ByteString;
-import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.RequiresEtcd37;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
-import io.tidemark.tools.harness.TmpfsDisk;
 import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.Directories;
 import io.tidemark.tools.process.EtcdBinaries;
@@ -37,44 +33,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("long")
 class RemediesIT {
   @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
-
-  @Test
-  void aMemberThatExitedOnAFullDiskRestartsWithEveryAcknowledgedWrite() throws IOException {
-    assumeTrue(TmpfsDisk.isAvailable(), "needs permission to mount a tmpfs");
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(1).smallDisks(Set.of(0)));
-    MemberProcess member = cluster.member(0);
-    MemberClient client = cluster.client(0);
-    int keys = 50;
-    for (int i = 0; i < keys; i++) {
-      client.put("key" + i, "value").orThrow();
-    }
-    Path data = member.spec().dataDir();
-    int fillerBytes = (int) data.toFile().getUsableSpace() - (8 << 20);
-    Path filler = Files.write(data.resolve("filler"), new byte[fillerBytes]);
-    // The NOSPACE alarm stops puts, but deletions still reach the Raft log.
-    int deleted = 0;
-    while (deleted < keys && client.delete(largeDeletionOf("key" + deleted)).isSuccess()) {
-      deleted++;
-    }
-    awaitLog(member, "the disk is full: free up space and restart the member");
-    assertEquals(1, member.awaitExit(TIMEOUT));
-
-    Files.delete(filler);
-    cluster.restart(0);
-    assertTrue(deleted > 0);
-    for (int i = 0; i < keys; i++) {
-      if (i != deleted) { // the outcome of that deletion is unknown
-        assertEquals(i < deleted ? 0 : 1, cluster.client(0).get("key" + i).orThrow().getCount());
-      }
-    }
-  }
-
-  private static DeleteRangeRequest largeDeletionOf(String key) {
-    return DeleteRangeRequest.newBuilder()
-        .setKey(ByteString.copyFromUtf8(key))
-        .setRangeEnd(ByteString.copyFromUtf8(key + "\0".repeat(1 << 20)))
-        .build();
-  }
 
   @Test
   void anUnfinishedRestoreIsRunAgain() throws IOException {

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 
 /**
  * Builds error messages for storage failures that include the remedy for the operator. Replacing a
@@ -15,10 +16,11 @@ import java.util.function.Predicate;
  * Stateless.
  */
 public final class RecoveryAdvice {
-  private static final String ENOSPC_MESSAGE = "No space left on device";
+  private static final Pattern NO_SPACE_MESSAGE =
+      Pattern.compile("No space left on device|Disk quota exceeded");
 
   private static final String FREE_SPACE_ADVICE =
-      "the disk is full: free up space and restart the member; no acknowledged write was lost";
+      "the disk is full: free up space or enlarge the volume; no acknowledged write was lost";
 
   private static final String RESTART_ADVICE =
       "keep the data directory, fix the cause and restart the member";
@@ -88,9 +90,15 @@ public final class RecoveryAdvice {
   }
 
   private static String remedy(Throwable failure) {
-    return anyCause(failure, cause -> String.valueOf(cause.getMessage()).contains(ENOSPC_MESSAGE))
-        ? FREE_SPACE_ADVICE
-        : RESTART_ADVICE;
+    return isDiskFull(failure) ? FREE_SPACE_ADVICE : RESTART_ADVICE;
+  }
+
+  /**
+   * Returns whether the file system had no space left, which Java and RocksDB tell only as text.
+   */
+  public static boolean isDiskFull(Throwable failure) {
+    return anyCause(
+        failure, cause -> NO_SPACE_MESSAGE.matcher(String.valueOf(cause.getMessage())).find());
   }
 
   private static boolean isCorruption(Throwable failure) {

@@ -44,12 +44,13 @@ import java.util.function.Consumer;
 
 /**
  * Runs a member's periodic maintenance: auto-compaction, KV hashing, the corruption check,
- * automatic membership changes and raising the feature level. Also runs maintenance on request.
- * Thread-safe.
+ * disarming NOSPACE, automatic membership changes and raising the feature level. Also runs
+ * maintenance on request. Thread-safe.
  */
 public final class BackgroundTasks implements AutoCloseable {
   private static final long PROMOTION_CHECK_MILLIS = 1_000;
   private static final Duration FEATURE_LEVEL_CHECK_INTERVAL = Duration.ofMillis(500);
+  private static final Duration QUOTA_CHECK_INTERVAL = Duration.ofSeconds(1);
   private static final long RPC_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final RaftMemberConfig config;
@@ -64,6 +65,8 @@ public final class BackgroundTasks implements AutoCloseable {
   private final OnDemandTimer levelTimer;
   private final CorruptionChecker corruptionChecker;
   private final OnDemandTimer corruptionTimer;
+  private final QuotaAlarmMonitor quotaAlarms;
+  private final OnDemandTimer quotaTimer;
   private final JoinCoordinator joinCoordinator;
   private final HashCheckContext hashCheckContext = new MemberHashCheckContext();
 
@@ -108,6 +111,11 @@ public final class BackgroundTasks implements AutoCloseable {
             config.name(), config.backgroundTasks(), hashCheckContext, System::nanoTime);
     this.corruptionTimer =
         new OnDemandTimer(executors.timer, CorruptionChecker.TICK, this::tickCorruptionChecker);
+    this.quotaAlarms =
+        new QuotaAlarmMonitor(
+            replica::alarms, statusReporter::clusterStatus, this::proposeAsRoot, executors.timer);
+    this.quotaTimer =
+        new OnDemandTimer(executors.timer, QUOTA_CHECK_INTERVAL, this::tickQuotaAlarms);
   }
 
   public void start() {
@@ -129,6 +137,20 @@ public final class BackgroundTasks implements AutoCloseable {
   public void onLeaderEvent() {
     levelTimer.arm();
     corruptionTimer.arm();
+    watchAlarms();
+  }
+
+  /** Starts the leader's checks for the end of a NOSPACE alarm, if there is one. Does not block. */
+  public void watchAlarms() {
+    if (!replica.alarms().raised().isEmpty()) {
+      quotaTimer.arm();
+    }
+  }
+
+  private void tickQuotaAlarms() {
+    if (node.isLeader() && quotaAlarms.tick()) {
+      quotaTimer.arm();
+    }
   }
 
   private void tickLevelMonitor() {
@@ -155,11 +177,15 @@ public final class BackgroundTasks implements AutoCloseable {
     return joinCoordinator.join(request);
   }
 
-  /** Proposes a change as root, a user that always exists while authentication is enabled. */
   private CompletableFuture<Optional<EtcdError>> propose(MemberChange change) {
+    return proposeAsRoot(new Command.ChangeMembers(change));
+  }
+
+  /** The user root always exists while authentication is enabled. */
+  private CompletableFuture<Optional<EtcdError>> proposeAsRoot(Command command) {
     AuthInfo root = new AuthInfo(AuthState.ROOT, replica.authStore().state().revision());
     return proposer
-        .propose(new Command.Authenticated(root, new Command.ChangeMembers(change)))
+        .propose(new Command.Authenticated(root, command))
         .thenApply(ProposalResult::failure);
   }
 

@@ -1,141 +1,113 @@
 package io.tidemark.member.monitor;
 
-import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmRequest;
-import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.member.datadir.DiskUsage;
 import io.tidemark.member.propose.Proposals;
 import io.tidemark.member.store.LocalReplica;
+import io.tidemark.raftcore.snapshot.Snapshotter;
 import io.tidemark.statemachine.command.Command;
+import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Raises the NOSPACE alarm when the file system of the data directory or of {@code --wal-dir} has
- * less free space than its reserve. The reserve is left for deletions, compactions and the alarm
- * itself. Every member checks its own disks, because it stores the writes of all members. A read
- * replica only logs a warning, because it must never stop the writes of the cluster.
+ * Keeps what a member stores beside its data in proportion to the free disk space: the Raft log,
+ * the files that only snapshots hold, and the store's obsolete rows. It never affects the writes of
+ * the cluster.
  *
- * <p>Old snapshots hold hard links to files that the store has deleted, and with writes stopped no
- * new snapshot would replace them. While space is low, the monitor therefore requests snapshots and
- * proposes an entry, since only an applied entry starts one. The requests begin at twice the
- * reserve.
+ * <p>The log and the old files are released by newer snapshots. Only an applied entry starts one,
+ * so the monitor proposes an entry that changes nothing.
  *
  * <p>{@link #tick} is confined to one thread, and blocks on the file system.
  */
 public final class DiskSpaceMonitor {
-  /** How soon {@link #tick} follows an applied entry, so that writes cannot outrun the reserve. */
+  /** How soon {@link #tick} follows an applied entry. */
   public static final Duration WRITE_DELAY = Duration.ofMillis(100);
 
   /** The interval between the other calls, which notice what other processes have written. */
   public static final Duration INTERVAL = Duration.ofSeconds(1);
 
   private static final Logger LOG = LoggerFactory.getLogger(DiskSpaceMonitor.class);
-  private static final Duration SNAPSHOT_INTERVAL = Duration.ofSeconds(10);
 
-  // The base reserve is the size of the store, within these bounds. The upper one covers the Raft
-  // log at its largest and the output of a RocksDB compaction. The lower one lets a small store run
-  // on a nearly full disk, as in a test.
-  private static final long MIN_BASE_RESERVE_BYTES = 256L << 20;
-  private static final long MAX_BASE_RESERVE_BYTES = 1L << 30;
-
-  /** The compactions of a larger store need more: its size divided by this. */
-  private static final int STORE_RESERVE_DIVISOR = 10;
-
-  /** The reserve is at most the size of the file system divided by this. */
-  private static final int MAX_RESERVE_DIVISOR = 4;
+  // The time between requests for a snapshot doubles while they do not help.
+  private static final long MIN_RETRY_NANOS = Duration.ofMillis(250).toNanos();
+  private static final long MAX_RETRY_NANOS = Duration.ofSeconds(16).toNanos();
 
   private final RaftMemberConfig config;
   private final LocalReplica replica;
   private final Proposals proposals;
-  private final Runnable requestSnapshot;
-  private final BooleanSupplier readReplica;
-  private final AlarmMember alarm;
+  private final Snapshotter snapshotter;
   private CompletableFuture<?> proposal = CompletableFuture.completedFuture(null);
-  private long lastSnapshotNanos = System.nanoTime();
-  private volatile boolean low;
+  private long retryNanos = MIN_RETRY_NANOS;
+  private long nextRequestNanos = System.nanoTime();
+  private long snapshotBytes;
+  private boolean wasLow;
 
   public DiskSpaceMonitor(
-      RaftMemberConfig config,
-      LocalReplica replica,
-      Proposals proposals,
-      Runnable requestSnapshot,
-      BooleanSupplier readReplica) {
+      RaftMemberConfig config, LocalReplica replica, Proposals proposals, Snapshotter snapshotter) {
     this.config = config;
     this.replica = replica;
     this.proposals = proposals;
-    this.requestSnapshot = requestSnapshot;
-    this.readReplica = readReplica;
-    this.alarm =
-        AlarmMember.newBuilder().setMemberID(config.memberId()).setAlarm(AlarmType.NOSPACE).build();
+    this.snapshotter = snapshotter;
   }
 
-  /** Returns whether space was low at the last check. Thread-safe; does not block. */
-  public boolean isLow() {
-    return low;
+  /**
+   * Returns the free space of the fuller of a member's file systems, or {@link Long#MAX_VALUE} if
+   * they do not report it.
+   */
+  public static long availableBytes(Path dataDirectory, @Nullable Path walDirectory) {
+    return Stream.of(dataDirectory, walDirectory)
+        .filter(Objects::nonNull)
+        .map(Path::toFile)
+        .filter(directory -> directory.getTotalSpace() > 0)
+        .mapToLong(File::getUsableSpace)
+        .reduce(Long.MAX_VALUE, Math::min);
   }
 
   /** Checks the free space. */
   public void tick() {
-    Path wal = config.wal().directory();
-    long storeBytes = replica.logicalBytes();
-    long baseReserve =
-        Math.min(Math.max(storeBytes, MIN_BASE_RESERVE_BYTES), MAX_BASE_RESERVE_BYTES);
-    low =
-        check(
-                config.dataDirectory(),
-                baseReserve + storeBytes / STORE_RESERVE_DIVISOR,
-                replica.store().unflushedBytes())
-            || (wal != null && check(wal, baseReserve, 0));
+    long available =
+        Math.max(
+            0,
+            availableBytes(config.dataDirectory(), config.wal().directory())
+                - replica.store().unflushedBytes());
+    snapshotter.setAvailableDiskBytes(available);
+    // With more than this, nothing that the member keeps is out of proportion.
+    boolean low = available / 4 < config.limits().snapshotBytes() + replica.logicalBytes();
+    if (low && !wasLow) {
+      LOG.atInfo()
+          .addKeyValue("available-bytes", available)
+          .log("disk space is limited; keeping less of the Raft log and of obsolete data");
+    }
+    if (low || wasLow) {
+      replica.store().checkDiskSpace();
+    }
+    wasLow = low;
+    if (low && proposal.isDone() && System.nanoTime() - nextRequestNanos >= 0) {
+      requestSnapshotIfDue(available);
+    }
   }
 
-  private boolean check(Path directory, long wantedReserve, long unflushedBytes) {
-    // Read the alarm first: an operator frees space before disarming it, so the opposite order
-    // could combine the old free space with the new alarm state, and raise it again.
-    boolean idle = proposal.isDone();
-    boolean raised = replica.alarms().all().contains(alarm);
-    long available = directory.toFile().getUsableSpace();
-    long total = directory.toFile().getTotalSpace();
-    long reserve = Math.min(wantedReserve, total / MAX_RESERVE_DIVISOR) + unflushedBytes;
-    // The total is 0 if the file system does not report its size.
-    if (total == 0 || available >= 2 * reserve) {
-      return false;
-    }
-    long now = System.nanoTime();
-    boolean belowReserve = available < reserve;
-    boolean raise = belowReserve && !raised && !readReplica.getAsBoolean();
-    if (!idle || (!raise && now - lastSnapshotNanos < SNAPSHOT_INTERVAL.toNanos())) {
-      return belowReserve;
-    }
-    if (belowReserve) {
-      warn(directory, available, reserve);
-    }
-    // Even above the reserve, snapshots may link to files that RocksDB has rewritten.
-    lastSnapshotNanos = now;
-    requestSnapshot.run();
-    if (raise) {
-      proposal = proposals.propose(new Command.RaiseAlarm(alarm));
-    } else if (raised) {
-      // This entry changes nothing. Raising the alarm again could undo an operator's disarm.
+  private void requestSnapshotIfDue(long available) {
+    DiskUsage usage = DiskUsage.of(config);
+    long segment = config.limits().segmentBytes();
+    boolean due =
+        usage.logBytes() > Math.max(available / 2, 4 * segment)
+            || usage.snapshotBytes() > Math.max(available / 4, segment);
+    if (due) {
+      snapshotter.triggerAtNextEntry();
       proposal = proposals.propose(new Command.Alarm(AlarmRequest.getDefaultInstance()));
     }
-    return belowReserve;
-  }
-
-  private void warn(Path directory, long available, long reserve) {
-    LOG.atWarn()
-        .addKeyValue("path", directory)
-        .addKeyValue("available-bytes", available)
-        .addKeyValue("reserve-bytes", reserve)
-        .log(
-            readReplica.getAsBoolean()
-                ? "file system is almost full; this read replica stops when it is full."
-                    + " Free up space"
-                : "file system is almost full; raising alarm. Free up space, or delete keys,"
-                    + " compact and defragment, and then run `alarm disarm`");
+    boolean inVain = due && usage.snapshotBytes() == snapshotBytes;
+    snapshotBytes = usage.snapshotBytes();
+    retryNanos = inVain ? Math.min(2 * retryNanos, MAX_RETRY_NANOS) : MIN_RETRY_NANOS;
+    nextRequestNanos = System.nanoTime() + retryNanos;
   }
 }

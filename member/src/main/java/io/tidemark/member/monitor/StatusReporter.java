@@ -58,6 +58,7 @@ public final class StatusReporter {
   private final Executor completionExecutor;
   private volatile Supplier<List<ClientUsage>> clientUsage = List::of;
   private volatile Supplier<Optional<BackupStatus>> backupStatus = Optional::empty;
+  private volatile long quotaBytes = -1;
   private volatile OptionalLong servingSinceNanos = OptionalLong.empty();
 
   public StatusReporter(
@@ -99,6 +100,11 @@ public final class StatusReporter {
   /** Sets the source of the continuous backup's status. It must not block. */
   public void setBackupStatus(Supplier<Optional<BackupStatus>> source) {
     backupStatus = source;
+  }
+
+  /** Sets the storage quota in this member's status; negative for none. */
+  public void setQuotaBytes(long bytes) {
+    quotaBytes = bytes;
   }
 
   /** Returns this member's local Raft and store status. */
@@ -269,6 +275,7 @@ public final class StatusReporter {
         .setCompactRevision(replica.compactRevision())
         .setDbSize(status.dbSize())
         .setDbSizeInUse(status.dbSizeInUse())
+        .setQuotaBytes(quotaBytes)
         .setIsLearner(status.isLearner())
         .setWatchers(watcherStats(status))
         .addAllClients(clientUsage.get())

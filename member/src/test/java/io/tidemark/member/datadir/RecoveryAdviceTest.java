@@ -19,7 +19,7 @@ class RecoveryAdviceTest {
   @Test
   void diskFullWhileRunning() {
     assertEquals(
-        "No space left on device; the disk is full: free up space and restart the member; no"
+        "No space left on device; the disk is full: free up space or enlarge the volume; no"
             + " acknowledged write was lost",
         RecoveryAdvice.forFailure(new RuntimeException("log failed", DISK_FULL)));
   }
@@ -36,7 +36,7 @@ class RecoveryAdviceTest {
   void diskFullAtStartup() {
     assertEquals(
         "failed to open the store in d: No space left on device; the disk is full: free up"
-            + " space and restart the member; no acknowledged write was lost",
+            + " space or enlarge the volume; no acknowledged write was lost",
         RecoveryAdvice.openFailure("the store", Path.of("d"), DISK_FULL).getMessage());
   }
 

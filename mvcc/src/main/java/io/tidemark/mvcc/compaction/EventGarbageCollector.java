@@ -40,6 +40,9 @@ final class EventGarbageCollector {
   private static final int KEY_BYTES = KeyCodec.EVENT_KEY_BYTES;
   private static final int ENTRY_BYTES = KEY_BYTES + Integer.BYTES;
 
+  /** About one flushed file, which is rewritten whole. */
+  private static final long MIN_PART_BYTES = 16L << 20;
+
   private final RocksDbBackend backend;
   private final RemovalListener pins;
   private final LongConsumer onBatchWritten;
@@ -209,7 +212,8 @@ final class EventGarbageCollector {
     byte[] fromKey = KeyCodec.eventKey(from, 0);
     byte[] endKey = KeyCodec.eventKey(end, 0);
     long bytes = backend.approximateFileBytes(ColumnFamily.EVENTS, fromKey, endKey);
-    if (bytes > RocksDbBackend.MAX_EVENTS_COMPACTION_BYTES && end - from > 1) {
+    long room = Math.max(MIN_PART_BYTES, backend.availableDiskBytes() / 4);
+    if (bytes > Math.min(RocksDbBackend.MAX_EVENTS_COMPACTION_BYTES, room) && end - from > 1) {
       long middle = from + (end - from) / 2;
       return rewrite(backend, from, middle, options, awaitSpace)
           && rewrite(backend, middle, end, options, awaitSpace);

@@ -215,6 +215,11 @@ public final class HistoryCompactor implements AutoCloseable {
     return whenCompacted(revision).thenCompose(compacted -> manualCompactions.collectGarbage());
   }
 
+  /** See {@code MvccStore#checkDiskSpace}. */
+  public void checkDiskSpace() {
+    manualCompactions.request();
+  }
+
   static CancellationException closedException() {
     return new CancellationException("the store was closed or replaced by a snapshot");
   }

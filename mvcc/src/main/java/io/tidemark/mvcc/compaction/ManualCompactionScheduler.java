@@ -31,6 +31,9 @@ final class ManualCompactionScheduler implements AutoCloseable {
   /** Long enough for a member that is short of space to replace its checkpoints. */
   private static final int SPACE_TIMEOUT_SECONDS = 60;
 
+  /** However little space is free, less than this is not worth a rewrite. */
+  private static final long MIN_RECLAIMED_BYTES = 4L << 20;
+
   private final RocksDbBackend backend;
   private final EventGarbageCollector garbage;
   private final long thresholdBytes;
@@ -94,6 +97,11 @@ final class ManualCompactionScheduler implements AutoCloseable {
   void onCompacted(long historyBytes) {
     compactedSequence = backend.latestSequence();
     freedBytes.addAndGet(historyBytes);
+    request();
+  }
+
+  /** Reclaims what is due, which depends on the free disk space. */
+  void request() {
     synchronized (lock) {
       requested = true;
       lock.notifyAll();
@@ -120,6 +128,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
     try {
       while (awaitRequest()) {
         running = takeForced();
+        dropCopiesIfDue();
         reclaimLongKeysIfDue(running != null);
         boolean collected = collectGarbageIfDue(running != null);
         if (running != null && collected) {
@@ -171,7 +180,8 @@ final class ManualCompactionScheduler implements AutoCloseable {
   private boolean collectGarbageIfDue(boolean force) {
     // Collecting rewrites the live values. Waiting until the garbage is as large bounds both the
     // bytes rewritten per written byte and the wasted space.
-    long minGarbageBytes = force ? 1 : Math.max(thresholdBytes, logicalBytes.getAsLong());
+    long minGarbageBytes =
+        force ? 1 : tolerated(Math.max(thresholdBytes, logicalBytes.getAsLong()));
     long undeletedBytes = garbage.readList();
     boolean due = undeletedBytes >= minGarbageBytes;
     // Most views close at once. One that stays open must not keep much more than it is charged for.
@@ -185,9 +195,32 @@ final class ManualCompactionScheduler implements AutoCloseable {
     return garbage.reclaim(despiteViews, options, logicalBytes, this::awaitSpace);
   }
 
+  /** Limits the size of obsolete rows to a quarter of the free disk space. */
+  private long tolerated(long bytes) {
+    return Math.min(bytes, Math.max(MIN_RECLAIMED_BYTES, backend.availableDiskBytes() / 4));
+  }
+
+  /**
+   * Deletes the rows of {@code values}, which only make lists faster, once the disk may lack the
+   * space to compact them. Keys get copies again when they are written while there is room for all.
+   */
+  private void dropCopiesIfDue() {
+    long bytes = backend.fileBytes(ColumnFamily.VALUES);
+    if (bytes >= Math.max(MIN_RECLAIMED_BYTES, backend.availableDiskBytes() / 2)
+        && heldFamilies.add(ColumnFamily.VALUES)) {
+      backend.setCopiesValues(false);
+      backend.deleteAllRows(ColumnFamily.VALUES);
+      heldSequence = backend.latestSequence();
+    } else if (backend.availableDiskBytes() / 4 > logicalBytes.getAsLong()) {
+      backend.setCopiesValues(true);
+    }
+    reclaimHeldRows();
+  }
+
   /** Waits until {@code bytes} can be written and half of the free disk space remains. */
   private boolean awaitSpace(LongSupplier bytes) {
     for (int second = 0; backend.availableDiskBytes() / 2 < bytes.getAsLong(); second++) {
+      dropCopiesIfDue();
       synchronized (lock) {
         if (stopped || second == SPACE_TIMEOUT_SECONDS) {
           return false;
@@ -209,7 +242,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
    */
   private void reclaimIfDue() {
     long freed = freedBytes.get();
-    if (freed >= thresholdBytes) {
+    if (freed >= tolerated(thresholdBytes)) {
       freedBytes.addAndGet(-freed);
       rewrite(
           EnumSet.of(ColumnFamily.HISTORY, ColumnFamily.COUNT),

@@ -104,10 +104,13 @@ public record StoreReader(
     if (stored.isValueLoaded()) {
       return stored;
     }
-    if (stored.latest() && stored.isCopied()) {
-      byte[] copy = get(ColumnFamily.VALUES, key);
-      return stored.withValue(copy == null ? null : UnsafeByteOperations.unsafeWrap(copy));
-    }
+    byte[] copy = stored.latest() && stored.isCopied() ? get(ColumnFamily.VALUES, key) : null;
+    return copy == null
+        ? withValueOfEvent(stored)
+        : stored.withValue(UnsafeByteOperations.unsafeWrap(copy));
+  }
+
+  VersionedValue withValueOfEvent(VersionedValue stored) {
     return stored.withValue(event(stored.modRevision(), stored.sub()).version().value());
   }
 

@@ -31,25 +31,27 @@ final class ValueScanner implements ValueReader, AutoCloseable {
 
   @Override
   public VersionedValue withValue(byte[] key, VersionedValue version) {
-    if (version.latest() && version.isCopied()) {
-      RowIterator row = findCopy(key);
-      return row == null
-          ? reader.withValue(key, version)
-          : version.withValue(UnsafeByteOperations.unsafeWrap(row.value()));
+    RowIterator copy = findCopy(key, version);
+    if (copy != null) {
+      return version.withValue(UnsafeByteOperations.unsafeWrap(copy.value()));
     }
     RowIterator row = findEvent(version);
     return row == null
-        ? reader.withValue(key, version)
+        ? reader.withValueOfEvent(version)
         : version.withValue(RevisionRow.value(row.value()));
   }
 
   @Override
   public boolean copy(byte[] key, VersionedValue version, byte[] into, int offset) {
-    RowIterator row = version.latest() && version.isCopied() ? findCopy(key) : null;
+    RowIterator row = findCopy(key, version);
     return row != null && row.value(into, offset, version.valueBytes()) == version.valueBytes();
   }
 
-  private @Nullable RowIterator findCopy(byte[] key) {
+  /** Copies may be missing, because they are dropped when the disk is short of space. */
+  private @Nullable RowIterator findCopy(byte[] key, VersionedValue version) {
+    if (!version.latest() || !version.isCopied()) {
+      return null;
+    }
     copies = open(copies, ColumnFamily.VALUES);
     onCopy = moveTo(copies, key, onCopy);
     return onCopy ? copies : null;

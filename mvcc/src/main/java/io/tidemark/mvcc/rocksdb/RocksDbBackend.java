@@ -86,6 +86,8 @@ public final class RocksDbBackend {
   /** The size of the column family that {@link #compactRange} is compacting, or 0. */
   private volatile long manualCompactionBytes;
 
+  private volatile boolean copiesValues = true;
+
   private RocksDbBackend(
       RocksDbOptions options,
       MvccLimits limits,
@@ -539,6 +541,31 @@ public final class RocksDbBackend {
               handle(family),
               List.of(new Range(start, limit)),
               SizeApproximationFlag.INCLUDE_FILES)[0];
+    }
+  }
+
+  /** Returns whether writes should add rows to {@code values}, which are optional. */
+  public boolean copiesValues() {
+    return copiesValues;
+  }
+
+  public void setCopiesValues(boolean copies) {
+    copiesValues = copies;
+  }
+
+  /** Returns the size of a column family's current files. */
+  public long fileBytes(ColumnFamily family) {
+    return db.getColumnFamilyMetaData(handle(family)).size();
+  }
+
+  /** Deletes the rows that a column family has now, with one range deletion. */
+  public void deleteAllRows(ColumnFamily family) {
+    try (RowIterator last = newScan(family, null, new ReadOptions(), new byte[0], null, true);
+        RowBatch batch = newBatch()) {
+      if (last.isValid()) {
+        batch.deleteRange(family, new byte[0], TombstoneRange.successor(last.key()));
+        write(batch);
+      }
     }
   }
 

@@ -298,6 +298,8 @@ final class RocksDbOptions implements AutoCloseable {
         // events is exempt, because its files are only moved.
         .setDisableAutoCompactions(!autoCompaction && family != ColumnFamily.EVENTS)
         .setLevelCompactionDynamicLevelBytes(true)
+        // As large as L0. A compaction of L0 rewrites this level at once, and needs as much space.
+        .setMaxBytesForLevelBase(L0_COMPACTION_TRIGGER * limits.memtableBytes())
         .setLevel0FileNumCompactionTrigger(
             family == ColumnFamily.HISTORY ? L0_COMPACTION_TRIGGER_HISTORY : L0_COMPACTION_TRIGGER)
         .setLevel0SlowdownWritesTrigger(L0_FILES_UNLIMITED)

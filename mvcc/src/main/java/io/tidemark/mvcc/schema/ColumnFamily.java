@@ -18,7 +18,10 @@ public enum ColumnFamily {
   HISTORY("history"),
   /** Maps a revision and sub-revision to a put with its value, or to a tombstone. */
   EVENTS("events"),
-  /** Maps a key to a {@linkplain VersionedValue#isCopied copy} of its latest value. */
+  /**
+   * Maps a key to a {@linkplain VersionedValue#isCopied copy} of its latest value. Any row may be
+   * missing.
+   */
   VALUES("values"),
   /** The system tables. */
   SYSTEM("system"),

@@ -28,7 +28,7 @@ public record VersionedValue(
   public static final int MAX_INLINE_BYTES = 512;
 
   /** A larger value fills a block, so its lookup costs little more than a step of a scan. */
-  public static final int MAX_COPIED_BYTES = 8 * 1024 - 1;
+  public static final int MAX_COPIED_BYTES = 4 * 1024 - 1;
 
   /**
    * The header of a version's row: mod revision (8 bytes), sub-revision (4), create revision (8),

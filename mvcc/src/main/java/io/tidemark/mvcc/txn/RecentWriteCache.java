@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * evict each other.
  */
 public final class RecentWriteCache {
+  /** A larger value would displace too many others. */
+  private static final int MAX_VALUE_BYTES = 8 * 1024 - 1;
+
   private static final int CHUNKS = 64;
   private static final int BYTES_PER_SLOT = 128;
 
@@ -103,7 +106,7 @@ public final class RecentWriteCache {
   }
 
   private static boolean hasValue(VersionedValue version) {
-    return version.valueBytes() <= VersionedValue.MAX_COPIED_BYTES;
+    return version.valueBytes() <= MAX_VALUE_BYTES;
   }
 
   private static int rowBytes(VersionedValue version) {

@@ -114,7 +114,7 @@ public final class TxnBatchWriter {
       } else if (base != null) {
         batch.delete(ColumnFamily.KEYS, rowKey);
       }
-      if (newest != null && newest.isCopied()) {
+      if (newest != null && newest.isCopied() && backend.copiesValues()) {
         batch.put(ColumnFamily.VALUES, rowKey, newest.value());
       } else if (base != null && base.isCopied()) {
         batch.delete(ColumnFamily.VALUES, rowKey);

@@ -57,6 +57,7 @@ import io.tidemark.raftcore.ratis.workaround.StateMachineUpdaterFix;
 import io.tidemark.raftcore.ratis.workaround.TruncationFlushIndexGuard;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.raftcore.readindex.ReadIndexCoordinator;
+import io.tidemark.raftcore.snapshot.SnapshotFiles;
 import io.tidemark.raftcore.snapshot.SnapshotReceiver;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import io.tidemark.raftcore.snapshot.Snapshotter;
@@ -428,6 +429,19 @@ public final class RatisNode {
   /** Returns the parent of the {@link #groupDirectory}. */
   public static Path storageDirectory(Path directory) {
     return directory.resolve("raft");
+  }
+
+  /**
+   * Deletes the snapshots that a start does not need from a {@link RaftNodeConfig#directory}, while
+   * its member is not running.
+   */
+  public static void deleteUnneededSnapshots(Path directory, long storeIndex) throws IOException {
+    SnapshotFiles.delete(directory.resolve("checkpoint"));
+    try (Stream<Path> groups = Files.list(storageDirectory(directory))) {
+      for (Path group : groups.toList()) {
+        SnapshotStorage.deleteUnneeded(group, storeIndex);
+      }
+    }
   }
 
   /** Opens a channel to a member's peer port. */

@@ -103,6 +103,10 @@ public final class SnapshotPins {
         .reduce(upTo, Math::min);
   }
 
+  void clear() {
+    byFollower.clear();
+  }
+
   /** Returns whether a follower still needs the files of the snapshot at this index. */
   boolean isPinned(long index) {
     return byFollower.values().stream()

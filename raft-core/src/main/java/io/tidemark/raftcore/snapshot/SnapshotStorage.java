@@ -96,8 +96,11 @@ public final class SnapshotStorage implements StateMachineStorage {
     if (previous == null) {
       return RaftLog.INVALID_LOG_INDEX;
     }
-    long logBytes =
-        directorySize(directory().resolveSibling(RaftStorageDirectory.CURRENT_DIR_NAME));
+    Path log = directory().resolveSibling(RaftStorageDirectory.CURRENT_DIR_NAME);
+    long logBytes = directorySize(log);
+    if (log.toFile().getTotalSpace() > 0 && logBytes > log.toFile().getUsableSpace()) {
+      pins.clear(); // a slow follower must not fill this member's disk
+    }
     return pins.purgeableIndex(previous.getIndex(), position.index(), logBytes);
   }
 
@@ -143,9 +146,14 @@ public final class SnapshotStorage implements StateMachineStorage {
 
   /** Deletes all snapshots except the two newest and the pinned ones. Thread-safe. */
   public void prune() {
+    prune(2);
+  }
+
+  /** Like {@link #prune()}, but keeps another number of the newest. */
+  void prune(int newest) {
     try {
       for (SnapshotFiles.SnapshotDir old :
-          SnapshotFiles.list(directory()).stream().skip(2).toList()) {
+          SnapshotFiles.list(directory()).stream().skip(newest).toList()) {
         if (!pins.isPinned(old.position().index())) {
           SnapshotFiles.delete(old.directory());
         }
@@ -196,6 +204,22 @@ public final class SnapshotStorage implements StateMachineStorage {
         if (Files.isDirectory(child)
             && (name.equals("tmp") || name.startsWith(snapshots.getFileName() + ".tmp"))) {
           SnapshotFiles.delete(child);
+        }
+      }
+    }
+  }
+
+  /**
+   * Deletes the partly received snapshots of a member that is not running, and those that its store
+   * includes. The next start publishes a new one.
+   */
+  public static void deleteUnneeded(Path groupDirectory, long storeIndex) throws IOException {
+    Path snapshots = groupDirectory.resolve(RaftStorageDirectory.STATE_MACHINE_DIR_NAME);
+    if (Files.isDirectory(snapshots)) {
+      deleteLeftovers(snapshots);
+      for (SnapshotFiles.SnapshotDir snapshot : SnapshotFiles.list(snapshots)) {
+        if (snapshot.position().index() <= storeIndex) {
+          SnapshotFiles.delete(snapshot.directory());
         }
       }
     }

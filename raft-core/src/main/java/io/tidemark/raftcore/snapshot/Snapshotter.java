@@ -56,6 +56,7 @@ public final class Snapshotter {
   private final SnapshotMetrics metrics;
   private final AtomicBoolean running = new AtomicBoolean();
   private volatile boolean forced;
+  private volatile long availableDiskBytes = Long.MAX_VALUE;
   private long bytesSinceSnapshot;
   private long entriesSinceSnapshot;
 
@@ -100,7 +101,7 @@ public final class Snapshotter {
     bytesSinceSnapshot += entryBytes + ENTRY_OVERHEAD_BYTES;
     entriesSinceSnapshot++;
     boolean due =
-        bytesSinceSnapshot >= limits.snapshotBytes()
+        bytesSinceSnapshot >= Math.min(limits.snapshotBytes(), affordableBytes())
             || (limits.snapshotEntries() > 0 && entriesSinceSnapshot >= limits.snapshotEntries());
     if (due || forced) {
       forced = false;
@@ -118,6 +119,16 @@ public final class Snapshotter {
     if (entriesSinceSnapshot >= NEW_MEMBER_MAX_ENTRIES) {
       requestSnapshot();
     }
+  }
+
+  /** Makes snapshots follow each other sooner while little disk space is free. Thread-safe. */
+  public void setAvailableDiskBytes(long bytes) {
+    availableDiskBytes = bytes;
+  }
+
+  /** The log holds two intervals, and only whole segments are purged. */
+  private long affordableBytes() {
+    return Math.max(limits.segmentBytes(), availableDiskBytes / 8);
   }
 
   /** Makes the next applied entry trigger a snapshot. Thread-safe. */
@@ -163,7 +174,7 @@ public final class Snapshotter {
       Failpoint.BEFORE_PURGE.hit();
       long catchUpIndex = Math.max(-1, position.index() - limits.catchUpEntries());
       purge.accept(Math.min(Math.min(purgeIndex, previousTriggerIndex), catchUpIndex));
-      storage.prune();
+      storage.prune(affordableBytes() < limits.snapshotBytes() ? 1 : 2);
     } catch (IOException | RuntimeException e) {
       // Not fatal: the next snapshot is a retry, and a broken store fails on the apply thread.
       metrics.recordSaveFailure();

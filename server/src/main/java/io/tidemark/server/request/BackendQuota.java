@@ -62,7 +62,6 @@ public final class BackendQuota implements Proposals {
   private final LocalStore store;
   private final Proposals proposals;
   private final long quotaBytes;
-  private final BooleanSupplier diskSpaceLow;
   private final BooleanSupplier readReplica;
   private final AlarmMember alarm;
   private final AtomicBoolean raisingAlarm = new AtomicBoolean();
@@ -77,7 +76,6 @@ public final class BackendQuota implements Proposals {
    *
    * @param quotaBytes the maximum size of the store; negative for no limit
    * @param memory supplies the memory from which the quotas for stored state follow
-   * @param diskSpaceLow whether a file system of this member is almost full
    * @param readReplica whether this member is a read replica
    * @param memberId the member ID to put in the NOSPACE alarm
    */
@@ -86,11 +84,9 @@ public final class BackendQuota implements Proposals {
       Proposals proposals,
       long quotaBytes,
       Supplier<ClusterMemory> memory,
-      BooleanSupplier diskSpaceLow,
       BooleanSupplier readReplica,
       long memberId) {
     this.readReplica = readReplica;
-    this.diskSpaceLow = diskSpaceLow;
     this.store = store;
     this.proposals = proposals;
     this.quotaBytes = quotaBytes;
@@ -106,11 +102,6 @@ public final class BackendQuota implements Proposals {
    *     alarm, called after that proposal completes
    */
   public boolean checkAvailable(long cost, Consumer<EtcdError> onRejected) {
-    if (cost > 0 && diskSpaceLow.getAsBoolean() && store.alarms().all().contains(alarm)) {
-      // The alarm would reject the request only after it had taken space in the Raft log.
-      onRejected.accept(EtcdError.NO_SPACE);
-      return false;
-    }
     if (cost == 0 || quotaBytes < 0 || store.logicalBytes() + cost < quotaBytes) {
       return true;
     }

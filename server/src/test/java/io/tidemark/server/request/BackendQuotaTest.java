@@ -35,6 +35,7 @@ import io.tidemark.api.v3electionpb.CampaignRequest;
 import io.tidemark.api.v3electionpb.ElectionGrpc;
 import io.tidemark.api.v3lockpb.LockGrpc;
 import io.tidemark.api.v3lockpb.LockRequest;
+import io.tidemark.server.testing.Conditions;
 import io.tidemark.server.testing.SingleMemberCluster;
 import java.nio.file.Path;
 import java.util.List;
@@ -68,9 +69,9 @@ final class BackendQuotaTest {
   }
 
   @Test
-  void noSpaceAlarmRejectsWritesUntilDisarmed() {
+  void noSpaceAlarmRejectsWritesUntilThereIsSpace() throws InterruptedException {
     for (int n = 0; n < 4; n++) {
-      put("k", 30_000);
+      put("k", 40_000);
     }
     StatusResponse before = status();
     assertEquals(List.of(), before.getErrorsList());
@@ -112,22 +113,25 @@ final class BackendQuotaTest {
     RequestOp read = RequestOp.newBuilder().setRequestRange(range).build();
     assertTrue(kv.txn(TxnRequest.newBuilder().addSuccess(read).build()).getSucceeded());
     assertEquals(
+        List.of(alarm), alarms(AlarmAction.DEACTIVATE, alarm.getMemberID(), AlarmType.NOSPACE));
+    assertEquals(List.of(), alarms(AlarmAction.GET, 0, AlarmType.NONE));
+    assertRejected(Status.Code.RESOURCE_EXHAUSTED, NO_SPACE, () -> put("k", 150_000));
+    assertEquals(List.of(alarm), alarms(AlarmAction.GET, 0, AlarmType.NONE));
+
+    assertEquals(
         1, kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(bytes("k")).build()).getDeleted());
     kv.compact(CompactionRequest.newBuilder().setRevision(revision + 1).build());
     assertEquals(
         DefragmentResponse.getDefaultInstance(),
         maintenance.defragment(DefragmentRequest.getDefaultInstance()));
     assertTrue(status().getDbSize() < 50_000, () -> "size " + status().getDbSize());
-    assertRejected(Status.Code.RESOURCE_EXHAUSTED, NO_SPACE, () -> put("k", 1));
-    assertEquals(
-        List.of(alarm), alarms(AlarmAction.DEACTIVATE, alarm.getMemberID(), AlarmType.NOSPACE));
-    assertEquals(List.of(), alarms(AlarmAction.GET, 0, AlarmType.NONE));
+    Conditions.await(() -> alarms(AlarmAction.GET, 0, AlarmType.NONE).isEmpty());
     assertEquals(revision + 2, put("k", 1).getHeader().getRevision());
   }
 
   @Test
   void campaignOverQuotaRaisesNoSpaceAlarm() {
-    put("k", 120_000);
+    put("k", 160_000);
     CampaignRequest.Builder campaign =
         CampaignRequest.newBuilder()
             .setName(bytes("e"))

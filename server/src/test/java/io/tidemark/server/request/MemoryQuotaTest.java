@@ -66,7 +66,6 @@ final class MemoryQuotaTest {
             -1,
             () -> new ClusterMemory(heap, true, 0),
             () -> false,
-            () -> false,
             1);
   }
 

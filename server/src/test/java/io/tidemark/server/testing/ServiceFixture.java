@@ -95,8 +95,7 @@ public final class ServiceFixture implements AutoCloseable {
     Authenticator anonymous =
         new Authenticator((token, state) -> AuthenticationResult.ANONYMOUS, false);
     authorizer = new Authorizer(anonymous, store.authStore(), raft.reads());
-    backendQuota =
-        new BackendQuota(store, proposals, -1, raft.prober()::memory, () -> false, () -> false, 2);
+    backendQuota = new BackendQuota(store, proposals, -1, raft.prober()::memory, () -> false, 2);
     leaderLossMonitor = new LeaderLossMonitor("direct", () -> true, Duration.ofHours(1));
   }
 

@@ -259,7 +259,7 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
   @Override
   public CommandResult raiseAlarm(Command.RaiseAlarm command) {
     // Unknown fields would make the alarm differ from the one that is loaded after a restart.
-    alarms.activate(
+    alarms.raise(
         command.alarm().toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance()).build());
     return success(ByteString.EMPTY);
   }

@@ -8,26 +8,41 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.SystemTable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * The active alarms, sorted by unsigned member ID and then by type. Immutable.
  *
- * <p>Each alarm is a row of the ALARM table with an empty value. The key is the member ID (8 bytes)
- * followed by the alarm type (4 bytes), big-endian.
+ * <p>Each alarm is a row of the ALARM table. The key is the member ID (8 bytes) followed by the
+ * alarm type (4 bytes), big-endian. The value is empty if a client has activated the alarm.
+ *
+ * @param raised those that a member has raised, and no client has activated
  */
-public record ActiveAlarms(List<AlarmMember> all) {
-  public static final ActiveAlarms NONE = new ActiveAlarms(List.of());
+public record ActiveAlarms(List<AlarmMember> all, Set<AlarmMember> raised) {
+  static final ByteString RAISED = ByteString.copyFrom(new byte[] {1});
+
+  public static final ActiveAlarms NONE = new ActiveAlarms(List.of(), Set.of());
 
   public ActiveAlarms {
     all = List.copyOf(all);
+    raised = Set.copyOf(raised);
   }
 
   /** Loads the alarms from a view of the store. */
   public static ActiveAlarms load(ReadView view) {
     List<AlarmMember> found = new ArrayList<>();
-    view.tableScan(SystemTable.ALARM, (key, empty) -> found.add(decodeKey(key)));
-    return new ActiveAlarms(found);
+    Set<AlarmMember> raised = new HashSet<>();
+    view.tableScan(
+        SystemTable.ALARM,
+        (key, value) -> {
+          found.add(decodeKey(key));
+          if (value.equals(RAISED)) {
+            raised.add(decodeKey(key));
+          }
+        });
+    return new ActiveAlarms(found, raised);
   }
 
   /** Returns whether an alarm of this type is active for any member. */

@@ -8,7 +8,9 @@ import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.SystemTable;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Applies the alarm commands of one log entry. Confined to the apply thread. Compare etcd's {@code
@@ -39,28 +41,45 @@ public final class AlarmApplier {
   public List<AlarmMember> apply(AlarmRequest request) {
     return switch (request.getAction()) {
       case GET -> activeAlarms.ofType(request.getAlarm());
-      case ACTIVATE -> activate(toAlarmMember(request));
+      case ACTIVATE -> activate(toAlarmMember(request), false);
       case DEACTIVATE -> deactivate(toAlarmMember(request));
       case UNRECOGNIZED -> List.of();
     };
   }
 
-  /**
-   * Activates an alarm unless it is already active. Returns that alarm, or an empty list for type
-   * {@code NONE}.
-   */
-  public List<AlarmMember> activate(AlarmMember alarm) {
+  /** Activates an alarm for a member, unless it is already active. */
+  public void raise(AlarmMember alarm) {
+    if (!activeAlarms.all().contains(alarm)) {
+      activate(alarm, true);
+    }
+  }
+
+  /** Returns the alarm, or an empty list for type {@code NONE}. */
+  private List<AlarmMember> activate(AlarmMember alarm, boolean raised) {
     if (alarm.getAlarm() == AlarmType.NONE) {
       return List.of();
     }
-    if (!activeAlarms.all().contains(alarm)) {
-      txn.tablePut(SystemTable.ALARM, ActiveAlarms.encodeKey(alarm), ByteString.EMPTY);
-      List<AlarmMember> updated = new ArrayList<>(activeAlarms.all());
-      updated.add(alarm);
-      updated.sort(ORDER);
-      activeAlarms = new ActiveAlarms(updated);
-    }
+    txn.tablePut(
+        SystemTable.ALARM,
+        ActiveAlarms.encodeKey(alarm),
+        raised ? ActiveAlarms.RAISED : ByteString.EMPTY);
+    update(alarm, true, raised);
     return List.of(alarm);
+  }
+
+  private void update(AlarmMember alarm, boolean active, boolean raised) {
+    List<AlarmMember> all = new ArrayList<>(activeAlarms.all());
+    Set<AlarmMember> byMembers = new HashSet<>(activeAlarms.raised());
+    all.remove(alarm);
+    byMembers.remove(alarm);
+    if (active) {
+      all.add(alarm);
+      all.sort(ORDER);
+    }
+    if (raised) {
+      byMembers.add(alarm);
+    }
+    activeAlarms = new ActiveAlarms(all, byMembers);
   }
 
   private List<AlarmMember> deactivate(AlarmMember alarm) {
@@ -68,9 +87,7 @@ public final class AlarmApplier {
       return List.of();
     }
     txn.tableDelete(SystemTable.ALARM, ActiveAlarms.encodeKey(alarm));
-    activeAlarms =
-        new ActiveAlarms(
-            activeAlarms.all().stream().filter(raised -> !raised.equals(alarm)).toList());
+    update(alarm, false, false);
     return List.of(alarm);
   }
 

@@ -6,7 +6,7 @@ import { count, empty, h, heading, hex, show, size } from "./dom.js";
 const REFRESH_MS = 2000;
 
 const DESCRIPTIONS = {
-  NOSPACE: "The database has reached its storage quota. Puts, lease grants and write transactions are rejected. Delete keys and compact, or raise the quota, then run: etcdctl alarm disarm.",
+  NOSPACE: "The database has reached its storage quota. Puts, lease grants and write transactions are rejected. Delete keys and compact, or raise the quota. The leader then disarms an alarm that the quota has raised; for any other, run: etcdctl alarm disarm.",
   CORRUPT: "Data inconsistency detected between members. Writes to keys are rejected. See the disaster recovery documentation.",
 };
 

@@ -1,32 +1,29 @@
 package io.tidemark.tools.chaos.nemesis;
 
-import io.tidemark.api.etcdserverpb.AlarmMember;
-import io.tidemark.api.etcdserverpb.AlarmRequest;
-import io.tidemark.api.etcdserverpb.AlarmRequest.AlarmAction;
-import io.tidemark.api.etcdserverpb.AlarmResponse;
-import io.tidemark.api.etcdserverpb.AlarmType;
-import io.tidemark.tools.client.CallResult;
-import io.tidemark.tools.client.MemberClient;
+import io.grpc.StatusRuntimeException;
+import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
+import io.tidemark.api.etcdserverpb.LeaseGrpc;
+import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Await;
-import io.tidemark.tools.process.MemberProcess;
+import io.tidemark.tools.process.TimeoutScale;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Fills a member's disk, which must make the member exit. The member may raise the NOSPACE alarm
- * first, which is disarmed once it has exited. Healing frees the space and restarts the member.
+ * Fills a member's disk. The member must stop and say why, the others must keep taking writes, and
+ * it must rejoin by itself once the space is freed.
  */
 final class DiskFullFault extends MemberFault {
-  private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = TimeoutScale.scale(Duration.ofSeconds(30));
+  private static final String STOPPED = "the disk is full; this member has stopped";
 
-  private int exitCode = -1;
+  private boolean stopped;
 
   /** Requires the target's data directory to be on its own small file system. */
   DiskFullFault(ProcessCluster cluster, int target) {
@@ -37,59 +34,49 @@ final class DiskFullFault extends MemberFault {
     return cluster.member(target).spec().dataDir().resolve("filler");
   }
 
+  /** The message is newer than the last start, if the fault has been injected before. */
+  private boolean hasStopped() {
+    String output = cluster.member(target).recentOutput();
+    return output.lastIndexOf(STOPPED) > output.lastIndexOf("starting the member again");
+  }
+
   @Override
   public void inject() {
-    MemberProcess process = cluster.member(target);
     byte[] block = new byte[4096];
-    // Keep writing until the member exits, to consume any space that it frees.
-    long deadline = System.nanoTime() + EXIT_TIMEOUT.toNanos();
+    // Keep writing until the member has stopped, to consume any space that it frees.
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
     try (OutputStream out = Files.newOutputStream(fillerFile())) {
-      while (process.isAlive() && System.nanoTime() < deadline) {
+      while (!stopped && System.nanoTime() < deadline) {
         try {
           out.write(block);
         } catch (IOException full) {
-          LockSupport.parkNanos(1_000_000);
+          LockSupport.parkNanos(10_000_000);
+          stopped = hasStopped();
         }
       }
     } catch (IOException e) {
-      if (process.isAlive()) {
-        throw new UncheckedIOException(e);
-      }
+      throw new UncheckedIOException(e);
     }
-    exitCode = process.awaitExit(Duration.ofSeconds(1));
-    disarmAlarm();
+    for (int other : cluster.allBut(target)) {
+      Await.until("m" + other + " to take a write", TIMEOUT, () -> takesWrite(other));
+    }
   }
 
-  /** Lets the remaining members accept writes again. */
-  private void disarmAlarm() {
-    MemberClient survivor = cluster.client(cluster.otherThan(target));
-    AlarmRequest list = AlarmRequest.newBuilder().setAlarm(AlarmType.NOSPACE).build();
-    Await.until(
-        "the NOSPACE alarm to be disarmed",
-        EXIT_TIMEOUT,
-        () -> {
-          CallResult<AlarmResponse> listed = survivor.alarm(list);
-          if (!listed.isSuccess()) {
-            return false;
-          }
-          List<AlarmMember> alarms = listed.orThrow().getAlarmsList();
-          for (AlarmMember alarm : alarms) {
-            survivor.alarm(
-                list.toBuilder()
-                    .setAction(AlarmAction.DEACTIVATE)
-                    .setMemberID(alarm.getMemberID())
-                    .build());
-          }
-          return alarms.isEmpty();
-        });
+  /** A NOSPACE alarm rejects a grant as it does a put, and a grant leaves the keys unchanged. */
+  private boolean takesWrite(int member) {
+    try {
+      LeaseGrpc.LeaseBlockingStub leases = cluster.client(member).lease();
+      long id = leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(2).build()).getID();
+      return leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()).hasHeader();
+    } catch (StatusRuntimeException e) {
+      return false;
+    }
   }
 
   @Override
   public String evidence() {
-    String output = cluster.member(target).recentOutput();
-    return exitCode == 1
-            && output.contains("the disk is full: free up space and restart the member")
-        ? "exited with a disk-full error"
+    return stopped && cluster.member(target).isAlive()
+        ? "stopped on a full disk, and the others took writes"
         : "";
   }
 
@@ -100,6 +87,5 @@ final class DiskFullFault extends MemberFault {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    cluster.member(target).start();
   }
 }

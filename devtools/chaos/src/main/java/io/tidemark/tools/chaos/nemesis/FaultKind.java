@@ -48,7 +48,7 @@ public enum FaultKind {
   WIPE,
   /** Keeps a member down until it needs a snapshot to catch up. */
   INSTALL,
-  /** Fills a member's disk. The member must exit, and is restarted once space is freed. */
+  /** Fills a member's disk. The others must carry on, and it must rejoin once space is freed. */
   DISK_FULL,
   /** Makes a member's fsync calls fail. The member must exit, and is then restarted. */
   FSYNC_ERROR,

@@ -1,0 +1,81 @@
+package io.tidemark.member.maintenance;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.api.etcdserverpb.AlarmMember;
+import io.tidemark.api.etcdserverpb.AlarmType;
+import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.tidemarkpb.MemberStatus;
+import io.tidemark.api.tidemarkpb.MemberView;
+import io.tidemark.statemachine.cluster.ActiveAlarms;
+import io.tidemark.statemachine.command.Command;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+final class QuotaAlarmMonitorTest {
+  private static final AlarmMember RAISED = alarm(1, AlarmType.NOSPACE);
+  private static final AlarmMember ACTIVATED = alarm(2, AlarmType.NOSPACE);
+  private static final AlarmMember CORRUPT = alarm(3, AlarmType.CORRUPT);
+
+  private final List<Long> disarmed = new ArrayList<>();
+  private ActiveAlarms alarms =
+      new ActiveAlarms(List.of(RAISED, ACTIVATED, CORRUPT), Set.of(RAISED, CORRUPT));
+  private List<MemberView> members = List.of();
+  private final QuotaAlarmMonitor monitor =
+      new QuotaAlarmMonitor(
+          () -> alarms,
+          () -> CompletableFuture.completedFuture(members),
+          command ->
+              CompletableFuture.completedFuture(
+                  disarmed.add(((Command.Alarm) command).request().getMemberID())),
+          Runnable::run);
+
+  private static AlarmMember alarm(long member, AlarmType type) {
+    return AlarmMember.newBuilder().setMemberID(member).setAlarm(type).build();
+  }
+
+  private static MemberView down(long id) {
+    return MemberView.newBuilder().setMember(Member.newBuilder().setID(id)).build();
+  }
+
+  private static MemberView up(long id, long size, long quota) {
+    return down(id).toBuilder()
+        .setStatus(MemberStatus.newBuilder().setDbSizeInUse(size).setQuotaBytes(quota))
+        .build();
+  }
+
+  private List<Long> check(MemberView... views) {
+    members = List.of(views);
+    disarmed.clear();
+    assertTrue(monitor.tick());
+    return disarmed;
+  }
+
+  @Test
+  void disarmsOnlyWhatTheQuotaRaisedOnceEveryMemberIsClearlyBelowIt() {
+    assertEquals(List.of(), check(up(1, 10, 100), up(2, 86, 100)));
+    assertEquals(List.of(), check(up(1, 80, 1000), up(2, 80, 90)));
+    assertEquals(List.of(1L), check(up(1, 84, 100), up(2, 84, -1)));
+
+    alarms = new ActiveAlarms(List.of(ACTIVATED, CORRUPT), Set.of(CORRUPT));
+    assertFalse(monitor.tick());
+  }
+
+  @Test
+  void judgesAMemberThatIsDownByItsLastQuota() {
+    assertEquals(List.of(), check(up(1, 99, 100), up(2, 99, 1000), down(3)));
+    assertEquals(List.of(), check(down(1), up(2, 99, 1000), down(3)));
+    assertEquals(List.of(1L), check(down(1), up(2, 50, 1000), down(3)));
+  }
+
+  @Test
+  void ignoresReadReplicas() {
+    MemberView replica = up(2, 50, 10).toBuilder().setIsReadReplica(true).build();
+    assertEquals(List.of(1L), check(up(1, 50, 100), replica));
+  }
+}
