@@ -131,3 +131,4 @@ nav:
           - 19. Elections: adr/0019-elections.md
           - 20. Cursors and one pool: adr/0020-one-pool-and-backpressure.md
           - 21. Membership changes: adr/0021-one-entry-membership-changes.md
+          - 22. Leases and disk space: adr/0022-leases-and-disk-space.md

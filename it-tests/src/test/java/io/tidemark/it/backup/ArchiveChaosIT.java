@@ -218,7 +218,7 @@ final class ArchiveChaosIT {
         workload.deletePrefix("large/" + random.nextInt(3));
       }
       case IDLE -> {
-        // While there are leases, the leader writes its lease clock to the log.
+        // The leader writes the checkpoints of unrenewed leases to the log.
         List.copyOf(workload.history().newest().leaseTtls.keySet()).forEach(workload::toggleLease);
         awaitEndOfRetention(outage);
       }

@@ -214,7 +214,7 @@ final class ContinuousBackupIT {
   void damagedSegmentIsNamedWithTheLastRestorablePoint(Damage damage) throws IOException {
     ArchiveFixture copy = copyArchive(damage.name());
     List<Path> segments = files(Path.of(copy.url(), "log"));
-    // This one has the last revision. Any number of segments with the lease clock may follow.
+    // This one has the last revision. Segments without a revision may follow.
     Path damaged =
         segments.stream()
             .filter(file -> file.getFileName().toString().contains("-r" + latest.revision() + "-"))

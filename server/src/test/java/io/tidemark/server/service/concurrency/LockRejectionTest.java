@@ -133,8 +133,7 @@ final class LockRejectionTest {
                     .setName("root")
                     .setPassword("s")
                     .build());
-    // The applied index cannot be checked here, because the lease clock and the waiter's cleanup
-    // advance it.
+    // The applied index cannot be checked here, because the waiter's cleanup advances it.
     assertError(EtcdError.INVALID_AUTH_TOKEN, () -> owner.lock(lock(1)));
     waiting.cancel(true); // in case the invalid token has not ended the call
     LockGrpc.LockBlockingStub next = LockGrpc.newBlockingStub(server.asRoot("s"));
