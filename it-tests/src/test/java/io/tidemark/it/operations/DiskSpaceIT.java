@@ -86,6 +86,36 @@ class DiskSpaceIT {
 
   @Test
   @Tag("long")
+  void electionOnAFullDiskKeepsTheTermAndVote() throws IOException {
+    ProcessCluster cluster = clusters.start(ClusterSpec.of(3).smallDisks(Set.of(0, 1, 2)));
+    int leader = cluster.awaitLeader();
+    int full = cluster.otherThan(leader);
+    put(cluster.client(full), "key", 1).orThrow();
+    Path filler = leave(cluster.member(full).spec().dataDir(), 0);
+    cluster.kill(leader);
+    cluster.restart(leader);
+    awaitStop(cluster.member(full));
+    assertResumes(cluster, full, filler);
+  }
+
+  @Test
+  @Tag("long")
+  void memberWithoutRoomForASnapshotWaitsForSpace() throws IOException {
+    ProcessCluster cluster =
+        clusters.start(ClusterSpec.of(3).smallDisks(Set.of(0)).flags("--snapshot-count=10"));
+    cluster.kill(0);
+    cluster.awaitLeader(cluster.allBut(0));
+    for (int i = 0; i < 50; i++) {
+      put(cluster.client(1), "key" + i, 1 << 20).orThrow();
+    }
+    Path filler = leave(cluster.member(0).spec().dataDir(), 30 << 20);
+    cluster.member(0).start();
+    awaitStop(cluster.member(0));
+    assertResumes(cluster, 0, filler);
+  }
+
+  @Test
+  @Tag("long")
   void memberThatIsStartedOnAFullDiskWaitsForSpace() throws IOException {
     ProcessCluster cluster = clusters.start(ClusterSpec.of(1).smallDisks(Set.of(0)));
     MemberProcess member = cluster.member(0);
@@ -93,7 +123,7 @@ class DiskSpaceIT {
     cluster.kill(0);
     Path filler = leave(member.spec().dataDir(), 0);
     member.start();
-    Await.until("the member to wait", TIMEOUT, () -> member.recentOutput().contains(STOPPED));
+    awaitStop(member);
     assertResumes(cluster, 0, filler);
   }
 
@@ -145,11 +175,12 @@ class DiskSpaceIT {
     for (int i = 0; put(cluster.client(member), "key" + i, 100_000).isSuccess(); i++) {
       assertTrue(i < 100, "the disk is not full");
     }
-    Await.until(
-        "the member to stop",
-        TIMEOUT,
-        () -> cluster.member(member).recentOutput().contains(STOPPED));
+    awaitStop(cluster.member(member));
     return filler;
+  }
+
+  private static void awaitStop(MemberProcess member) {
+    Await.until("the member to stop", TIMEOUT, () -> member.recentOutput().contains(STOPPED));
   }
 
   private static Path leave(Path directory, int freeBytes) throws IOException {

@@ -1,6 +1,6 @@
 /**
  * The forwarding of keep-alives to the leader, and the leader's detection of lease expiry. This
- * package only proposes; the state machine decides whether a lease is alive.
+ * package has the deadlines; the state machine knows which leases exist.
  */
 @NullMarked
 package io.tidemark.member.lease;

@@ -51,6 +51,7 @@ import io.tidemark.raftcore.ratis.transport.RaftTransport;
 import io.tidemark.raftcore.ratis.transport.TimelineHeader;
 import io.tidemark.raftcore.ratis.workaround.AppendResponseExecutor;
 import io.tidemark.raftcore.ratis.workaround.ElectionControl;
+import io.tidemark.raftcore.ratis.workaround.HardStateWriter;
 import io.tidemark.raftcore.ratis.workaround.RatisServerCloser;
 import io.tidemark.raftcore.ratis.workaround.SegmentFileChannel;
 import io.tidemark.raftcore.ratis.workaround.StateMachineUpdaterFix;
@@ -302,6 +303,7 @@ public final class RatisNode {
     // Ratis's copy of the last configuration is never used, but must not contradict the log.
     Files.deleteIfExists(logDirectory().resolve("raft-meta.conf"));
     log.open(() -> threads.start(server));
+    HardStateWriter.install(division, e -> events.onFatalError("persisting the term and vote", e));
     truncationGuard.install();
     StateMachineUpdaterFix.install(division);
     appendEntries.onStarted();

@@ -2,6 +2,7 @@ package io.tidemark.raftcore.snapshot;
 
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.common.io.DurableFiles;
+import java.io.File;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
@@ -65,7 +66,7 @@ public final class SnapshotReceiver {
    * @param groupDir the group's storage directory
    * @param pauseCount returns how often Ratis has paused the state machine to install a snapshot
    * @param onFatalError called if the state machine was paused but the snapshot was not moved into
-   *     place
+   *     place, or if the disk has no room for it
    * @param fsyncWaitTimeout how long a chunk waits for the fsync of the previous one; must be well
    *     below the election timeout
    * @param fsyncExecutor runs the fsyncs
@@ -184,7 +185,11 @@ public final class SnapshotReceiver {
     if (snapshotChunk.getRequestIndex() == 0) {
       SnapshotStorage.deleteOtherTransfers(tempDir);
     }
-    if (pauseCount.getAsInt() != pausesBefore) {
+    File disk = tempDir.toFile();
+    if (disk.getTotalSpace() > 0 && disk.getUsableSpace() < snapshotChunk.getSerializedSize()) {
+      // Ratis would only fail the transfer, and leave the disk full of its files.
+      onFatalError.accept(new IOException("No space left on device for the leader's snapshot"));
+    } else if (pauseCount.getAsInt() != pausesBefore) {
       onFatalError.accept(
           new IOException("failed to move the snapshot in " + tempDir + " into place"));
     }
