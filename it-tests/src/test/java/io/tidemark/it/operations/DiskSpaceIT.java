@@ -127,12 +127,15 @@ class DiskSpaceIT {
     assertResumes(cluster, 0, filler);
   }
 
-  /** The history is written six times over, and etcd's log alone would not fit. */
+  /**
+   * The keys are overwritten six times, on a volume as large as the five log files that etcd keeps.
+   */
   @ParameterizedTest
-  @CsvSource({"400, 20000", "4000, 5000", "100000, 200"})
+  @CsvSource({"400, 40000", "4000, 10000", "100000, 800"})
   @Tag("long")
-  void logSnapshotsAndObsoleteValuesFitBesideTheData(int valueBytes, int keys) {
+  void logSnapshotsAndObsoleteValuesFitBesideTheData(int valueBytes, int keys) throws IOException {
     ProcessCluster cluster = clusters.start(ClusterSpec.of(1).smallDisks(Set.of(0)));
+    TmpfsDisk.resize(cluster.member(0).spec().dataDir(), 320);
     MemberClient client = cluster.client(0);
     int keysPerTxn = Math.min(100, 500_000 / valueBytes);
     for (int txn = 1; txn <= 7 * keys / keysPerTxn; txn++) {

@@ -30,6 +30,13 @@ public final class TmpfsDisk implements AutoCloseable {
     }
   }
 
+  /** Changes the size of a mounted tmpfs. */
+  public static void resize(Path mountPoint, int mebibytes) throws IOException {
+    if (!run("mount", "-o", "remount,size=" + mebibytes + "m", mountPoint.toString())) {
+      throw new IOException("failed to resize the tmpfs on " + mountPoint);
+    }
+  }
+
   /** Returns whether this process has permission to mount. */
   public static boolean isAvailable() {
     try {
