@@ -21,7 +21,6 @@ import io.tidemark.statemachine.feature.ClusterVersion;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.testing.TestRequests;
 import java.util.List;
-import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -56,12 +55,12 @@ class AlarmApplyTest {
     fixture.apply(new Command.RaiseAlarm(first), new Command.RaiseAlarm(second));
     applyAlarm(AlarmAction.ACTIVATE, 2, AlarmType.NOSPACE);
     fixture.apply(new Command.RaiseAlarm(second));
-    ActiveAlarms expected = new ActiveAlarms(List.of(first, second), Set.of(first));
+    ActiveAlarms expected = new ActiveAlarms(List.of(first, second), List.of(first));
     assertEquals(expected, fixture.stateMachine().alarms());
     fixture.reopen();
     assertEquals(expected, fixture.stateMachine().alarms());
     applyAlarm(AlarmAction.DEACTIVATE, 1, AlarmType.NOSPACE);
-    assertEquals(Set.of(), fixture.stateMachine().alarms().raised());
+    assertEquals(List.of(), fixture.stateMachine().alarms().raised());
   }
 
   @Test

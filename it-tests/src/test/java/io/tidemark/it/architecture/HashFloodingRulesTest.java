@@ -17,6 +17,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.conditions.ArchConditions;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -96,6 +97,7 @@ final class HashFloodingRulesTest {
     return isMapOrSet(table)
         && !table.isAssignableTo(SortedMap.class)
         && !table.isAssignableTo(SortedSet.class)
+        && !table.isAssignableTo(IdentityHashMap.class)
         && field.getType() instanceof JavaParameterizedType type
         && hashesBytes(type.getActualTypeArguments().get(0).toErasure());
   }

@@ -176,6 +176,8 @@ final class ModuleDependenciesTest {
           .dependOnClassesThat(
               resideInAPackage("io.tidemark.mvcc.[schema|rocksdb|count|read|txn]")
                   .and(not(simpleName("RocksDbLibrary")))
+                  // These two are the arguments and the result of ReadView.scan.
+                  .and(not(simpleName("EarlierWrites")))
                   .and(not(simpleName("RangeScan"))));
 
   @ArchTest

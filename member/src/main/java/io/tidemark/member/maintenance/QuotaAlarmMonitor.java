@@ -57,8 +57,7 @@ final class QuotaAlarmMonitor {
   }
 
   private List<AlarmMember> raised() {
-    ActiveAlarms active = alarms.get();
-    return active.ofType(AlarmType.NOSPACE).stream().filter(active.raised()::contains).toList();
+    return alarms.get().raised().stream().filter(a -> a.getAlarm() == AlarmType.NOSPACE).toList();
   }
 
   private CompletableFuture<Void> disarmIfBelowQuota(List<MemberView> members) {

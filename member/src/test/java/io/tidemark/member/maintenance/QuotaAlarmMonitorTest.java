@@ -13,7 +13,6 @@ import io.tidemark.statemachine.cluster.ActiveAlarms;
 import io.tidemark.statemachine.command.Command;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -24,7 +23,7 @@ final class QuotaAlarmMonitorTest {
 
   private final List<Long> disarmed = new ArrayList<>();
   private ActiveAlarms alarms =
-      new ActiveAlarms(List.of(RAISED, ACTIVATED, CORRUPT), Set.of(RAISED, CORRUPT));
+      new ActiveAlarms(List.of(RAISED, ACTIVATED, CORRUPT), List.of(RAISED, CORRUPT));
   private List<MemberView> members = List.of();
   private final QuotaAlarmMonitor monitor =
       new QuotaAlarmMonitor(
@@ -62,7 +61,7 @@ final class QuotaAlarmMonitorTest {
     assertEquals(List.of(), check(up(1, 80, 1000), up(2, 80, 90)));
     assertEquals(List.of(1L), check(up(1, 84, 100), up(2, 84, -1)));
 
-    alarms = new ActiveAlarms(List.of(ACTIVATED, CORRUPT), Set.of(CORRUPT));
+    alarms = new ActiveAlarms(List.of(ACTIVATED, CORRUPT), List.of(CORRUPT));
     assertFalse(monitor.tick());
   }
 

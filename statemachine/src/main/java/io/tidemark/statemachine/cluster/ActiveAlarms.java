@@ -8,9 +8,7 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.SystemTable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 
 /**
  * The active alarms, sorted by unsigned member ID and then by type. Immutable.
@@ -20,20 +18,20 @@ import java.util.Set;
  *
  * @param raised those that a member has raised, and no client has activated
  */
-public record ActiveAlarms(List<AlarmMember> all, Set<AlarmMember> raised) {
+public record ActiveAlarms(List<AlarmMember> all, List<AlarmMember> raised) {
   static final ByteString RAISED = ByteString.copyFrom(new byte[] {1});
 
-  public static final ActiveAlarms NONE = new ActiveAlarms(List.of(), Set.of());
+  public static final ActiveAlarms NONE = new ActiveAlarms(List.of(), List.of());
 
   public ActiveAlarms {
     all = List.copyOf(all);
-    raised = Set.copyOf(raised);
+    raised = List.copyOf(raised);
   }
 
   /** Loads the alarms from a view of the store. */
   public static ActiveAlarms load(ReadView view) {
     List<AlarmMember> found = new ArrayList<>();
-    Set<AlarmMember> raised = new HashSet<>();
+    List<AlarmMember> raised = new ArrayList<>();
     view.tableScan(
         SystemTable.ALARM,
         (key, value) -> {

@@ -8,9 +8,7 @@ import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.SystemTable;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 
 /**
  * Applies the alarm commands of one log entry. Confined to the apply thread. Compare etcd's {@code
@@ -69,7 +67,7 @@ public final class AlarmApplier {
 
   private void update(AlarmMember alarm, boolean active, boolean raised) {
     List<AlarmMember> all = new ArrayList<>(activeAlarms.all());
-    Set<AlarmMember> byMembers = new HashSet<>(activeAlarms.raised());
+    List<AlarmMember> byMembers = new ArrayList<>(activeAlarms.raised());
     all.remove(alarm);
     byMembers.remove(alarm);
     if (active) {
@@ -78,6 +76,7 @@ public final class AlarmApplier {
     }
     if (raised) {
       byMembers.add(alarm);
+      byMembers.sort(ORDER);
     }
     activeAlarms = new ActiveAlarms(all, byMembers);
   }

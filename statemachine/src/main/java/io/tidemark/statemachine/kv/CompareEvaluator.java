@@ -12,7 +12,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.function.Consumer;
@@ -33,7 +32,7 @@ final class CompareEvaluator {
   private final TxnRequest request;
   private final KvView view;
   private final Consumer<KeyValue> onCompared;
-  private final Map<Compare, Boolean> rangeResults = new IdentityHashMap<>(0);
+  private final IdentityHashMap<Compare, Boolean> rangeResults = new IdentityHashMap<>(0);
 
   CompareEvaluator(TxnRequest request, KvView view, Consumer<KeyValue> onCompared) {
     this.request = request;
