@@ -8,6 +8,7 @@ import io.tidemark.it.support.RequiresEtcd37;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.EtcdBinaries;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Result;
@@ -105,13 +106,11 @@ class EtcdctlMaintenanceIT {
       assertDefragments(i, etcdctl(i).withArgs("defrag"));
     }
     assertDefragments(2, tidemarkctl(2, "defrag"));
-    assertEquals(
-        1,
-        etcdctl(0).withArgs("put", "k", "v").run(TIMEOUT).exitCode(),
-        "writes must fail until the alarm is disarmed");
-    assertEquals(
-        alarm,
-        etcdctl(0).withArgs("alarm", "disarm").run(TIMEOUT).out().strip().replace("  ", " "));
+    Await.until(
+        "the leader to disarm the alarm",
+        TIMEOUT,
+        () -> etcdctl(0).withArgs("put", "k", "v").run(TIMEOUT).exitCode() == 0);
+    assertPrints("", etcdctl(0).withArgs("alarm", "disarm"));
     assertPrints("", etcdctl(2).withArgs("alarm", "list"));
     assertPrints("OK\n", etcdctl(1).withArgs("put", "k", "v"));
     for (int i = 0; i < 3; i++) {
