@@ -13,9 +13,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.mvcc.CompactionHold;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.CompactedException;
@@ -26,6 +28,7 @@ import io.tidemark.statemachine.testing.ReferenceStateMachine;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -110,6 +113,40 @@ final class WriteResponseTest {
       assertEquals(
           ((CommandResult.Success) model.apply(command)).response(),
           new WriteResponse(command, (CommandResult.Success) result).readAll(view));
+    }
+  }
+
+  /** Each range would otherwise count every write before it, or pass every write after it. */
+  @Test
+  @Timeout(30)
+  void countsBetweenThousandsOfWrites() throws InvalidProtocolBufferException {
+    int keys = 40_000;
+    int keysPerRange = 10;
+    RequestOp first = op(range("n", "o").toBuilder().setLimit(1).build());
+    TxnRequest.Builder request = TxnRequest.newBuilder();
+    for (int key = 0; key < keys; key++) {
+      request.addSuccess(op(put("n" + (100_000 + key), "")));
+      if ((key + 1) % keysPerRange == 0) {
+        request.addSuccess(first);
+      }
+    }
+    Command command = new Command.Txn(request.build());
+
+    CommandResult result = fixture.applyWithoutResponding(command).get(0);
+
+    try (ReadView view = fixture.store().view()) {
+      TxnResponse response =
+          TxnResponse.parseFrom(
+              new WriteResponse(command, (CommandResult.Success) result).readAll(view));
+      assertEquals(
+          LongStream.rangeClosed(1, keys / keysPerRange)
+              .map(i -> i * keysPerRange)
+              .boxed()
+              .toList(),
+          response.getResponsesList().stream()
+              .filter(op -> op.hasResponseRange())
+              .map(op -> op.getResponseRange().getCount())
+              .toList());
     }
   }
 

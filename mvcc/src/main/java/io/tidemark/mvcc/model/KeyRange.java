@@ -75,19 +75,6 @@ public record KeyRange(ByteString key, ByteString rangeEnd) {
     return new KeyRange(lowest, KeyComparator.compare(end, otherEnd) >= 0 ? end : otherEnd);
   }
 
-  /** Returns the keys that are also in {@code other}, which must overlap this range. */
-  public KeyRange intersection(KeyRange other) {
-    if (isSingle() || other.isSingle()) {
-      return isSingle() ? this : other;
-    }
-    boolean endsFirst =
-        other.isUnbounded()
-            || (!isUnbounded() && KeyComparator.compare(rangeEnd, other.rangeEnd) < 0);
-    return new KeyRange(
-        KeyComparator.compare(key, other.key) > 0 ? key : other.key,
-        endsFirst ? rangeEnd : other.rangeEnd);
-  }
-
   /** Returns the first key after this range, which must be bounded. */
   public ByteString exclusiveEnd() {
     return isSingle() ? key.concat(OPEN_END) : rangeEnd;

@@ -1,19 +1,19 @@
 package io.tidemark.mvcc.read;
 
+import io.tidemark.mvcc.model.KeyRange;
 import java.util.Iterator;
-import java.util.List;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Iterates over several cursors, each of which is opened when the one before it has ended. */
 public final class ConcatenatedCursor extends KeyValueCursor {
-  private final Iterator<Supplier<KeyValueCursor>> parts;
+  private final Iterator<KeyRange> parts;
+  private final Function<KeyRange, KeyValueCursor> open;
   private @Nullable KeyValueCursor current;
 
-  public <T> ConcatenatedCursor(List<T> parts, Function<T, KeyValueCursor> open) {
-    this.parts =
-        parts.stream().<Supplier<KeyValueCursor>>map(part -> () -> open.apply(part)).iterator();
+  public ConcatenatedCursor(Iterator<KeyRange> parts, Function<KeyRange, KeyValueCursor> open) {
+    this.parts = parts;
+    this.open = open;
   }
 
   @Override
@@ -23,7 +23,7 @@ public final class ConcatenatedCursor extends KeyValueCursor {
       if (!parts.hasNext()) {
         return false;
       }
-      current = parts.next().get();
+      current = open.apply(parts.next());
     }
     copyFrom(current);
     return true;

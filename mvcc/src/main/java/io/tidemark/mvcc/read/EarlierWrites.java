@@ -1,7 +1,5 @@
 package io.tidemark.mvcc.read;
 
-import com.google.common.collect.Iterables;
-import com.google.common.collect.Iterators;
 import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.model.KeyComparator;
@@ -21,21 +19,11 @@ public final class EarlierWrites {
   /** For a read that follows no write. Nothing may be added to it. */
   public static final EarlierWrites NONE = new EarlierWrites();
 
-  private static final int DELETED = -1;
+  /** In place of the sub-revision of a key that does not exist. */
+  static final int DELETED = -1;
 
   /** Keys that the same write was the first to change. */
-  static final class Segment {
-    final KeyRange range;
-    final int position;
-
-    /** The keys that it had before the transaction, or -1 until they have been counted. */
-    long storedKeys = -1;
-
-    Segment(KeyRange range, int position) {
-      this.range = range;
-      this.position = position;
-    }
-  }
+  record Segment(KeyRange range, int position) {}
 
   private static final class Index {
     final KeyRangeSet changed = new KeyRangeSet();
@@ -48,6 +36,9 @@ public final class EarlierWrites {
     /** The entries of {@link #puts} that the last write of their key has not deleted. */
     final NavigableMap<ByteString, NavigableMap<Integer, Integer>> undeleted =
         new TreeMap<>(KeyComparator::compare);
+
+    /** A segment removes its stored keys, a put adds its key, and a deletion removes that again. */
+    final KeyCountChanges counts = new KeyCountChanges();
   }
 
   private final Index index;
@@ -71,7 +62,9 @@ public final class EarlierWrites {
   public EarlierWrites thenPut(ByteString key, int sub) {
     NavigableMap<Integer, Integer> versions = index.puts.computeIfAbsent(key, k -> new TreeMap<>());
     versions.put(count, sub);
-    index.undeleted.put(key, versions);
+    if (index.undeleted.put(key, versions) == null) {
+      index.counts.add(count, key, store -> 1);
+    }
     return then(KeyRange.single(key));
   }
 
@@ -79,13 +72,16 @@ public final class EarlierWrites {
   public EarlierWrites thenDelete(KeyRange range) {
     Map<ByteString, NavigableMap<Integer, Integer>> deleted = range.partOf(index.undeleted);
     deleted.values().forEach(versions -> versions.put(count, DELETED));
+    deleted.keySet().forEach(key -> index.counts.add(count, key, store -> -1));
     deleted.clear();
     return then(range);
   }
 
   private EarlierWrites then(KeyRange range) {
     for (KeyRange part : index.changed.complementIn(range)) {
-      index.segments.put(part.key(), new Segment(range.isSingle() ? range : part, count));
+      KeyRange keys = range.isSingle() ? range : part;
+      index.segments.put(keys.key(), new Segment(keys, count));
+      index.counts.add(count, keys.key(), store -> -store.count(keys));
     }
     index.changed.add(range);
     return new EarlierWrites(index, count + 1);
@@ -100,20 +96,25 @@ public final class EarlierWrites {
         : null;
   }
 
-  /** Returns the segments that these writes have changed in a range, or that reach into it. */
-  Iterable<Segment> segmentsIn(KeyRange range) {
-    Segment first = segmentOf(range.key());
-    KeyRange all = first == null ? range : range.span(first.range);
-    return Iterables.filter(all.partOf(index.segments).values(), each -> each.position < count);
+  /**
+   * Returns by how much these writes have changed the number of keys below a bound.
+   *
+   * @param bound null for none
+   * @param before reads the state before the transaction
+   */
+  long countChangeBelow(@Nullable ByteString bound, RevisionReader before) {
+    long change = index.counts.sumBelow(count, bound, before);
+    Segment cut = bound == null ? null : segmentOf(bound);
+    return bound == null || cut == null || cut.range.key().equals(bound)
+        ? change
+        : change + before.count(new KeyRange(bound, cut.range.rangeEnd()));
   }
 
-  /** Returns the keys in a range that are put and not deleted again, with their sub-revisions. */
+  /** Returns the keys in a range that the transaction puts, with their present sub-revisions. */
   Iterator<Map.Entry<ByteString, Integer>> putsIn(KeyRange range, boolean descending) {
     NavigableMap<ByteString, Integer> subs =
         Maps.transformValues(range.partOf(index.puts), this::subOf);
-    return Iterators.filter(
-        (descending ? subs.descendingMap() : subs).entrySet().iterator(),
-        put -> put.getValue() != DELETED);
+    return (descending ? subs.descendingMap() : subs).entrySet().iterator();
   }
 
   private int subOf(NavigableMap<Integer, Integer> versions) {

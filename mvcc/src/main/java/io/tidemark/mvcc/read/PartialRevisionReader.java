@@ -1,5 +1,6 @@
 package io.tidemark.mvcc.read;
 
+import com.google.common.collect.AbstractIterator;
 import com.google.common.collect.Iterators;
 import com.google.common.collect.PeekingIterator;
 import com.google.protobuf.ByteString;
@@ -12,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the state in the middle of a revision, as an operation of its transaction saw it. */
 public final class PartialRevisionReader implements RevisionReader {
+  private static final int FIRST_PART_PUTS = 2;
+
   private final StoreReader store;
   private final long revisionBefore;
   private final EarlierWrites writes;
@@ -38,27 +41,51 @@ public final class PartialRevisionReader implements RevisionReader {
     if (range.isEmpty()) {
       return 0;
     }
-    long count = store.count(range, revisionBefore) + Iterators.size(writes.putsIn(range, false));
-    for (EarlierWrites.Segment segment : writes.segmentsIn(range)) {
-      count -= countStored(segment, range);
-    }
-    return count;
-  }
-
-  private long countStored(EarlierWrites.Segment segment, KeyRange within) {
-    KeyRange part = within.intersection(segment.range);
-    if (!part.equals(segment.range)) {
-      return store.count(part, revisionBefore);
-    }
-    if (segment.storedKeys < 0) {
-      segment.storedKeys = store.count(part, revisionBefore);
-    }
-    return segment.storedKeys;
+    RevisionReader before = store.at(revisionBefore);
+    return before.count(range)
+        + writes.countChangeBelow(range.isUnbounded() ? null : range.exclusiveEnd(), before)
+        - writes.countChangeBelow(range.key(), before);
   }
 
   @Override
   public KeyValueCursor cursor(KeyRange range, boolean descending) {
-    return new Cursor(range, descending);
+    return new ConcatenatedCursor(
+        new Parts(range, descending), part -> new Cursor(part, descending));
+  }
+
+  /**
+   * Divides a range at ever more distant puts. The revision before lacks the keys that they create,
+   * so a search for its next key could otherwise pass all of them, however small the page.
+   */
+  private final class Parts extends AbstractIterator<KeyRange> {
+    private final boolean descending;
+    private @Nullable KeyRange rest;
+    private int puts = FIRST_PART_PUTS;
+
+    Parts(KeyRange range, boolean descending) {
+      this.rest = range;
+      this.descending = descending;
+    }
+
+    @Override
+    protected @Nullable KeyRange computeNext() {
+      KeyRange range = rest;
+      if (range == null || range.isEmpty()) {
+        return endOfData();
+      }
+      Map.Entry<ByteString, Integer> last =
+          Iterators.get(writes.putsIn(range, descending), puts, null);
+      puts *= 2;
+      if (last == null) {
+        rest = null;
+        return range;
+      }
+      ByteString key = last.getKey();
+      rest = range.after(key, descending);
+      return descending
+          ? new KeyRange(key, range.rangeEnd())
+          : new KeyRange(range.key(), KeyRange.single(key).exclusiveEnd());
+    }
   }
 
   /** Merges the puts with the keys of the revision before that no write has changed. */
@@ -90,6 +117,9 @@ public final class PartialRevisionReader implements RevisionReader {
         Map.Entry<ByteString, Integer> put = puts.hasNext() ? puts.peek() : null;
         if (put != null && (storedKey == null || !precedes(storedKey, put.getKey()))) {
           puts.next();
+          if (put.getValue() == EarlierWrites.DELETED) {
+            continue;
+          }
           VersionedValue written = store.event(revisionBefore + 1, put.getValue()).version();
           set(put.getKey().toByteArray(), written, null);
           return true;
@@ -104,7 +134,7 @@ public final class PartialRevisionReader implements RevisionReader {
           return true;
         }
         if (changed == passed) {
-          seekPast(changed.range);
+          seekPast(changed.range());
         }
         passed = changed;
       }

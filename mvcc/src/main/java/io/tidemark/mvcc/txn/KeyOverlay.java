@@ -214,7 +214,8 @@ public final class KeyOverlay implements RevisionReader {
         deletedRanges == null
             ? committed.cursor(range, false)
             : new ConcatenatedCursor(
-                deletedRanges.complementIn(range), part -> committed.cursor(part, false));
+                deletedRanges.complementIn(range).iterator(),
+                part -> committed.cursor(part, false));
     NavigableMap<ByteString, VersionChain> writes = range.partOf(effective());
     return writes.isEmpty() ? stored : new OverlayCursor(stored, writes);
   }

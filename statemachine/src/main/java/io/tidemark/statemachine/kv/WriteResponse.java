@@ -35,7 +35,7 @@ import java.util.function.Function;
  */
 public final class WriteResponse {
   /** The heap of an operation, without its bytes and keys. */
-  private static final int OPERATION_BYTES = 720;
+  private static final int OPERATION_BYTES = 832;
 
   /** The tag of a transaction's {@code succeeded}, and of a deletion's {@code deleted}. */
   private static final byte OUTCOME_TAG = 2 << 3;
