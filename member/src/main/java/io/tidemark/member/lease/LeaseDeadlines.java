@@ -52,18 +52,22 @@ final class LeaseDeadlines {
    *
    * @param previousTermMillis if leaders last less than the checkpoint interval, inherited leases
    *     get their checkpoints sooner
+   * @param earlierTermMillis the term before that; a single short one, as after a split vote, does
+   *     not justify checkpoints at any cost
    */
   LeaseDeadlines(
       LongSupplier nanoClock,
       long electionMillis,
       long previousTermMillis,
+      long earlierTermMillis,
       int leases,
       long appliedIndex) {
     this.nanoClock = nanoClock;
     this.promotedNanos = nanoClock.getAsLong();
     this.electionMillis = electionMillis;
     this.startedIndex = appliedIndex;
-    long least = Math.max(MIN_CHECKPOINT_INTERVAL_MILLIS, leases / MAX_CHECKPOINTS_PER_MILLI);
+    long affordable = Math.max(MIN_CHECKPOINT_INTERVAL_MILLIS, leases / MAX_CHECKPOINTS_PER_MILLI);
+    long least = Math.max(1, Math.min(affordable, earlierTermMillis / 4));
     this.inheritedInterval =
         Math.min(Math.max(least, previousTermMillis / 4), CHECKPOINT_INTERVAL_MILLIS);
   }
@@ -89,11 +93,24 @@ final class LeaseDeadlines {
   }
 
   /** Returns the time until which the lease has been promised. */
-  synchronized long deadline(long id, Lease lease) {
+  long deadline(long id, Lease lease) {
+    return deadline(id, lease, 0);
+  }
+
+  /**
+   * Returns the time at which the lease ends, if it is allowed an additional margin. What an
+   * inherited lease gains shrinks with its checkpoint, so that it ends in however short a term.
+   */
+  synchronized long deadline(long id, Lease lease, long marginMillis) {
     long start = renewedAt(id, lease);
-    return start >= 0
-        ? start + lease.ttlMillis()
-        : electionMillis + Math.min(lease.ttlMillis(), inheritedCheckpoint(id, lease));
+    if (start >= 0) {
+      return start + lease.ttlMillis() + marginMillis;
+    }
+    long checkpoint = inheritedCheckpoint(id, lease);
+    long extension = electionMillis + marginMillis;
+    return checkpoint < lease.ttlMillis()
+        ? checkpoint + Math.min(extension, checkpoint)
+        : lease.ttlMillis() + extension;
   }
 
   /** Returns the time from which the lease needs checkpoints, unless it is renewed. */

@@ -129,7 +129,7 @@ public final class LeaseManager implements AutoCloseable {
   }
 
   private CompletableFuture<LeaseRenewResponse> sendToLeader(LeaseRenewRequest request) {
-    String leader = node.leader();
+    String leader = node.newestLeader();
     if (leader == null) {
       return CompletableFuture.failedFuture(new NotLeaderException());
     }

@@ -95,10 +95,11 @@ public final class Lessor {
 
   private long sequence;
 
-  // The last term that this member has seen, when it first did, and how long the one before lasted.
+  // The last term that this member has seen, when it first did, and how long the two before lasted.
   private long seenTerm = -1;
   private long seenTermNanos;
   private long previousTermNanos;
+  private long earlierTermNanos;
 
   /**
    * Creates a lessor, which stays idle until a {@link #wakeUp} finds that this member is the
@@ -190,6 +191,7 @@ public final class Lessor {
   private @Nullable Leadership currentLeadership() {
     long term = log.readyLeaderTerm();
     if (log.term() != seenTerm) {
+      earlierTermNanos = seenTerm < 0 ? Long.MAX_VALUE : previousTermNanos;
       seenTerm = log.term();
       previousTermNanos = nanoClock.getAsLong() - seenTermNanos;
       seenTermNanos += previousTermNanos;
@@ -253,6 +255,7 @@ public final class Lessor {
               nanoClock,
               electionTimeout.toMillis(),
               TimeUnit.NANOSECONDS.toMillis(previousTermNanos),
+              TimeUnit.NANOSECONDS.toMillis(earlierTermNanos),
               state.leases().size(),
               log.appliedIndex());
       state.leases().forEach(this::scheduleCheck);
@@ -327,7 +330,7 @@ public final class Lessor {
     }
 
     private long expiresAt(long id, Lease lease) {
-      return deadlines.deadline(id, lease) + RESPONSE_MILLIS;
+      return deadlines.deadline(id, lease, RESPONSE_MILLIS);
     }
 
     private void scheduleCheck(long id, Lease lease) {

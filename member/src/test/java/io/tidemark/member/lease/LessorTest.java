@@ -162,15 +162,28 @@ class LessorTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"10, 2", "10, 5", "10, 10", "60, 3", "60, 40", "3600, 20", "3600, 290"})
-  void abandonedLeaseEndsHoweverOftenLeadersChange(long ttlSeconds, long termSeconds) {
+  @CsvSource({
+    "3, 0.15",
+    "3, 0.3",
+    "10, 0.7",
+    "10, 2",
+    "10, 5",
+    "10, 10",
+    "60, 3",
+    "60, 40",
+    "3600, 20",
+    "3600, 290"
+  })
+  void abandonedLeaseEndsHoweverOftenLeadersChange(long ttlSeconds, double termSeconds) {
     harness().setLeaderTerm(1);
     harness().advanceTicking(LeaseDeadlines.CHECKPOINT_INTERVAL_MILLIS);
     harness().grant(5, ttlSeconds);
     long start = harness().millis();
     while (harness().leaseExists(5)) {
-      assertTrue(harness().millis() - start <= (2 * ttlSeconds + 2 * termSeconds) * 1000);
-      harness().advanceCommitting(termSeconds * 1000);
+      assertTrue(
+          harness().millis() - start
+              <= ((termSeconds < 1 ? 3 : 2) * ttlSeconds + 2 * termSeconds) * 1000);
+      harness().advanceCommitting((long) (termSeconds * 1000));
       harness().elect();
     }
     assertTrue(harness().millis() - start > ttlSeconds * 1000);

@@ -23,6 +23,8 @@ import io.tidemark.raftcore.ratis.handler.RaftService;
 import io.tidemark.raftcore.ratis.rpc.PeerCompression;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import io.tidemark.raftcore.ratis.workaround.PeerConnectionLimiter;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.URI;
@@ -44,7 +46,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The gRPC server of the peer port, which serves Ratis's server protocol and Tidemark's peer RPCs.
- * Ratis starts and stops it.
+ * Ratis stops it.
  *
  * <p>Ratis also offers its client and admin services, through which anyone could append raw entries
  * or change the configuration. This class leaves them out.
@@ -60,7 +62,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
   private final ExecutorService blockingExecutor;
   private final Server grpcServer;
 
-  // Ratis builds the server before the division that the handlers need, and starts it afterwards.
+  // Ratis builds the server before the division that the handlers need.
   private final MutableHandlerRegistry services = new MutableHandlerRegistry();
   private volatile @Nullable ServerServiceDefinition ratisService;
   private volatile @Nullable RaftService raftService;
@@ -95,6 +97,19 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     raftService = raft;
     services.addService(raft.wrap(Objects.requireNonNull(ratisService)));
     others.forEach(services::addService);
+  }
+
+  /** Binds the peer port. */
+  void start() {
+    try {
+      grpcServer.start();
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot listen on the peer port: " + e.getMessage(), e);
+    }
+  }
+
+  int port() {
+    return grpcServer.getPort();
   }
 
   /** Returns whether the server listens on Unix domain sockets. */

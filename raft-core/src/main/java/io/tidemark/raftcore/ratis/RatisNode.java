@@ -77,6 +77,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -124,6 +125,7 @@ public final class RatisNode {
   private final PeerServer peerServer;
   private final RatisThreadGroup threads;
   private final RaftServer server;
+  private final AtomicReference<@Nullable LeaderContact> newestContact = new AtomicReference<>();
   private final RaftServer.Division division;
   private final DivisionLog log;
   private final DurableIndexFile durableIndexFile;
@@ -229,7 +231,7 @@ public final class RatisNode {
   }
 
   /**
-   * Binds the peer port, opens the log and joins the group.
+   * Opens the log, binds the peer port and joins the group.
    *
    * @param groupServices the services that only members on this member's timeline may call
    */
@@ -246,8 +248,6 @@ public final class RatisNode {
     stateMachine.register(application, events);
     stateMachine.beforeEachLeaderChange(() -> fsyncNewTerm(events));
     stateMachine.beforeEachConfiguration(this::onConfigurationCommitted);
-    // Entries can arrive before the guard is installed, which fsyncs the names of new segments.
-    stateMachine.beforeEachFlush(() -> fsyncLogDirectory(events));
     stateMachine.beforeEachTruncate(truncationGuard::onTruncateQueued);
 
     TimelineHeader timeline = addressBook.timelineHeader();
@@ -272,7 +272,8 @@ public final class RatisNode {
             division,
             leadership,
             new ApplyBacklog(appliedIndex, config.heap().applyBacklogBytes()),
-            electionTimer);
+            electionTimer,
+            this::onLeaderContact);
     ElectionManager electionManager =
         new ElectionManager(
             division,
@@ -306,7 +307,6 @@ public final class RatisNode {
     HardStateWriter.install(division, e -> events.onFatalError("persisting the term and vote", e));
     truncationGuard.install();
     StateMachineUpdaterFix.install(division);
-    appendEntries.onStarted();
     Runnable insertChannel =
         SegmentFileChannel.installer(division.getRaftLog(), config.fsync(), log::recordWrite);
     stateMachine.beforeEachFlush(
@@ -315,6 +315,7 @@ public final class RatisNode {
           flushTracker.onFlushStarted();
           appliedPositionFile.advance(store.applied());
         });
+    peerServer.start();
     electionManager.start();
   }
 
@@ -484,7 +485,7 @@ public final class RatisNode {
 
   /** Returns the bound peer port, or -1 for a Unix socket. */
   public int peerPort() {
-    return peerServer.isUnix() ? -1 : server.getServerRpc().getInetSocketAddress().getPort();
+    return peerServer.isUnix() ? -1 : peerServer.port();
   }
 
   /** Returns this member's Ratis peer ID. */
@@ -526,6 +527,25 @@ public final class RatisNode {
     RaftPeerId leader = info.getLeaderId();
     return leader == null ? null : leader.toString();
   }
+
+  /**
+   * Returns the leader that this member has last heard from, or else {@link #leader}. The two
+   * differ while a stalled disk keeps the member from entering a new term.
+   */
+  public @Nullable String newestLeader() {
+    LeaderContact contact = newestContact.get();
+    String leader = leader();
+    return contact != null && contact.term() >= term() + (leader == null ? 0 : 1)
+        ? contact.leader()
+        : leader;
+  }
+
+  private void onLeaderContact(String leader, long term) {
+    newestContact.updateAndGet(
+        known -> known == null || known.term() < term ? new LeaderContact(leader, term) : known);
+  }
+
+  private record LeaderContact(String leader, long term) {}
 
   /** Returns whether this member is the leader, even if it is not ready to serve yet. */
   public boolean isLeader() {

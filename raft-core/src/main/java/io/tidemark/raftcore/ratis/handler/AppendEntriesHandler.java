@@ -8,10 +8,10 @@ import io.tidemark.raftcore.ratis.replication.DivergenceDetector;
 import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
 import io.tidemark.raftcore.ratis.rpc.TermFence;
 import io.tidemark.raftcore.ratis.workaround.CommitNotifications;
+import java.util.function.ObjLongConsumer;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
 
 /** Handles the AppendEntries streams of a follower. Thread-safe. */
@@ -23,13 +23,13 @@ public final class AppendEntriesHandler {
   private final DivisionLeadership leadership;
   private final ApplyBacklog backlog;
   private final ElectionTimer electionTimer;
+  private final ObjLongConsumer<String> onLeader;
 
   /**
-   * Whether the log is open and its flush index is guarded. Until then, nothing is acknowledged.
+   * Creates the handler of one member.
+   *
+   * @param onLeader is given the sender and the term of each stream, before the term is persisted
    */
-  private volatile boolean started;
-
-  /** Creates the handler of one member. */
   public AppendEntriesHandler(
       RaftRequestValidator validator,
       TermFence fence,
@@ -37,7 +37,8 @@ public final class AppendEntriesHandler {
       RaftServer.Division division,
       DivisionLeadership leadership,
       ApplyBacklog backlog,
-      ElectionTimer electionTimer) {
+      ElectionTimer electionTimer,
+      ObjLongConsumer<String> onLeader) {
     this.validator = validator;
     this.fence = fence;
     this.divergence = divergence;
@@ -45,11 +46,7 @@ public final class AppendEntriesHandler {
     this.leadership = leadership;
     this.backlog = backlog;
     this.electionTimer = electionTimer;
-  }
-
-  /** Must be called once Ratis has started. */
-  public void onStarted() {
-    started = true;
+    this.onLeader = onLeader;
   }
 
   /** One stream, which belongs to one term. */
@@ -79,6 +76,10 @@ public final class AppendEntriesHandler {
 
     @Override
     void onRequest(AppendEntriesRequestProto request) {
+      if (request.getLeaderTerm() > term) {
+        onLeader.accept(
+            request.getServerRequest().getRequestorId().toStringUtf8(), request.getLeaderTerm());
+      }
       electionTimer.onLeaderContact(request.getLeaderTerm());
       String conflict = divergence.findConflict(division, request);
       if (conflict != null) {
@@ -87,7 +88,7 @@ public final class AppendEntriesHandler {
         return;
       }
       term = request.getLeaderTerm();
-      if (started && request.getServerRequest().getCallId() == CommitNotifications.CALL_ID) {
+      if (request.getServerRequest().getCallId() == CommitNotifications.CALL_ID) {
         runFenced(fence, term, () -> CommitNotifications.apply(division, request));
         skip();
         return;
@@ -115,7 +116,7 @@ public final class AppendEntriesHandler {
     void onReadyForRequest(Runnable readNext) {
       AppendEntriesRequestProto request = uncounted;
       uncounted = null;
-      if (request == null || !started) {
+      if (request == null) {
         readNext.run();
       } else {
         backlog.onReceived(request, leadership.commitIndex(), readNext);
@@ -124,10 +125,7 @@ public final class AppendEntriesHandler {
 
     @Override
     AppendEntriesReplyProto onResponse(AppendEntriesReplyProto reply) {
-      return withDurableMatchIndex(
-          reply,
-          probe,
-          started ? division.getRaftLog().getFlushIndex() : RaftLog.INVALID_LOG_INDEX);
+      return withDurableMatchIndex(reply, probe, division.getRaftLog().getFlushIndex());
     }
   }
 

@@ -2,8 +2,6 @@ package io.tidemark.raftcore.ratis.transport;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Collection;
@@ -122,19 +120,15 @@ public final class RaftTransport implements GrpcServices {
     return ratisServices.getRpcType();
   }
 
+  /** Returns a placeholder: the addresses are in the {@link PeerAddressBook}. */
   @Override
   public InetSocketAddress getInetSocketAddress() {
-    return new InetSocketAddress(server.getPort());
+    return new InetSocketAddress(0);
   }
 
+  /** Does nothing: no request may reach Ratis before the workarounds have been installed. */
   @Override
-  public void start() {
-    try {
-      server.start();
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot listen on the peer port: " + e.getMessage(), e);
-    }
-  }
+  public void start() {}
 
   @Override
   public void close() {

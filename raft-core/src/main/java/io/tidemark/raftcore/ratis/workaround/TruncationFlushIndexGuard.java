@@ -74,19 +74,17 @@ public final class TruncationFlushIndexGuard {
   }
 
   /**
-   * Wraps the flush index of the open log. Idempotent.
+   * Wraps the flush index of the open log, before it is written.
    *
    * @throws IllegalStateException if the JVM forbids setting the final field
    */
   public synchronized void install() {
     Object worker = RatisReflection.getField(division.getRaftLog(), "fileLogWorker");
     RaftLogIndex flushed = (RaftLogIndex) RatisReflection.getField(worker, FLUSH_INDEX);
-    if (!(flushed instanceof GuardedFlushIndex)) {
-      RatisReflection.setField(
-          worker,
-          FLUSH_INDEX,
-          new GuardedFlushIndex(flushed, RatisReflection.fieldGetter(worker, "out")));
-    }
+    RatisReflection.setField(
+        worker,
+        FLUSH_INDEX,
+        new GuardedFlushIndex(flushed, RatisReflection.fieldGetter(worker, "out")));
   }
 
   /**
@@ -95,7 +93,6 @@ public final class TruncationFlushIndexGuard {
    * matches the leader's.
    */
   public synchronized void onTruncateQueued(long firstIndex) {
-    install(); // entries may arrive before startup has called install()
     pendingTruncations.add(firstIndex);
     firstStaleIndex = Math.min(firstStaleIndex, firstIndex);
     lowerDurableIndex(firstIndex - 1);
