@@ -52,6 +52,14 @@ public final class MvccStore implements AutoCloseable {
 
   private static final long DELETION_BATCH_BYTES = 1 << 20;
 
+  /** With less free disk space, writes slow down while space is being reclaimed. */
+  private static final long LOW_DISK_BYTES = 256L << 20;
+
+  /** Writes never stop for this, because the deletions that would free space are writes too. */
+  private static final double MAX_DISK_PRESSURE = 0.99;
+
+  private volatile double diskPressure;
+
   private final Path directory;
   private final MemoryBudget.Heap heap;
   private final RocksDbBackend backend;
@@ -395,9 +403,12 @@ public final class MvccStore implements AutoCloseable {
 
   /**
    * Reclaims space in the background, if obsolete rows and copies of values are too large for the
-   * disk space that is free now. Does not block.
+   * disk space that is free now. Until the next call, raises {@link #compactionPressure} if writes
+   * could fill the disk before that work ends. Blocks on the file system.
    */
   public void checkDiskSpace() {
+    double free = (double) (backend.availableDiskBytes() - unflushedBytes()) / LOW_DISK_BYTES;
+    diskPressure = compactor.isReclaiming() ? Math.min(MAX_DISK_PRESSURE, 1 - free) : 0;
     compactor.checkDiskSpace();
   }
 
@@ -427,7 +438,7 @@ public final class MvccStore implements AutoCloseable {
    * 1 (they must stop). The store never delays a write for this; the caller must. Does not block.
    */
   public double compactionPressure() {
-    return flushScheduler.compactionPressure();
+    return Math.max(flushScheduler.compactionPressure(), diskPressure);
   }
 
   /**

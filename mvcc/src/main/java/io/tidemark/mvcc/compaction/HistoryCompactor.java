@@ -220,6 +220,11 @@ public final class HistoryCompactor implements AutoCloseable {
     manualCompactions.request();
   }
 
+  /** Returns whether work is under way that frees disk space. */
+  public boolean isReclaiming() {
+    return state.isInProgress() || manualCompactions.isBusy();
+  }
+
   static CancellationException closedException() {
     return new CancellationException("the store was closed or replaced by a snapshot");
   }

@@ -47,6 +47,8 @@ final class ManualCompactionScheduler implements AutoCloseable {
   /** The bytes that physical compaction has deleted since their space was last reclaimed. */
   private final AtomicLong freedBytes = new AtomicLong();
 
+  private volatile boolean busy;
+
   /** RocksDB's sequence number at the end of the last physical compaction. */
   private volatile long compactedSequence;
 
@@ -108,6 +110,10 @@ final class ManualCompactionScheduler implements AutoCloseable {
     }
   }
 
+  boolean isBusy() {
+    return busy;
+  }
+
   /** Returns a future that completes when the garbage that is now listed has been collected. */
   CompletableFuture<Void> collectGarbage() {
     synchronized (lock) {
@@ -128,6 +134,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
     try {
       while (awaitRequest()) {
         running = takeForced();
+        busy = true;
         dropCopiesIfDue();
         reclaimLongKeysIfDue(running != null);
         boolean collected = collectGarbageIfDue(running != null);
@@ -141,6 +148,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
         reclaimHeldRows();
         reclaimIfDue();
         backend.flushTombstones(ColumnFamily.HISTORY);
+        busy = false;
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -201,18 +209,18 @@ final class ManualCompactionScheduler implements AutoCloseable {
   }
 
   /**
-   * Deletes the rows of {@code values}, which only make lists faster, once the disk may lack the
-   * space to compact them. Keys get copies again when they are written while there is room for all.
+   * Stops the copying of values, which only makes reads faster, while it would take much of the
+   * free space. Deletes the rows of {@code values} once the disk may lack the space to compact
+   * them.
    */
   private void dropCopiesIfDue() {
+    long available = backend.availableDiskBytes();
     long bytes = backend.fileBytes(ColumnFamily.VALUES);
-    if (bytes >= Math.max(MIN_RECLAIMED_BYTES, backend.availableDiskBytes() / 2)
+    backend.setCopiesValues(available / 4 > Math.max(bytes, logicalBytes.getAsLong()));
+    if (bytes >= Math.max(MIN_RECLAIMED_BYTES, available / 2)
         && heldFamilies.add(ColumnFamily.VALUES)) {
-      backend.setCopiesValues(false);
       backend.deleteAllRows(ColumnFamily.VALUES);
       heldSequence = backend.latestSequence();
-    } else if (backend.availableDiskBytes() / 4 > logicalBytes.getAsLong()) {
-      backend.setCopiesValues(true);
     }
     reclaimHeldRows();
   }

@@ -36,7 +36,7 @@ public record VersionedValue(
    */
   public static final int HEADER_BYTES = 40;
 
-  /** Returns whether the value is in the rows of {@code keys} and {@code history}. */
+  /** Returns whether the rows of {@code keys} and {@code history} may have a copy of the value. */
   public boolean isInline() {
     return valueBytes <= MAX_INLINE_BYTES;
   }
@@ -114,16 +114,19 @@ public record VersionedValue(
         false);
   }
 
-  public byte[] encodeLatestRow() {
-    byte[] row = new byte[rowBytes(isInline())];
-    encode(row, 0, isInline());
+  /** Encodes a row of {@code keys}, with a small value if {@code copies} is true. */
+  public byte[] encodeLatestRow(boolean copies) {
+    byte[] row = new byte[rowBytes(copies && isInline())];
+    encode(row, 0, copies && isInline());
     return row;
   }
 
-  public byte[] encodeHistoryRow(long supersededAt) {
-    byte[] row = new byte[Long.BYTES + rowBytes(isInline())];
+  /** Encodes a row of {@code history}, with a small value if it is loaded and {@code copies}. */
+  public byte[] encodeHistoryRow(long supersededAt, boolean copies) {
+    boolean withValue = copies && isInline() && isValueLoaded();
+    byte[] row = new byte[Long.BYTES + rowBytes(withValue)];
     BigEndian.putLong(row, 0, supersededAt);
-    encode(row, Long.BYTES, isInline());
+    encode(row, Long.BYTES, withValue);
     return row;
   }
 

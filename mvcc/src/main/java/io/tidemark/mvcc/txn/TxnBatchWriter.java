@@ -109,7 +109,7 @@ public final class TxnBatchWriter {
       addedKeyWeight +=
           LongKeyCounter.weight(key) * ((newest == null ? 0 : 1) - (base == null ? 0 : 1));
       if (newest != null) {
-        batch.put(ColumnFamily.KEYS, rowKey, newest.encodeLatestRow());
+        batch.put(ColumnFamily.KEYS, rowKey, newest.encodeLatestRow(backend.copiesValues()));
         backend.fileBoundaries().onWrite(key.size());
       } else if (base != null) {
         batch.delete(ColumnFamily.KEYS, rowKey);
@@ -173,7 +173,7 @@ public final class TxnBatchWriter {
       batch.put(
           ColumnFamily.HISTORY,
           KeyCodec.historyKey(event.key(), previous.modRevision()),
-          previous.encodeHistoryRow(version.modRevision()));
+          previous.encodeHistoryRow(version.modRevision(), backend.copiesValues()));
       addedKeyWeight += LongKeyCounter.weight(event.key());
     }
     batch.put(

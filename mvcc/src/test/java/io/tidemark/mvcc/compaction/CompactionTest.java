@@ -357,6 +357,32 @@ class CompactionTest {
     }
   }
 
+  @Test
+  void readsSmallValuesThatWereNotCopied() {
+    try (MvccStore store = MvccStore.open(directory.resolve("db"), MvccLimits.defaults())) {
+      for (int i = 0; i < 40; i++) {
+        // Each key has versions with a copy and without one, in every order.
+        StoreInspector.backend(store).setCopiesValues((i % 8 >> (i / 8 % 3) & 1) == 0);
+        put(store, i + 1, "k" + i % 8, "value " + i);
+      }
+    }
+    try (MvccStore store = MvccStore.open(directory.resolve("db"), MvccLimits.defaults())) {
+      for (int i = 40; i < 48; i++) {
+        put(store, i + 1, "k" + i % 8, "value " + i);
+      }
+      try (ReadView view = store.view()) {
+        for (int first = 0; first < 48; first += 8) {
+          List<KeyValue> listed = new ArrayList<>();
+          view.forEach(KeyRange.ALL, first + 9, true, listed::add);
+          for (int key = 0; key < 8; key++) {
+            assertEquals(utf8("value " + (first + key)), listed.get(key).getValue());
+            assertEquals(listed.get(key), view.get(utf8("k" + key), first + 9));
+          }
+        }
+      }
+    }
+  }
+
   /** Ten keys of 100 kB are overwritten three times; only the last versions survive compaction. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
