@@ -120,6 +120,7 @@
     <snakeyaml.version>2.7</snakeyaml.version>
     <spring.version>6.2.19</spring.version>
     <spring-boot.version>3.5.16</spring-boot.version>
+    <spring-cloud-context.version>4.3.3</spring-cloud-context.version>
     <spring-boot-4.version>4.0.10</spring-boot-4.version>
     <tink.version>1.24.0</tink.version>
   </properties>

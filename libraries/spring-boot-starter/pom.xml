@@ -29,6 +29,12 @@
       <artifactId>slf4j-api</artifactId>
     </dependency>
     <dependency>
+      <!-- This version is for Spring Boot 3. Spring Cloud's BOM overrides it for Spring Boot 4. -->
+      <groupId>org.springframework.cloud</groupId>
+      <artifactId>spring-cloud-context</artifactId>
+      <version>${spring-cloud-context.version}</version>
+    </dependency>
+    <dependency>
       <!-- The application chooses the version of Spring Boot. -->
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-autoconfigure</artifactId>

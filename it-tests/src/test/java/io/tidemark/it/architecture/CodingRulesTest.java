@@ -206,9 +206,7 @@ final class CodingRulesTest {
           .and()
           .resideOutsideOfPackages(HTTP2, WORKAROUND, TOOLS)
           .and()
-          .haveNameNotMatching(
-              ".*[.](server[.]Main|TopCommand|BeanAccessors|BeanPatcher|BindingRecorder"
-                  + "|CreateCommandRecorder|TidemarkCluster)([$].*)?")
+          .haveNameNotMatching(".*[.](server[.]Main|TopCommand|TidemarkCluster)([$].*)?")
           .should()
           .dependOnClassesThat(resideInAnyPackage("java.lang.reflect", "sun.."))
           .because(LISTED);

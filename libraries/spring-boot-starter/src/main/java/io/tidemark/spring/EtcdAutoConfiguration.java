@@ -4,17 +4,17 @@ import io.etcd.jetcd.Client;
 import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
-import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
-import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.cloud.autoconfigure.ConfigurationPropertiesRebinderAutoConfiguration;
+import org.springframework.cloud.autoconfigure.RefreshAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Role;
 import org.springframework.core.env.ConfigurableEnvironment;
 
 /**
@@ -22,6 +22,10 @@ import org.springframework.core.env.ConfigurableEnvironment;
  */
 @AutoConfiguration
 @EnableConfigurationProperties(EtcdProperties.class)
+@ImportAutoConfiguration({
+  ConfigurationPropertiesRebinderAutoConfiguration.class,
+  RefreshAutoConfiguration.class
+})
 public class EtcdAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
@@ -34,21 +38,6 @@ public class EtcdAutoConfiguration {
   EtcdConfigRefresher etcdConfigRefresher(
       ConfigurableApplicationContext context, EtcdProperties properties) {
     return new EtcdConfigRefresher(context, properties);
-  }
-
-  @Bean
-  @ConditionalOnProperty(name = "etcd.refresh.enabled", matchIfMissing = true)
-  static BindingRecorder etcdBindingRecorder(ConfigurableEnvironment environment) {
-    return new BindingRecorder(environment);
-  }
-
-  /** Has no order, so that it wraps the application's handlers and sees their results. */
-  @Bean
-  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-  @ConditionalOnProperty(name = "etcd.refresh.enabled", matchIfMissing = true)
-  static ConfigurationPropertiesBindHandlerAdvisor etcdBindHandlerAdvisor(
-      BindingRecorder recorder) {
-    return recorder::wrap;
   }
 
   /** Prevents a start with the configuration of another cluster, such as that for development. */

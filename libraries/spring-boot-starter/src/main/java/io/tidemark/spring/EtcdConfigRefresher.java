@@ -17,12 +17,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.boot.context.properties.bind.BindException;
+import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
+import org.springframework.cloud.context.scope.refresh.RefreshScope;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 
 /**
  * Watches the imported prefixes while the application runs. After a change it updates the
- * environment and the affected beans, and publishes an {@link EtcdConfigChangedEvent}.
+ * environment, has Spring Cloud refresh the beans, and publishes an {@link EtcdConfigChangedEvent}.
  *
  * <p>The caches of the prefixes advance independently, so they only tell that something has
  * changed. The properties come from one read of all prefixes.
@@ -39,10 +42,10 @@ final class EtcdConfigRefresher implements SmartLifecycle {
   private final ConfigurableApplicationContext context;
   private final EtcdProperties properties;
 
-  /** Also the lock that keeps the threads from before and after a restart apart. */
-  private final PropertiesBeanUpdater updater;
+  /** Keeps the threads from before and after a restart apart. */
+  private final Object applyLock = new Object();
 
-  /** What the beans reflect. Only the first start and the holder of the updater's lock write it. */
+  /** What the environment has. Only the first start and the holder of the lock write it. */
   private volatile Map<EtcdConfigResource, Content> applied = Map.of();
 
   @GuardedBy("this")
@@ -51,7 +54,6 @@ final class EtcdConfigRefresher implements SmartLifecycle {
   EtcdConfigRefresher(ConfigurableApplicationContext context, EtcdProperties properties) {
     this.context = context;
     this.properties = properties;
-    this.updater = new PropertiesBeanUpdater(context);
   }
 
   @Override
@@ -77,9 +79,25 @@ final class EtcdConfigRefresher implements SmartLifecycle {
     if (!names.isEmpty()) {
       long revision = next.values().stream().mapToLong(Content::revision).max().orElseThrow();
       LOG.info("properties {} changed at revision {}", names, revision);
-      updater.update(names, () -> EtcdPropertySource.switchAll(context.getEnvironment(), next));
+      EtcdPropertySource.switchAll(context.getEnvironment(), next);
+      refreshBeans(Set.copyOf(names));
       context.publishEvent(new EtcdConfigChangedEvent(Set.copyOf(names), revision));
     }
+  }
+
+  /**
+   * Takes the steps of Spring Cloud's {@code ContextRefresher} that follow the update of the
+   * environment. That class would also load every import again.
+   */
+  private void refreshBeans(Set<String> names) {
+    try {
+      context.publishEvent(new EnvironmentChangeEvent(context, names));
+    } catch (RuntimeException e) {
+      // The causes of a BindException quote the rejected value, which may be a secret.
+      Throwable reason = e.getCause() instanceof BindException bind ? bind : e;
+      LOG.error("cannot refresh the beans; correct the keys: {}", reason.toString());
+    }
+    context.getBeanProvider(RefreshScope.class).ifAvailable(RefreshScope::refreshAll);
   }
 
   private Set<String> changedNames(EtcdConfigResource resource, Content content) {
@@ -153,7 +171,7 @@ final class EtcdConfigRefresher implements SmartLifecycle {
     private void refresh() throws InterruptedException {
       try {
         Map<EtcdConfigResource, Content> next = reader.read(applied);
-        synchronized (updater) {
+        synchronized (applyLock) {
           if (!reader.isClosed()) {
             apply(next);
           }

@@ -23,9 +23,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -37,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.actuate.health.Health;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.actuate.health.Status;
@@ -127,22 +128,22 @@ class StarterTest {
       client.getKVClient().delete(bytes("/live/pool/name")).join();
       assertEquals(Set.of("pool.name"), application.nextEvent().names());
       assertNull(context.getEnvironment().getProperty("pool.name"));
-      assertEquals("", pool.name);
     }
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"many", "-1"})
-  void anInvalidValueLeavesTheWholeBeanUnchangedUntilItIsCorrected(String invalid)
-      throws InterruptedException {
+  void anInvalidValueDoesNotEndTheRefresh(String invalid) throws InterruptedException {
     String prefix = "/invalid" + invalid + "/";
     put(client, prefix + "pool/max-size", "1");
     try (var context = run("--spring.config.import=etcd:" + prefix)) {
       TestApplication application = context.getBean(TestApplication.class);
       Pool pool = context.getBean(Pool.class);
+
       put(client, prefix + "pool/max-size", invalid, prefix + "pool/name", "new");
       application.nextEvent();
-      assertEquals(List.of(1, ""), List.of(pool.maxSize, pool.name));
+      assertEquals("new", context.getBean("poolName", Supplier.class).get());
+
       put(client, prefix + "pool/max-size", "3");
       application.nextEvent();
       assertEquals(List.of(3, "new"), List.of(pool.maxSize, pool.name));
@@ -150,29 +151,20 @@ class StarterTest {
   }
 
   @Test
-  void collectionsAndNestedObjectsFollowAndOtherStateSurvives() throws InterruptedException {
-    put(client, "/nested/pool/hosts", "a,b", "/nested/pool/tokens/old", "1");
-    try (var context = run("--spring.config.import=etcd:/nested/")) {
-      TestApplication application = context.getBean(TestApplication.class);
-      Pool pool = context.getBean(Pool.class);
-      List<String> beingRead = pool.hosts;
-      pool.name = "set by the application";
-      put(
-          client,
-          "/nested/pool/hosts",
-          "c",
-          "/nested/pool/tokens/new",
-          "2",
-          "/nested/pool/limits/rate",
-          "9");
-      application.nextEvent();
-      client.getKVClient().delete(bytes("/nested/pool/tokens/old")).join();
-      application.nextEvent();
-      assertEquals(List.of("a", "b"), beingRead);
-      assertEquals(List.of("c"), pool.hosts);
-      assertEquals(Map.of("new", "2"), pool.tokens);
-      assertEquals(9, pool.limits.rate);
-      assertEquals("set by the application", pool.name);
+  void refreshScopeAndLogLevelsFollowTheirKeys() throws InterruptedException {
+    put(client, "/scope/pool/name", "old", "/scope/logging/level/shop/cart", "info");
+    try (var context = run("--spring.config.import=etcd:/scope/")) {
+      Supplier<?> poolName = context.getBean("poolName", Supplier.class);
+      assertEquals("old", poolName.get());
+      assertFalse(LoggerFactory.getLogger("shop.cart").isDebugEnabled());
+
+      client.getKVClient().delete(bytes("/scope/pool/name")).join();
+      context.getBean(TestApplication.class).nextEvent();
+      put(client, "/scope/logging/level/shop/cart", "debug");
+      context.getBean(TestApplication.class).nextEvent();
+
+      assertEquals("unnamed", poolName.get());
+      assertTrue(LoggerFactory.getLogger("shop.cart").isDebugEnabled());
     }
   }
 

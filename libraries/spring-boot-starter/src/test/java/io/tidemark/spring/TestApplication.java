@@ -1,18 +1,21 @@
 package io.tidemark.spring;
 
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.Banner;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.cloud.context.config.annotation.RefreshScope;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.ScopedProxyMode;
 import org.springframework.context.event.EventListener;
 import org.springframework.validation.Errors;
 import org.springframework.validation.Validator;
@@ -28,9 +31,8 @@ class TestApplication {
   public static class Pool implements Validator {
     volatile int maxSize;
     volatile String name = "";
-    volatile List<String> hosts = new ArrayList<>();
+
     final Map<String, String> tokens = new ConcurrentHashMap<>();
-    final Limits limits = new Limits();
 
     public int getMaxSize() {
       return maxSize;
@@ -48,20 +50,8 @@ class TestApplication {
       this.name = name;
     }
 
-    public List<String> getHosts() {
-      return hosts;
-    }
-
-    public void setHosts(List<String> hosts) {
-      this.hosts = hosts;
-    }
-
     public Map<String, String> getTokens() {
       return tokens;
-    }
-
-    public Limits getLimits() {
-      return limits;
     }
 
     @Override
@@ -77,18 +67,6 @@ class TestApplication {
     }
   }
 
-  public static class Limits {
-    volatile int rate;
-
-    public int getRate() {
-      return rate;
-    }
-
-    public void setRate(int rate) {
-      this.rate = rate;
-    }
-  }
-
   @ConfigurationProperties("pool")
   record Fixed(int maxSize) {}
 
@@ -97,6 +75,12 @@ class TestApplication {
         .bannerMode(Banner.Mode.OFF)
         .registerShutdownHook(false)
         .run(args);
+  }
+
+  @Bean
+  @RefreshScope(proxyMode = ScopedProxyMode.INTERFACES)
+  Supplier<String> poolName(@Value("${pool.name:unnamed}") String name) {
+    return () -> name;
   }
 
   @EventListener

@@ -1,11 +1,13 @@
 package io.tidemark.examples.greeter;
 
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.cloud.context.config.annotation.RefreshScope;
 
-/** Updated when a key under {@code /config/greeter/greeting/} changes. */
+/** Created anew when a key under {@code /config/greeter/greeting/} changes. */
+@RefreshScope
 @ConfigurationProperties("greeting")
 public class GreetingProperties {
-  private volatile String text = "";
+  private String text = "";
 
   public String getText() {
     return text;
