@@ -11,7 +11,7 @@
   </parent>
   <artifactId>tidemark-testkit-compat</artifactId>
   <name>Tidemark testkit, compatibility classes</name>
-  <description>Runs tests that were written for jetcd-test or Testcontainers on the testkit, without Docker.</description>
+  <description>Runs tests that were written for jetcd-test on the testkit, without Docker.</description>
 
   <dependencies>
     <dependency>

@@ -45,6 +45,8 @@ record ClusterSettings(
     flags.add("--initial-advertise-peer-urls=" + member.peerEndpoint());
     flags.add("--initial-cluster=" + initialCluster);
     flags.add("--initial-cluster-token=" + prefix);
+    // The check refuses membership changes for five seconds after a start.
+    flags.add("--strict-reconfig-check=false");
     if (certificates != null) {
       flags.add("--cert-file=" + certificates.serverCertFile());
       flags.add("--key-file=" + certificates.serverKeyFile());

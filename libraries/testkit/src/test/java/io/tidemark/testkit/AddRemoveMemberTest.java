@@ -89,6 +89,17 @@ class AddRemoveMemberTest {
   }
 
   @Test
+  void aClientCanAddAMemberRightAfterTheStart() throws Exception {
+    try (TidemarkCluster cluster = TidemarkCluster.builder().withNodes(3).start();
+        StringKvClient kv = StringKvClient.connect(cluster)) {
+      TidemarkMember learner = cluster.createMember();
+      kv.client.getClusterClient().addMember(List.of(learner.peerEndpoint()), true).get();
+      learner.start();
+      assertTrue(learner.server().ready().isDone());
+    }
+  }
+
+  @Test
   void aClientCanChangeTheMembership() throws Exception {
     try (TidemarkCluster cluster = TidemarkCluster.builder().start();
         StringKvClient kv = StringKvClient.connect(cluster)) {

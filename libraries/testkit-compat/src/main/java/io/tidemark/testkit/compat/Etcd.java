@@ -15,7 +15,7 @@ public final class Etcd {
   /** An image name for {@link EtcdContainer}. It is never pulled. */
   public static final String CONTAINER_IMAGE = "quay.io/coreos/etcd";
 
-  /** The client port inside a container, for {@link GenericContainer#getMappedPort}. */
+  /** The client port inside a container, for {@link EtcdContainer#getMappedPort}. */
   public static final int ETCD_CLIENT_PORT = 2379;
 
   /** The peer port inside a container. */

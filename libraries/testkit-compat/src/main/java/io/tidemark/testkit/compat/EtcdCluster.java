@@ -78,11 +78,7 @@ public final class EtcdCluster implements Startable {
     for (int i = 0; i < nodes.size(); i++) {
       EtcdContainer container =
           containers.get(i).withClusterToken(name).withSll(ssl).withAdditionalArgs(args);
-      container.configure();
-      ContainerCommand command = new ContainerCommand(container);
-      builder
-          .withMemberArgs(i, command.args().toArray(String[]::new))
-          .withEnvironment(command.environment());
+      builder.withMemberArgs(i, container.flags());
     }
     return builder;
   }

@@ -1,28 +1,31 @@
 package io.tidemark.testkit.compat;
 
+import io.tidemark.testkit.TidemarkCluster;
 import io.tidemark.testkit.TidemarkMember;
+import java.net.Inet4Address;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.testcontainers.utility.DockerImageName;
+import org.testcontainers.lifecycle.Startable;
 import org.testcontainers.utility.MountableFile;
 
 /**
  * Replaces {@code io.etcd.jetcd.launcher.EtcdContainer}: a member of an {@link EtcdCluster}, or a
- * cluster of one member.
+ * cluster of one member. No container runs, so it lacks the settings of Testcontainers. Configure
+ * an instance on one thread.
  */
-public class EtcdContainer extends GenericContainer<EtcdContainer> {
+public class EtcdContainer implements Startable {
   // The paths in jetcd's container, which a test's own flags may name.
   private static final String CERT_FILE = "/etc/ssl/etcd/server.pem";
   private static final String KEY_FILE = "/etc/ssl/etcd/server-key.pem";
 
+  private final Deployment deployment = new Deployment();
   private final String node;
-  private final Set<String> nodes;
   private String clusterToken = "etcd-cluster";
   private List<String> args = List.of();
   private boolean ssl;
@@ -36,10 +39,11 @@ public class EtcdContainer extends GenericContainer<EtcdContainer> {
    * @param nodes the names of the cluster's members, which must not include another member
    */
   public EtcdContainer(String image, String node, Collection<String> nodes) {
-    super(DockerImageName.parse(image), true);
+    if (!nodes.stream().allMatch(node::equals)) {
+      throw new IllegalArgumentException(
+          "separate containers cannot form a cluster; use Etcd.builder().withNodes(n), or TidemarkCluster");
+    }
     this.node = node;
-    this.nodes = new TreeSet<>(nodes);
-    this.nodes.add(node);
   }
 
   /** See {@link Etcd.Builder#withSsl}. The spelling is jetcd's. */
@@ -76,26 +80,66 @@ public class EtcdContainer extends GenericContainer<EtcdContainer> {
     return this;
   }
 
-  @Override
-  protected void configure() {
-    List<String> command = new ArrayList<>();
-    command.add("--name=" + node);
-    command.add("--initial-cluster=" + String.join(",", nodes));
-    command.add("--initial-cluster-token=" + clusterToken);
-    if (ssl) {
-      command.add("--listen-client-urls=https://localhost:" + Etcd.ETCD_CLIENT_PORT);
-      String resource = "ssl/cert/" + node;
-      if (Thread.currentThread().getContextClassLoader().getResource(resource + ".pem") != null) {
-        withCopyFileToContainer(MountableFile.forClasspathResource(resource + ".pem"), CERT_FILE);
-        withCopyFileToContainer(
-            MountableFile.forClasspathResource(resource + "-key.pem"), KEY_FILE);
-        command.add("--cert-file=" + CERT_FILE);
-        command.add("--key-file=" + KEY_FILE);
-      }
+  /** Returns the member's flags, in which files on the class path replace the container's. */
+  String[] flags() {
+    List<String> flags = new ArrayList<>(List.of("--initial-cluster-token=" + clusterToken));
+    String resource = "ssl/cert/" + node;
+    if (!ssl
+        || Thread.currentThread().getContextClassLoader().getResource(resource + ".pem") == null) {
+      flags.addAll(args);
+      return flags.toArray(String[]::new);
     }
-    command.addAll(args);
-    setCommand(command.toArray(String[]::new));
-    addExposedPorts(Etcd.ETCD_CLIENT_PORT, Etcd.ETCD_PEER_PORT);
+    flags.addAll(List.of("--cert-file=" + CERT_FILE, "--key-file=" + KEY_FILE));
+    flags.addAll(args);
+    String cert = MountableFile.forClasspathResource(resource + ".pem").getResolvedPath();
+    String key = MountableFile.forClasspathResource(resource + "-key.pem").getResolvedPath();
+    return flags.stream()
+        .map(flag -> flag.replace(CERT_FILE, cert).replace(KEY_FILE, key))
+        .toArray(String[]::new);
+  }
+
+  /**
+   * Returns the member, through which a test can inject faults.
+   *
+   * @throws IllegalStateException if the container has not been started
+   */
+  public TidemarkMember member() {
+    return findMember()
+        .orElseThrow(() -> new IllegalStateException(node + " is not running; call start() first"));
+  }
+
+  Optional<TidemarkMember> findMember() {
+    return deployment.cluster().map(cluster -> cluster.member(0));
+  }
+
+  /** Starts the member unless it is running, and waits until it is ready. */
+  @Override
+  public void start() {
+    deployment.start(
+        directory ->
+            TidemarkCluster.builder()
+                .withMemberNames(node)
+                .withSsl(ssl)
+                .withDataDirectory(directory)
+                .withMemberArgs(0, flags()));
+  }
+
+  /** Returns whether the member is running. */
+  public boolean isRunning() {
+    return findMember().filter(TidemarkMember::isRunning).isPresent();
+  }
+
+  /** Returns the host name of the client URL. */
+  public String getHost() {
+    // Certificates usually name localhost, but jetcd connects only to its first address.
+    return InetAddress.getLoopbackAddress() instanceof Inet4Address ? "localhost" : "127.0.0.1";
+  }
+
+  /**
+   * Maps the peer port to the member's, and any other to its client port, which serves metrics too.
+   */
+  public Integer getMappedPort(int port) {
+    return (port == Etcd.ETCD_PEER_PORT ? peerEndpoint() : clientEndpoint()).getPort();
   }
 
   /** Kills the member. With a mounted data directory, it keeps its data and its ports. */
@@ -104,14 +148,14 @@ public class EtcdContainer extends GenericContainer<EtcdContainer> {
     if (mounted) {
       findMember().ifPresent(TidemarkMember::kill);
     } else {
-      super.stop();
+      deployment.close();
     }
   }
 
   @Override
   public void close() {
     stop();
-    super.stop();
+    deployment.close();
   }
 
   /** Returns whether the data survives {@link #stop}. */

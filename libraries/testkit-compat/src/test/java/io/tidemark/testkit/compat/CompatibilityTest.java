@@ -7,10 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.github.dockerjava.api.model.HostConfig;
-import com.github.dockerjava.api.model.PortBinding;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.ClientBuilder;
@@ -25,18 +22,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.testcontainers.containers.Network;
-import org.testcontainers.containers.wait.strategy.Wait;
 import org.testcontainers.junit.jupiter.Container;
 import org.testcontainers.junit.jupiter.Testcontainers;
-import org.testcontainers.utility.MountableFile;
 
-/** Uses the classes as tests for jetcd-test and Testcontainers do. */
+/** Uses the classes as tests for jetcd-test do. */
 @Testcontainers
 @Timeout(120)
 @Tag("slow")
@@ -44,12 +37,8 @@ class CompatibilityTest {
   private static final ByteSequence KEY = ByteSequence.from("k", UTF_8);
 
   @Container
-  static final GenericContainer<?> etcd =
-      new GenericContainer<>("quay.io/coreos/etcd:v3.5.21")
-          .withCommand(
-              "etcd --listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://etcd:2379")
-          .withExposedPorts(2379)
-          .waitingFor(Wait.forHttp("/health"));
+  static final EtcdContainer etcd =
+      new EtcdContainer(Etcd.CONTAINER_IMAGE, "one", List.of()).withShouldMountDataDirectory(false);
 
   /** Writes a key, and returns the revision, which is 2 in an empty store. */
   private static long write(ClientBuilder builder) throws Exception {
@@ -58,7 +47,7 @@ class CompatibilityTest {
     }
   }
 
-  private static ClientBuilder clientOf(String scheme, GenericContainer<?> container) {
+  private static ClientBuilder clientOf(String scheme, EtcdContainer container) {
     return Client.builder()
         .endpoints(scheme + "://" + container.getHost() + ":" + container.getMappedPort(2379));
   }
@@ -66,49 +55,15 @@ class CompatibilityTest {
   @Test
   void aContainerLosesItsDataWhenItStops() throws Exception {
     assertEquals(2, write(clientOf("http", etcd)));
-    assertEquals(etcd.getMappedPort(2379), etcd.getFirstMappedPort());
-    assertThrows(UnsupportedOperationException.class, () -> etcd.execInContainer("etcdctl"));
+
     Path data = etcd.member().dataDirectory();
     etcd.stop();
     assertFalse(etcd.isRunning());
     assertFalse(Files.exists(data.getParent()));
-    assertThrows(IllegalStateException.class, etcd::getFirstMappedPort);
+    assertThrows(IllegalStateException.class, etcd::clientEndpoint);
     etcd.start();
     etcd.start();
     assertEquals(2, write(clientOf("http", etcd)));
-  }
-
-  @Test
-  void variablesAndCopiedFilesConfigureTheMember(@TempDir Path directory) throws Exception {
-    TestCertificateAuthority ca = new TestCertificateAuthority(directory, "ca");
-    TestCertificateAuthority.Identity server = ca.issue("server");
-    try (GenericContainer<?> container = new GenericContainer<>("bitnami/etcd:3.5")) {
-      container
-          .withCopyFileToContainer(
-              MountableFile.forHostPath(server.certificate()), "/tls/server.pem")
-          .withCopyFileToContainer(MountableFile.forHostPath(directory), "/tls/")
-          .withEnv("ETCD_NAME", "one")
-          .withEnv("ETCD_DATA_DIR", "/proc/none")
-          .withEnv("ETCD_LISTEN_CLIENT_URLS", "https://0.0.0.0:2379")
-          .withEnv("ETCD_CERT_FILE", "/tls/server.pem")
-          .withEnv("ETCD_KEY_FILE", "/tls/" + server.key().getFileName())
-          .withEnv("ETCD_MAX_REQUEST_BYTES", "1000")
-          .withEnv("ETCD_ON_K8S", "no")
-          .withEnv("ETCD_ROOT_PASSWORD", "k")
-          .start();
-      assertEquals("one", container.member().name());
-      ClientBuilder builder =
-          clientOf("https", container)
-              .authority("localhost")
-              .sslContext(ssl -> ssl.trustManager(ca.certificate().toFile()));
-      assertFails("user name is empty", () -> write(builder));
-      assertEquals(2, write(builder.user(ByteSequence.from("root", UTF_8)).password(KEY)));
-      try (Client client = builder.build()) {
-        assertFails(
-            "request is too large",
-            () -> client.getKVClient().put(KEY, ByteSequence.from(new byte[2000])).get());
-      }
-    }
   }
 
   @Test
@@ -139,56 +94,6 @@ class CompatibilityTest {
     } finally {
       Thread.currentThread().setContextClassLoader(original);
     }
-  }
-
-  @Test
-  @SuppressWarnings("rawtypes")
-  void mountsAndModifiersConfigureTheMember(@TempDir Path volume) throws Exception {
-    try (GenericContainer<?> container =
-        new GenericContainer("etcd")
-            .withNetworkAliases("etcd")
-            .withFileSystemBind(volume.toString(), "/data")) {
-      container.withCreateContainerCmdModifier(
-          create ->
-              create
-                  .withName("x")
-                  .withEntrypoint(List.of("etcd", "--name=one", "--data-dir=/data/etcd")));
-      container.start();
-      assertEquals("one", container.getContainerName());
-      assertEquals(2, write(clientOf("http", container)));
-      container.stop();
-      container.start();
-      assertEquals(3, write(clientOf("http", container)));
-      container.stop();
-
-      int taken = etcd.getFirstMappedPort();
-      container.withCreateContainerCmdModifier(
-          create ->
-              create.withHostConfig(
-                  new HostConfig().withPortBindings(PortBinding.parse(taken + ":2379"))));
-      assertFails("failed to listen on 127.0.0.1:" + taken, container::start);
-    }
-  }
-
-  private static void assertFails(String text, Executable action) {
-    String message = String.valueOf(assertThrows(Exception.class, action).getMessage());
-    assertTrue(message.contains(text), message);
-  }
-
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      value = {
-        "sh -c etcd;date | cannot run",
-        "sh -c exec etcd --max-txn-ops=many | max-txn-ops",
-        "etcd --config-file /etcd.yaml | give its settings as flags",
-        "--initial-cluster a=http://a:1,b=http://b:1 | cannot form a cluster",
-        "/bin/etcd -max-txn-ops many | max-txn-ops"
-      })
-  void aCommandThatCannotRunIsRejected(String command, String error) {
-    GenericContainer<?> container = new GenericContainer<>("etcd").withCommand(command);
-    assertFails(error, container::start);
-    assertFalse(container.isCreated());
   }
 
   @ParameterizedTest
