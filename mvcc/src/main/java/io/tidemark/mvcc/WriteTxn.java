@@ -1,9 +1,12 @@
 package io.tidemark.mvcc;
 
+import com.google.common.collect.Iterators;
+import com.google.common.collect.PeekingIterator;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.LeaseAttachments;
 import io.tidemark.mvcc.model.RangeQuery;
@@ -247,12 +250,16 @@ public final class WriteTxn implements AutoCloseable {
       return 0;
     }
     Deleter deleter = new Deleter(range.key(), 0);
+    PeekingIterator<KeyRange> parts = Iterators.peekingIterator(keys.undeletedParts(range));
     try (KeyValueCursor cursor = keys.cursor(range, false)) {
       while (cursor.next()) {
         ByteString key = UnsafeByteOperations.unsafeWrap(cursor.key);
         KeyValue kv = cursor.version.toKeyOnly(key);
         deleted.accept(kv);
         if (isFull() && kv.getModRevision() <= baseState.revision() && !putLater.test(key)) {
+          while (parts.hasNext() && KeyComparator.compare(parts.peek().key(), key) <= 0) {
+            deleter.skipTo(parts.next().key());
+          }
           deleter.defer(key);
         } else {
           deleter.delete(key, keys.chain(key, cursor));
@@ -463,7 +470,7 @@ public final class WriteTxn implements AutoCloseable {
 
     /**
      * The start key of the next {@link DeferredDeletion}: the last key that was deleted
-     * immediately, or else the start of the range. The transaction already holds that key, so it
+     * immediately, or else the bound of a range. The transaction already holds that key, so it
      * costs no memory.
      */
     private ByteString from;
@@ -489,6 +496,12 @@ public final class WriteTxn implements AutoCloseable {
       recordDeferredKeys();
       recordDeletion(key, chain);
       from = key;
+    }
+
+    /** Leaves out keys that are already deleted, whose tombstones would be passed once more. */
+    void skipTo(ByteString start) {
+      recordDeferredKeys();
+      from = KeyComparator.compare(start, from) > 0 ? start : from;
     }
 
     /** Returns the number of deleted keys. */

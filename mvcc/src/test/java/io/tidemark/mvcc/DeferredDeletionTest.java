@@ -11,15 +11,19 @@ import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RevisionBatch;
+import io.tidemark.mvcc.rocksdb.RocksDbProbes;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -87,6 +91,30 @@ class DeferredDeletionTest {
 
   static LongStream freshSeeds() {
     return new Random().longs(50);
+  }
+
+  @Test
+  void overlappingDeletionsPassEachKeyOnce() {
+    int keys = 4_000;
+    IntFunction<ByteString> name = i -> utf8("k" + (10_000 + i));
+    apply(txn -> IntStream.range(0, keys).forEach(i -> txn.put(name.apply(i), utf8("v"), 0)));
+
+    Map<String, Long> counters =
+        RocksDbProbes.perfCounters(
+            actual.backend(),
+            () ->
+                apply(
+                    txn -> {
+                      for (int i = 10; i <= keys / 2; i += 10) {
+                        KeyRange range =
+                            new KeyRange(name.apply(keys / 2 - i), name.apply(keys / 2 + i));
+                        assertEquals(20, txn.deleteRange(range, kv -> {}));
+                      }
+                    }));
+
+    long skipped = counters.getOrDefault("internal_delete_skipped_count", 0L);
+    assertTrue(skipped < 50 * keys, "tombstones passed: " + skipped);
+    assertSameRows(actual);
   }
 
   /** A checkpoint after a batch holds the same files as a crash after a flush at that point. */

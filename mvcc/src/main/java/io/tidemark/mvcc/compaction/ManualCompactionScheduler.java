@@ -209,14 +209,14 @@ final class ManualCompactionScheduler implements AutoCloseable {
   }
 
   /**
-   * Stops the copying of values, which only makes reads faster, while it would take much of the
-   * free space. Deletes the rows of {@code values} once the disk may lack the space to compact
-   * them.
+   * Stops the copies of values and the rollups, which only make reads faster, while they would take
+   * much of the free space. Deletes the rows of {@code values} once the disk may lack the space to
+   * compact them.
    */
   private void dropCopiesIfDue() {
     long available = backend.availableDiskBytes();
     long bytes = backend.fileBytes(ColumnFamily.VALUES);
-    backend.setCopiesValues(available / 4 > Math.max(bytes, logicalBytes.getAsLong()));
+    backend.setKeepsCopies(available / 4 > Math.max(bytes, logicalBytes.getAsLong()));
     if (bytes >= Math.max(MIN_RECLAIMED_BYTES, available / 2)
         && heldFamilies.add(ColumnFamily.VALUES)) {
       backend.deleteAllRows(ColumnFamily.VALUES);

@@ -86,7 +86,7 @@ public final class RocksDbBackend {
   /** The size of the column family that {@link #compactRange} is compacting, or 0. */
   private volatile long manualCompactionBytes;
 
-  private volatile boolean copiesValues = true;
+  private volatile boolean keepsCopies = true;
 
   private RocksDbBackend(
       RocksDbOptions options,
@@ -544,13 +544,15 @@ public final class RocksDbBackend {
     }
   }
 
-  /** Returns whether writes should add rows to {@code values}, which are optional. */
-  public boolean copiesValues() {
-    return copiesValues;
+  /**
+   * Returns whether to write the rows that only make reads faster: copies of values, and rollups.
+   */
+  public boolean keepsCopies() {
+    return keepsCopies;
   }
 
-  public void setCopiesValues(boolean copies) {
-    copiesValues = copies;
+  public void setKeepsCopies(boolean copies) {
+    keepsCopies = copies;
   }
 
   /** Returns the size of a column family's current files. */

@@ -88,7 +88,13 @@ public final class DeferredDeletionRunner {
     boolean byLease = deletion.lease() != 0;
     long bytes = 0;
     try (RowIterator rows = openKeys(deletion)) {
-      for (; events.size() < deletion.count() && bytes < maxBatchBytes; rows.next()) {
+      // A step past the last key could pass any number of tombstones.
+      for (boolean first = true;
+          events.size() < deletion.count() && bytes < maxBatchBytes;
+          first = false) {
+        if (!first) {
+          rows.next();
+        }
         if (!rows.isValid()) {
           throw new StorageException("a key of a deferred deletion is missing");
         }

@@ -362,7 +362,7 @@ class CompactionTest {
     try (MvccStore store = MvccStore.open(directory.resolve("db"), MvccLimits.defaults())) {
       for (int i = 0; i < 40; i++) {
         // Each key has versions with a copy and without one, in every order.
-        StoreInspector.backend(store).setCopiesValues((i % 8 >> (i / 8 % 3) & 1) == 0);
+        StoreInspector.backend(store).setKeepsCopies((i % 8 >> (i / 8 % 3) & 1) == 0);
         put(store, i + 1, "k" + i % 8, "value " + i);
       }
     }
