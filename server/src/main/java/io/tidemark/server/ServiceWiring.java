@@ -120,7 +120,8 @@ record ServiceWiring(
         new CallInterceptors(
             readiness,
             new LearnerCallFilter(status::isOrdinaryLearner)
-                .andThen(new RequireLeaderFilter(status::hadLeaderRecently)),
+                .andThen(
+                    new RequireLeaderFilter(status::hadLeaderRecently, this::leasesHaveLeader)),
             new UserClassifier(authorizer, clients),
             new GrpcServerMetrics(metrics, config.http().extensiveMetrics()),
             new SlowCallLogger(
@@ -178,8 +179,12 @@ record ServiceWiring(
             context.responseHeaders());
     resources.add("watch service", watch).register();
     metrics.register("tidemark_watch_send_delay_seconds", watch.sendDelaySeconds());
+    LeaderLossMonitor leaseLeaderLoss =
+        resources.add(
+            "leader loss monitor of leases",
+            new LeaderLossMonitor(name, this::leasesHaveLeader, raftConfig.electionTimeout()));
     resources
-        .add("lease service", new LeaseService(context, leaderLoss, raft.leases(), grants))
+        .add("lease service", new LeaseService(context, leaseLeaderLoss, raft.leases(), grants))
         .register(methods);
     resources
         .add(
@@ -190,5 +195,9 @@ record ServiceWiring(
     resources
         .add("snapshot handler", new SnapshotRpcHandler(context, name, version.cluster(), metrics))
         .register(methods);
+  }
+
+  private boolean leasesHaveLeader() {
+    return raft.leases().hasLeader() || raft.statusReporter().hadLeaderRecently();
   }
 }

@@ -2,10 +2,13 @@ package io.tidemark.it.chaos;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.BlockingClientCall;
+import io.grpc.stub.MetadataUtils;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.api.etcdserverpb.LeaseKeepAliveRequest;
@@ -13,11 +16,13 @@ import io.tidemark.api.etcdserverpb.LeaseKeepAliveResponse;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.tools.chaos.nemesis.StraceInjector;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.TimeoutScale;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,6 +38,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests lease expiry while leaders are killed and paused. A lease must not expire less than one TTL
@@ -58,6 +64,36 @@ class LeaseExpiryIT {
   @Tag("long")
   void leasesExpireOnTimeAcrossRepeatedLeaderFailures() throws Exception {
     runRounds(60, 5);
+  }
+
+  /** The leader is deposed, and then cannot even persist the new term. */
+  @Test
+  @Tag("long")
+  void keepAlivesPassThroughAMemberWhoseDiskStalls(@TempDir Path directory) {
+    assumeTrue(StraceInjector.isAvailable(), "needs strace");
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(3));
+    int stalled = cluster.awaitLeader();
+    try (var stall =
+        new StraceInjector(
+            cluster.member(stalled).pid(), "delay_enter=60s", directory.resolve("trace"))) {
+      MemberClient writer = cluster.client(cluster.otherThan(stalled)).withTimeout(RPC_TIMEOUT);
+      long stalledId = cluster.client(stalled).status().orThrow().getHeader().getMemberId();
+      Await.until(
+          "a new leader",
+          TIMEOUT,
+          () ->
+              writer.put("key", "").isSuccess()
+                  && writer.status().orThrow().getLeader() != stalledId);
+      LeaseHolder holder = new LeaseHolder(cluster, 100, cluster.otherThan(stalled));
+      holder.member = stalled;
+      holder.headers.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
+
+      // For longer than the member counts as having had a leader recently.
+      for (int i = 0; i < 20; i++) {
+        assertEquals(TTL_SECONDS, holder.renew());
+        LockSupport.parkNanos(KEEP_ALIVE_INTERVAL.toNanos() / 2);
+      }
+    }
   }
 
   /**
@@ -165,6 +201,7 @@ class LeaseExpiryIT {
     private final AtomicLong lastAttemptAtNanos = new AtomicLong();
 
     private final Set<Integer> membersWithUnackedRenewal = ConcurrentHashMap.newKeySet();
+    private final Metadata headers = new Metadata();
     private int member;
 
     LeaseHolder(ProcessCluster cluster, long lease, int member) {
@@ -236,6 +273,7 @@ class LeaseExpiryIT {
       client.resetConnectBackoff();
       BlockingClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call =
           LeaseGrpc.newBlockingV2Stub(client.channel())
+              .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
               .withDeadlineAfter(RPC_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
               .leaseKeepAlive();
       try {

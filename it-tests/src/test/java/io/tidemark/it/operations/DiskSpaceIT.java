@@ -153,6 +153,25 @@ class DiskSpaceIT {
     assertHasEveryAcknowledgedWrite(client);
   }
 
+  /** Two copies of the values would not fit. */
+  @Test
+  @Tag("long")
+  void smallValuesAreStoredOnceOnASmallDisk() throws IOException {
+    ProcessCluster cluster = clusters.start(ClusterSpec.of(1).smallDisks(Set.of(0)));
+    TmpfsDisk.resize(cluster.member(0).spec().dataDir(), 400);
+    MemberClient client = cluster.client(0);
+    for (int txn = 0; txn < 4_000; txn++) {
+      TxnRequest.Builder puts = TxnRequest.newBuilder();
+      for (int i = 0; i < 100; i++) {
+        puts.addSuccessBuilder().setRequestPut(request("key" + txn + "/" + i, 500));
+      }
+      client.txn(puts.build()).orThrow();
+      PutRequest sample = puts.getSuccess(0).getRequestPut();
+      acknowledged.put(sample.getKey().toStringUtf8(), sample.getValue());
+    }
+    assertHasEveryAcknowledgedWrite(client);
+  }
+
   @Test
   @Tag("long")
   void readReplicaOverItsQuotaStopsNoWrites() {

@@ -93,6 +93,13 @@ public final class LeaseManager implements AutoCloseable {
     return keepAlives;
   }
 
+  /**
+   * Returns whether keep-alives have a leader to go to, as they may even if the member has none.
+   */
+  public boolean hasLeader() {
+    return node.newestLeader() != null;
+  }
+
   /** Returns the batcher that asks for the remaining time of leases without renewing them. */
   public LeaseRequestBatcher timesToLive() {
     return timesToLive;

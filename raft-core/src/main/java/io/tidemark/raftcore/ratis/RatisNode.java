@@ -125,6 +125,7 @@ public final class RatisNode {
   private final PeerServer peerServer;
   private final RatisThreadGroup threads;
   private final RaftServer server;
+  private volatile @Nullable HardStateWriter hardState;
   private final AtomicReference<@Nullable LeaderContact> newestContact = new AtomicReference<>();
   private final RaftServer.Division division;
   private final DivisionLog log;
@@ -304,7 +305,9 @@ public final class RatisNode {
     // Ratis's copy of the last configuration is never used, but must not contradict the log.
     Files.deleteIfExists(logDirectory().resolve("raft-meta.conf"));
     log.open(() -> threads.start(server));
-    HardStateWriter.install(division, e -> events.onFatalError("persisting the term and vote", e));
+    hardState =
+        HardStateWriter.install(
+            division, e -> events.onFatalError("persisting the term and vote", e));
     truncationGuard.install();
     StateMachineUpdaterFix.install(division);
     Runnable insertChannel =
@@ -529,15 +532,15 @@ public final class RatisNode {
   }
 
   /**
-   * Returns the leader that this member has last heard from, or else {@link #leader}. The two
-   * differ while a stalled disk keeps the member from entering a new term.
+   * Returns {@link #leader}, or the leader that this member has last heard from while its disk
+   * keeps it from entering a new term. Does not block.
    */
   public @Nullable String newestLeader() {
     LeaderContact contact = newestContact.get();
-    String leader = leader();
-    return contact != null && contact.term() >= term() + (leader == null ? 0 : 1)
+    HardStateWriter writer = hardState;
+    return contact != null && (contact.term() > term() || (writer != null && writer.isWriting()))
         ? contact.leader()
-        : leader;
+        : leader();
   }
 
   private void onLeaderContact(String leader, long term) {

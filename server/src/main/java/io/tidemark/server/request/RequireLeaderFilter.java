@@ -3,6 +3,7 @@ package io.tidemark.server.request;
 import com.google.protobuf.MessageLite;
 import io.grpc.Metadata;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.server.rpc.CallFilter;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -17,14 +18,19 @@ import org.jspecify.annotations.Nullable;
  * permanently when it is rejected with "no leader".
  *
  * @param hasLeader whether this member has a leader, or a leadership transfer is in progress
+ * @param leasesHaveLeader the same for keep-alives, which need no disk
  */
-public record RequireLeaderFilter(BooleanSupplier hasLeader) implements CallFilter {
+public record RequireLeaderFilter(BooleanSupplier hasLeader, BooleanSupplier leasesHaveLeader)
+    implements CallFilter {
   private static final Metadata.Key<String> HAS_LEADER =
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
   @Override
   public @Nullable EtcdError check(String method, Metadata headers, @Nullable MessageLite request) {
-    return requiresLeader(headers) && !hasLeader.getAsBoolean() ? EtcdError.NO_LEADER : null;
+    boolean keepAlive = method.equals(LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName());
+    return requiresLeader(headers) && !(keepAlive ? leasesHaveLeader : hasLeader).getAsBoolean()
+        ? EtcdError.NO_LEADER
+        : null;
   }
 
   /**

@@ -25,6 +25,7 @@ public final class HardStateWriter implements RaftStorage, RaftStorageMetadataFi
   private final RaftStorage storage;
   private final Consumer<IOException> onFatalError;
   private RaftStorageMetadata stored;
+  private volatile boolean writing;
 
   private HardStateWriter(RaftStorage storage, Consumer<IOException> onFatalError)
       throws IOException {
@@ -38,11 +39,12 @@ public final class HardStateWriter implements RaftStorage, RaftStorageMetadataFi
    *
    * @param onFatalError called if a write fails, because Ratis would go on in the new term
    */
-  public static void install(RaftServer.Division division, Consumer<IOException> onFatalError)
-      throws IOException {
+  public static HardStateWriter install(
+      RaftServer.Division division, Consumer<IOException> onFatalError) throws IOException {
     synchronized (division) { // Ratis writes under this lock
       HardStateWriter writer = new HardStateWriter(division.getRaftStorage(), onFatalError);
       RatisReflection.setField(division.getRaftLog(), FIELD, writer);
+      return writer;
     }
   }
 
@@ -59,6 +61,7 @@ public final class HardStateWriter implements RaftStorage, RaftStorageMetadataFi
     }
     Path directory = getStorageDir().getCurrentDir().toPath();
     Path temp = directory.resolve("raft-meta.tmp");
+    writing = true;
     try {
       String vote = Objects.toString(metadata.getVotedFor(), "");
       Files.writeString(temp, "term=" + metadata.getTerm() + "\nvotedFor=" + vote + "\n");
@@ -67,8 +70,15 @@ public final class HardStateWriter implements RaftStorage, RaftStorageMetadataFi
     } catch (IOException e) {
       onFatalError.accept(e);
       throw e;
+    } finally {
+      writing = false;
     }
     stored = metadata;
+  }
+
+  /** Returns whether a write waits for the disk. Does not block. */
+  public boolean isWriting() {
+    return writing;
   }
 
   @Override

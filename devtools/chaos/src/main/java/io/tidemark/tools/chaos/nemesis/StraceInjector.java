@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
  * Attaches strace to a process to make its {@code fsync} and {@code fdatasync} calls fail or stall.
  * Not thread-safe.
  */
-final class StraceInjector implements AutoCloseable {
+public final class StraceInjector implements AutoCloseable {
   private static final String SYSCALLS = "fsync,fdatasync";
 
   private final Path traceFile;
@@ -26,7 +26,7 @@ final class StraceInjector implements AutoCloseable {
    * @param effect the action in the syntax of strace's {@code inject} option, such as {@code
    *     error=EIO}
    */
-  StraceInjector(long pid, String effect, Path traceFile) {
+  public StraceInjector(long pid, String effect, Path traceFile) {
     this.traceFile = traceFile;
     try {
       this.process =
@@ -54,7 +54,7 @@ final class StraceInjector implements AutoCloseable {
    * Returns whether strace is installed and may attach to a process that is not its child, which
    * Yama's {@code ptrace_scope} forbids on many systems.
    */
-  static boolean isAvailable() {
+  public static boolean isAvailable() {
     List<Process> started = new ArrayList<>();
     try {
       Process idle = new ProcessBuilder("cat").start();
