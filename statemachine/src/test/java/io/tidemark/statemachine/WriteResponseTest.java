@@ -130,23 +130,35 @@ final class WriteResponseTest {
         request.addSuccess(first);
       }
     }
+
+    assertEquals(
+        LongStream.rangeClosed(1, keys / keysPerRange).map(i -> i * keysPerRange).boxed().toList(),
+        rangeCounts(request));
+  }
+
+  /** Each range would otherwise pass every key that was put and deleted before it. */
+  @Test
+  @Timeout(30)
+  void readsPastThousandsOfKeysThatWerePutAndDeleted() throws InvalidProtocolBufferException {
+    TxnRequest.Builder request = TxnRequest.newBuilder();
+    IntStream.range(0, 30_000).forEach(key -> request.addSuccess(op(put("n" + key, ""))));
+    request.addSuccess(op(delete("n", OPEN_END))).addSuccess(op(put("nz", "")));
+    request.addAllSuccess(Collections.nCopies(5_000, op(range("n", "o"))));
+
+    assertEquals(Collections.nCopies(5_000, 1L), rangeCounts(request));
+  }
+
+  private List<Long> rangeCounts(TxnRequest.Builder request) throws InvalidProtocolBufferException {
     Command command = new Command.Txn(request.build());
-
     CommandResult result = fixture.applyWithoutResponding(command).get(0);
-
     try (ReadView view = fixture.store().view()) {
-      TxnResponse response =
-          TxnResponse.parseFrom(
-              new WriteResponse(command, (CommandResult.Success) result).readAll(view));
-      assertEquals(
-          LongStream.rangeClosed(1, keys / keysPerRange)
-              .map(i -> i * keysPerRange)
-              .boxed()
-              .toList(),
-          response.getResponsesList().stream()
-              .filter(op -> op.hasResponseRange())
-              .map(op -> op.getResponseRange().getCount())
-              .toList());
+      return TxnResponse.parseFrom(
+              new WriteResponse(command, (CommandResult.Success) result).readAll(view))
+          .getResponsesList()
+          .stream()
+          .filter(op -> op.hasResponseRange())
+          .map(op -> op.getResponseRange().getCount())
+          .toList();
     }
   }
 

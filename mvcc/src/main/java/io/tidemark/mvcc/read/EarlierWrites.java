@@ -1,11 +1,12 @@
 package io.tidemark.mvcc.read;
 
-import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.KeyRangeSet;
+import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -19,8 +20,10 @@ public final class EarlierWrites {
   /** For a read that follows no write. Nothing may be added to it. */
   public static final EarlierWrites NONE = new EarlierWrites();
 
-  /** In place of the sub-revision of a key that does not exist. */
-  static final int DELETED = -1;
+  private static final int DELETION = -1;
+
+  /** A put with its sub-revision, or a deletion. */
+  private record Write(KeyRange range, int sub) {}
 
   /** Keys that the same write was the first to change. */
   record Segment(KeyRange range, int position) {}
@@ -29,13 +32,12 @@ public final class EarlierWrites {
     final KeyRangeSet changed = new KeyRangeSet();
     final NavigableMap<ByteString, Segment> segments = new TreeMap<>(KeyComparator::compare);
 
-    /** For each key that is put, its sub-revision or {@link #DELETED}, by the write's position. */
-    final NavigableMap<ByteString, NavigableMap<Integer, Integer>> puts =
-        new TreeMap<>(KeyComparator::compare);
+    final List<Write> writes = new ArrayList<>();
 
-    /** The entries of {@link #puts} that the last write of their key has not deleted. */
-    final NavigableMap<ByteString, NavigableMap<Integer, Integer>> undeleted =
-        new TreeMap<>(KeyComparator::compare);
+    /** The keys that the first {@link #replayed} writes have put and not deleted again. */
+    final NavigableMap<ByteString, Integer> puts = new TreeMap<>(KeyComparator::compare);
+
+    int replayed;
 
     /** A segment removes its stored keys, a put adds its key, and a deletion removes that again. */
     final KeyCountChanges counts = new KeyCountChanges();
@@ -60,24 +62,20 @@ public final class EarlierWrites {
 
   /** Returns these writes, which must be the latest of their transaction, and a put. */
   public EarlierWrites thenPut(ByteString key, int sub) {
-    NavigableMap<Integer, Integer> versions = index.puts.computeIfAbsent(key, k -> new TreeMap<>());
-    versions.put(count, sub);
-    if (index.undeleted.put(key, versions) == null) {
+    if (!puts().containsKey(key)) {
       index.counts.add(count, key, store -> 1);
     }
-    return then(KeyRange.single(key));
+    return then(KeyRange.single(key), sub);
   }
 
   /** Like {@link #thenPut}, for a deletion. */
   public EarlierWrites thenDelete(KeyRange range) {
-    Map<ByteString, NavigableMap<Integer, Integer>> deleted = range.partOf(index.undeleted);
-    deleted.values().forEach(versions -> versions.put(count, DELETED));
-    deleted.keySet().forEach(key -> index.counts.add(count, key, store -> -1));
-    deleted.clear();
-    return then(range);
+    range.partOf(puts()).keySet().forEach(key -> index.counts.add(count, key, store -> -1));
+    return then(range, DELETION);
   }
 
-  private EarlierWrites then(KeyRange range) {
+  private EarlierWrites then(KeyRange range, int sub) {
+    index.writes.add(new Write(range, sub));
     for (KeyRange part : index.changed.complementIn(range)) {
       KeyRange keys = range.isSingle() ? range : part;
       index.segments.put(keys.key(), new Segment(keys, count));
@@ -110,15 +108,29 @@ public final class EarlierWrites {
         : change + before.count(new KeyRange(bound, cut.range.rangeEnd()));
   }
 
-  /** Returns the keys in a range that the transaction puts, with their present sub-revisions. */
+  /**
+   * Returns the keys in a range that are put and not deleted again, with their sub-revisions. Valid
+   * until another instance of the transaction is used.
+   */
   Iterator<Map.Entry<ByteString, Integer>> putsIn(KeyRange range, boolean descending) {
-    NavigableMap<ByteString, Integer> subs =
-        Maps.transformValues(range.partOf(index.puts), this::subOf);
+    NavigableMap<ByteString, Integer> subs = range.partOf(puts());
     return (descending ? subs.descendingMap() : subs).entrySet().iterator();
   }
 
-  private int subOf(NavigableMap<Integer, Integer> versions) {
-    Map.Entry<Integer, Integer> last = versions.lowerEntry(count);
-    return last == null ? DELETED : last.getValue();
+  /** Reads come in the order of their transaction, so each write is replayed about once. */
+  private NavigableMap<ByteString, Integer> puts() {
+    if (index.replayed > count) {
+      index.puts.clear();
+      index.replayed = 0;
+    }
+    for (; index.replayed < count; index.replayed++) {
+      Write write = index.writes.get(index.replayed);
+      if (write.sub == DELETION) {
+        write.range.partOf(index.puts).clear();
+      } else {
+        index.puts.put(write.range.key(), write.sub);
+      }
+    }
+    return index.puts;
   }
 }
