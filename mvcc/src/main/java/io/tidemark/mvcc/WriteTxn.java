@@ -1,7 +1,5 @@
 package io.tidemark.mvcc;
 
-import com.google.common.collect.Iterators;
-import com.google.common.collect.PeekingIterator;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.etcdserverpb.RangeResponse;
@@ -27,8 +25,10 @@ import io.tidemark.mvcc.txn.RevisionBatchFactory;
 import io.tidemark.mvcc.txn.SystemTableOverlay;
 import io.tidemark.mvcc.txn.TxnBatchWriter;
 import io.tidemark.mvcc.txn.WriteEvent;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Deque;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -250,15 +250,15 @@ public final class WriteTxn implements AutoCloseable {
       return 0;
     }
     Deleter deleter = new Deleter(range.key(), 0);
-    PeekingIterator<KeyRange> parts = Iterators.peekingIterator(keys.undeletedParts(range));
+    Deque<KeyRange> parts = new ArrayDeque<>(keys.undeletedParts(range));
     try (KeyValueCursor cursor = keys.cursor(range, false)) {
       while (cursor.next()) {
         ByteString key = UnsafeByteOperations.unsafeWrap(cursor.key);
         KeyValue kv = cursor.version.toKeyOnly(key);
         deleted.accept(kv);
         if (isFull() && kv.getModRevision() <= baseState.revision() && !putLater.test(key)) {
-          while (parts.hasNext() && KeyComparator.compare(parts.peek().key(), key) <= 0) {
-            deleter.skipTo(parts.next().key());
+          while (!parts.isEmpty() && KeyComparator.compare(parts.getFirst().key(), key) <= 0) {
+            deleter.skipTo(parts.removeFirst().key());
           }
           deleter.defer(key);
         } else {

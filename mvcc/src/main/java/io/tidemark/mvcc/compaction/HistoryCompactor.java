@@ -220,7 +220,7 @@ public final class HistoryCompactor implements AutoCloseable {
     manualCompactions.request();
   }
 
-  /** Returns whether work is under way that frees disk space. */
+  /** Returns whether work that frees disk space is in progress. */
   public boolean isReclaiming() {
     return state.isInProgress() || manualCompactions.isBusy();
   }

@@ -16,7 +16,6 @@ import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -214,14 +213,15 @@ public final class KeyOverlay implements RevisionReader {
     KeyValueCursor stored =
         deletedRanges == null
             ? committed.cursor(range, false)
-            : new ConcatenatedCursor(undeletedParts(range), part -> committed.cursor(part, false));
+            : new ConcatenatedCursor(
+                undeletedParts(range).iterator(), part -> committed.cursor(part, false));
     NavigableMap<ByteString, VersionChain> writes = range.partOf(effective());
     return writes.isEmpty() ? stored : new OverlayCursor(stored, writes);
   }
 
   /** Returns the parts of a range that no deletion of a range has covered, in ascending order. */
-  public Iterator<KeyRange> undeletedParts(KeyRange range) {
-    return (deletedRanges == null ? List.of(range) : deletedRanges.complementIn(range)).iterator();
+  public List<KeyRange> undeletedParts(KeyRange range) {
+    return deletedRanges == null ? List.of(range) : deletedRanges.complementIn(range);
   }
 
   /** Counts a single key, or none. */
