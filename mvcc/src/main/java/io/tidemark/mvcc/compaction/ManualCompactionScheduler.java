@@ -209,9 +209,9 @@ final class ManualCompactionScheduler implements AutoCloseable {
   }
 
   /**
-   * Stops the copies of values and the rollups, which only make reads faster, while they would take
-   * much of the free space. Deletes the rows of {@code values} once the disk may lack the space to
-   * compact them.
+   * Stops the copies of values, which only make reads faster, while they would take much of the
+   * free space. Deletes the rows of {@code values} once the disk may lack the space to compact
+   * them.
    */
   private void dropCopiesIfDue() {
     long available = backend.availableDiskBytes();

@@ -108,9 +108,7 @@ public final class CountRollupBuilder implements AutoCloseable {
       deleteIncompleteRollups();
       while (awaitRevisions()) {
         long newest = storeRevision.getAsLong();
-        if (backend.keepsCopies()) { // each level is another copy of the keys
-          build(newest, compactedRevision.getAsLong());
-        }
+        build(newest, compactedRevision.getAsLong());
         synchronized (lock) {
           builtRevision = newest;
           lock.notifyAll();

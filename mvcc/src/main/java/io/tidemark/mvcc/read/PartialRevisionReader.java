@@ -117,7 +117,6 @@ public final class PartialRevisionReader implements RevisionReader {
         Map.Entry<ByteString, Integer> put = puts.hasNext() ? puts.peek() : null;
         if (put != null && (storedKey == null || !precedes(storedKey, put.getKey()))) {
           puts.next();
-
           VersionedValue written = store.event(revisionBefore + 1, put.getValue()).version();
           set(put.getKey().toByteArray(), written, null);
           return true;

@@ -544,9 +544,7 @@ public final class RocksDbBackend {
     }
   }
 
-  /**
-   * Returns whether to write the rows that only make reads faster: copies of values, and rollups.
-   */
+  /** Returns whether to write copies of values, which only make reads faster. */
   public boolean keepsCopies() {
     return keepsCopies;
   }
