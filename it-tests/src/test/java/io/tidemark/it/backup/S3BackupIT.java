@@ -109,6 +109,7 @@ final class S3BackupIT {
             9,
             300,
             ChaosConfig.FULL_LOAD_THINK_TIME,
+            /* demonstration= */ false,
             directory.resolve("chaos"));
     Files.createDirectories(config.directory());
     RunRecording recording =

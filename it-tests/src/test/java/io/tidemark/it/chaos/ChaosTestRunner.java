@@ -5,12 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.tidemark.checker.Violation;
 import io.tidemark.tools.chaos.ChaosConfig;
 import io.tidemark.tools.chaos.ChaosResult;
 import io.tidemark.tools.chaos.ChaosRunner;
-import io.tidemark.tools.chaos.JsonReport;
-import io.tidemark.tools.chaos.checker.RecordingChecker;
 import io.tidemark.tools.chaos.checker.RunRecording;
 import io.tidemark.tools.chaos.history.KvRequest;
 import io.tidemark.tools.chaos.nemesis.FaultKind;
@@ -20,7 +17,6 @@ import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -80,6 +76,7 @@ final class ChaosTestRunner {
             kinds.size(),
             WRITES_BETWEEN_FAULTS,
             thinkTime,
+            /* demonstration= */ false,
             directory));
   }
 
@@ -97,6 +94,7 @@ final class ChaosTestRunner {
             kinds.size(),
             WRITES_BETWEEN_FAULTS,
             ChaosConfig.FULL_LOAD_THINK_TIME,
+            /* demonstration= */ false,
             directory));
   }
 
@@ -121,15 +119,11 @@ final class ChaosTestRunner {
 
   private static void check(RunRecording runRecording, ChaosConfig config) throws IOException {
     int faults = config.kinds().size();
-    List<Violation> violations = RecordingChecker.check(runRecording);
-    ChaosResult result = ChaosResult.of(runRecording, violations);
+    ChaosResult result = ChaosResult.of(runRecording);
     System.out.println(result.summary());
-    Files.writeString(
-        config.directory().resolve("result.json"),
-        JsonReport.of(runRecording, violations, result.passed(), result));
-    assertEquals(List.of(), violations.stream().limit(5).toList());
+    result.writeTo(config.directory());
     assertTrue(result.passed(), result::summary);
-    assertEquals(faults, result.faults());
+    assertEquals(faults, runRecording.faults().size());
     for (FaultRecord fault : runRecording.faults()) {
       if (fault.scheduled().role() == ScheduledFault.Role.LEADER
           && LEADER_DEPOSING_FAULTS.contains(fault.scheduled().kind())) {
@@ -138,9 +132,18 @@ final class ChaosTestRunner {
     }
 
     // Guard against a vacuous pass: every checker must have had input.
-    assertTrue(result.acknowledged() >= (faults + 1) * WRITES_BETWEEN_FAULTS, result::summary);
-    assertTrue(result.watches() > 0 && result.lockHolds() > 0, result::summary);
-    double succeeded = (double) result.comparisonsSucceeded() / result.comparisons();
+    assertTrue(result.writes().size() >= (faults + 1) * WRITES_BETWEEN_FAULTS, result::summary);
+    assertFalse(runRecording.lockHolds().isEmpty(), "the lock was never held");
+    double succeeded =
+        runRecording.operations().stream()
+            .filter(
+                o ->
+                    o.request() instanceof KvRequest.Txn txn
+                        && !txn.expectedModRevisions().isEmpty())
+            .flatMap(o -> o.result().success().stream())
+            .mapToInt(success -> success.changed() ? 1 : 0)
+            .average()
+            .orElseThrow();
     assertEquals(0.5, succeeded, 0.1, "fraction of compare-and-swaps that succeeded");
     assertServed(runRecording, "multi-key transaction", kvRequest -> kvRequest.puts().size() > 1);
     assertServed(

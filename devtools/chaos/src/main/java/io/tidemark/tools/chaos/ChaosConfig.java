@@ -17,6 +17,8 @@ import java.util.List;
  * @param maxFaults the number of faults after which the run ends early
  * @param writesBetweenFaults the number of acknowledged writes to wait for before each fault
  * @param thinkTime the mean pause of a key-value client between two requests
+ * @param demonstration whether every fault hits the leader, every kind is injected even if that
+ *     exceeds the duration, and the clients slow down when the cluster does
  * @param directory the directory for member logs and results; created if missing
  */
 public record ChaosConfig(
@@ -28,6 +30,7 @@ public record ChaosConfig(
     int maxFaults,
     int writesBetweenFaults,
     Duration thinkTime,
+    boolean demonstration,
     Path directory) {
   /**
    * The mean pause between a client's requests in a run that does not share the machine with other

@@ -16,16 +16,13 @@ import picocli.CommandLine.Option;
     name = "scripts/chaos",
     sortOptions = false,
     description =
-        "Starts a cluster of member processes with a proxy on every peer link and runs workloads on"
-            + " all members (keys, transactions, watches, locks, leases, compactions, backups,"
-            + " membership changes). A nemesis injects faults on a schedule derived from the seed"
-            + " and heals each one. The recorded history is then checked for consistency"
-            + " violations. The run also fails if a fault has no effect, or if the cluster is not"
-            + " ready within 3 min of healing. The last line of output is the result; the exit code"
+        "Kills and isolates the leaders of a local cluster while clients write, watch, lock and renew"
+            + " leases on all members. Then checks the recorded history, says how long writes"
+            + " stopped, and draws the run. The last line of output is the result; the exit code"
             + " is 0 only if it is PASSED.")
 final class ChaosFlags {
-  @Option(names = "--minutes", description = "How long to inject faults (default: 2).")
-  private double minutes = 2;
+  @Option(names = "--minutes", description = "How long to inject faults (default: 1).")
+  private double minutes = 1;
 
   @Option(
       names = "--seed",
@@ -45,7 +42,8 @@ final class ChaosFlags {
       split = ",",
       paramLabel = "<kind>",
       completionCandidates = FaultNames.class,
-      description = "Fault kinds to inject, from: ${COMPLETION-CANDIDATES}.")
+      description =
+          "Inject these faults into leaders and followers, under full load: all, or some of ${COMPLETION-CANDIDATES}.")
   private List<String> faults = List.of();
 
   @Option(
@@ -58,7 +56,8 @@ final class ChaosFlags {
   @Option(
       names = "--out",
       paramLabel = "<directory>",
-      description = "Directory for result.json and logs (default: target/chaos/seed-<seed>).")
+      description =
+          "Directory for run.svg, result.json and logs (default: target/chaos/seed-<seed>).")
   private @Nullable Path out;
 
   @Option(
@@ -67,18 +66,29 @@ final class ChaosFlags {
       description = "Show this help.")
   boolean help;
 
+  /** Returns whether the run injects every kind of fault that this machine supports. */
+  boolean injectsAll() {
+    return faults.isEmpty() ? soak : faults.equals(List.of("all"));
+  }
+
   /**
    * Returns the parameters of the run.
    *
    * @throws IllegalArgumentException if a value is invalid
    */
   ChaosConfig config() {
-    List<FaultKind> kinds =
-        faults.isEmpty()
-            ? FaultKind.availableKinds().stream()
-                .filter(kind -> !readReplica || kind != FaultKind.REPLACE)
-                .toList()
-            : faults.stream().map(FaultKind::of).toList();
+    boolean demonstration = faults.isEmpty() && !soak;
+    List<FaultKind> kinds;
+    if (demonstration) {
+      kinds = List.of(FaultKind.KILL, FaultKind.ISOLATE, FaultKind.ISOLATE_INSTALL);
+    } else if (injectsAll()) {
+      kinds =
+          FaultKind.availableKinds().stream()
+              .filter(kind -> !readReplica || kind != FaultKind.REPLACE)
+              .toList();
+    } else {
+      kinds = faults.stream().map(FaultKind::of).toList();
+    }
     return new ChaosConfig(
         Duration.ofMillis((long) (minutes * 60_000)),
         seed,
@@ -86,8 +96,9 @@ final class ChaosFlags {
         readReplica,
         kinds.stream().filter(kind -> !soak || kind.keepsProcessesAlive()).toList(),
         Integer.MAX_VALUE,
-        1_000,
+        demonstration ? 50 : 1_000,
         ChaosConfig.FULL_LOAD_THINK_TIME,
+        demonstration,
         out != null ? out : Product.repositoryRoot().resolve("target/chaos/seed-" + seed));
   }
 

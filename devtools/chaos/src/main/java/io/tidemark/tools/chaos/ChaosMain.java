@@ -1,17 +1,19 @@
 package io.tidemark.tools.chaos;
 
-import io.tidemark.checker.Violation;
-import io.tidemark.tools.chaos.checker.RecordingChecker;
 import io.tidemark.tools.chaos.checker.RunRecording;
 import io.tidemark.tools.chaos.nemesis.FaultKind;
 import io.tidemark.tools.harness.ProcessCluster;
 import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 
 /**
@@ -19,8 +21,6 @@ import picocli.CommandLine;
  * on invalid flags.
  */
 public final class ChaosMain {
-  private static final int MAX_PRINTED_VIOLATIONS = 10;
-
   private ChaosMain() {}
 
   /** Runs the command; see {@link ChaosFlags}. */
@@ -42,34 +42,59 @@ public final class ChaosMain {
       CommandLine.usage(flags, System.out);
       return 0;
     }
-    Files.createDirectories(config.directory());
+    try {
+      Files.createDirectories(config.directory());
+    } catch (IOException e) {
+      System.err.println(
+          "chaos: cannot create " + config.directory() + "; choose another directory with --out.");
+      return 2;
+    }
     System.out.printf(
-        "seed %d, %d members, %d s, faults %s%n",
-        config.seed(),
+        "Starting %d members, to inject these faults for %d s with seed %d: %s.%n",
         config.members(),
         config.duration().toSeconds(),
-        config.kinds().stream().map(FaultKind::flagName).toList());
-    List<String> unavailable =
-        Arrays.stream(FaultKind.values())
-            .filter(kind -> !kind.isAvailable())
-            .map(FaultKind::flagName)
-            .toList();
-    if (!unavailable.isEmpty()) {
-      System.out.println("unavailable on this machine: " + unavailable);
+        config.seed(),
+        names(config.kinds().stream()));
+    if (flags.injectsAll()) {
+      String unavailable = names(Stream.of(FaultKind.values()).filter(kind -> !kind.isAvailable()));
+      System.out.println(
+          "unavailable on this machine: " + (unavailable.isEmpty() ? "none" : unavailable));
     }
     ResourceLeakChecker leakDetector = new ResourceLeakChecker();
     RunRecording runRecording;
     try {
       Consumer<ProcessCluster> onHealed = flags.soak ? leakDetector::sample : cluster -> {};
       runRecording = new ChaosRunner(config, System.out::println, onHealed).run();
-    } catch (AssertionError | RuntimeException failure) {
-      failure.printStackTrace(System.out);
-      System.out.println(
-          "FAILED: seed " + config.seed() + ": run aborted: " + firstMessageLine(failure));
+    } catch (AssertionError | RuntimeException | ExceptionInInitializerError failure) {
+      reportAbort(failure, config.directory().resolve("error.log"));
       return 1;
     }
     boolean noLeaks = !flags.soak || reportLeaks(leakDetector);
-    return checkAndReport(runRecording, config.directory()) && noLeaks ? 0 : 1;
+    ChaosResult result = ChaosResult.of(runRecording);
+    result.writeTo(config.directory());
+    System.out.printf(
+        "%nThe picture of the run is %s, next to the logs.%n%n%s%n",
+        config.directory().resolve("run.svg"), result.summary());
+    return result.passed() && noLeaks ? 0 : 1;
+  }
+
+  private static String names(Stream<FaultKind> kinds) {
+    return kinds.map(FaultKind::flagName).collect(Collectors.joining(", "));
+  }
+
+  /** Prints the cause and the remedy in one sentence, and writes the stack trace to a file. */
+  private static void reportAbort(Throwable failure, Path log) throws IOException {
+    try (PrintStream out = new PrintStream(log.toFile(), StandardCharsets.UTF_8)) {
+      failure.printStackTrace(out);
+    }
+    String message = Objects.toString(failure.getMessage(), String.valueOf(failure.getCause()));
+    String cause = message.lines().findFirst().orElse("");
+    String remedy = "correct the cause that " + log + " shows";
+    if (cause.contains("timed out") || cause.contains("DEADLINE_EXCEEDED")) {
+      remedy =
+          "on a busy machine, run it again with CHAOS_TIMEOUT_SCALE=5, and otherwise see " + log;
+    }
+    System.out.println("FAILED: the run could not continue (" + cause + "); " + remedy + ".");
   }
 
   private static boolean reportLeaks(ResourceLeakChecker leakDetector) {
@@ -82,21 +107,5 @@ public final class ChaosMain {
             ? "no resource leaks detected"
             : "FAILED: resource leak detected; see the rows marked GREW");
     return noLeaks;
-  }
-
-  private static String firstMessageLine(Throwable failure) {
-    return String.valueOf(failure.getMessage()).lines().findFirst().orElse("");
-  }
-
-  private static boolean checkAndReport(RunRecording runRecording, Path directory)
-      throws IOException {
-    List<Violation> violations = RecordingChecker.check(runRecording);
-    violations.stream().limit(MAX_PRINTED_VIOLATIONS).forEach(System.out::println);
-    ChaosResult result = ChaosResult.of(runRecording, violations);
-    Path reportFile = directory.resolve("result.json");
-    Files.writeString(reportFile, JsonReport.of(runRecording, violations, result.passed(), result));
-    System.out.println("report: " + reportFile);
-    System.out.println(result.summary());
-    return result.passed();
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.tools.chaos;
 
 import io.tidemark.tools.chaos.checker.RunRecording;
+import io.tidemark.tools.chaos.history.KvWorkload;
 import io.tidemark.tools.chaos.nemesis.FaultKind;
 import io.tidemark.tools.chaos.nemesis.FaultRecord;
 import io.tidemark.tools.chaos.nemesis.FaultSchedule;
@@ -23,6 +24,9 @@ import java.util.function.UnaryOperator;
  */
 public final class ChaosRunner {
   private static final Duration WRITE_PROGRESS_TIMEOUT = Duration.ofMinutes(2);
+
+  /** How long a demonstration leaves the cluster alone around each fault. */
+  private static final Duration CALM_PERIOD = Duration.ofSeconds(3);
 
   private final ChaosConfig config;
   private final Consumer<String> progress;
@@ -78,8 +82,7 @@ public final class ChaosRunner {
       clusterSpec = clusterSpec.withPowerLoss();
     }
     try (ProcessCluster cluster = start(clusterSpec, adjust);
-        ChaosWorkload chaosWorkload =
-            new ChaosWorkload(cluster, config.seed(), config.thinkTime())) {
+        ChaosWorkload chaosWorkload = new ChaosWorkload(cluster, config)) {
       try {
         return record(cluster, chaosWorkload);
       } finally {
@@ -103,10 +106,16 @@ public final class ChaosRunner {
     Nemesis nemesis = new Nemesis(cluster);
     List<FaultRecord> faults = new ArrayList<>();
     long startNanos = System.nanoTime();
-    while (faults.size() < config.maxFaults()
-        && System.nanoTime() - startNanos < config.duration().toNanos()) {
-      chaosWorkload.kvWorkload().awaitChanges(config.writesBetweenFaults(), WRITE_PROGRESS_TIMEOUT);
-      ScheduledFault scheduledFault = faultSchedule.next();
+    int minFaults = config.demonstration() ? config.kinds().size() : 0;
+    while (faults.size() < minFaults
+        || (faults.size() < config.maxFaults()
+            && System.nanoTime() - startNanos < config.duration().toNanos())) {
+      awaitWrites(chaosWorkload);
+      ScheduledFault scheduledFault =
+          config.demonstration() ? faultSchedule.next().againstLeader() : faultSchedule.next();
+      // A compaction would cancel the watchers that are to catch up from the snapshot.
+      chaosWorkload.retainHistory(
+          config.demonstration() || scheduledFault.kind() == FaultKind.ISOLATE_INSTALL);
       // Suspend the membership workload while a member is replaced, because the new member's
       // --initial-cluster must list exactly the current members, and it may join as a learner.
       FaultRecord fault =
@@ -116,24 +125,39 @@ public final class ChaosRunner {
                   .runWithStableMembership(() -> nemesis.execute(scheduledFault))
               : nemesis.execute(scheduledFault);
       faults.add(fault);
-      progress.accept(describe(fault));
+      progress.accept(describe(fault, startNanos));
       if (fault.readyNanos() == 0) {
         break;
       }
       onHealed.accept(cluster);
     }
-    chaosWorkload.kvWorkload().awaitChanges(config.writesBetweenFaults(), WRITE_PROGRESS_TIMEOUT);
+    awaitWrites(chaosWorkload);
     return chaosWorkload.stop(startNanos, faults);
   }
 
-  private static String describe(FaultRecord fault) {
-    String detected =
-        fault.failoverMillis() < 0 ? "" : ", new leader after " + fault.failoverMillis() + " ms";
-    String ready =
+  /**
+   * Waits for the writes between two faults. A slow cluster is no failure, but a stalled one is.
+   */
+  private void awaitWrites(ChaosWorkload chaosWorkload) {
+    KvWorkload clients = chaosWorkload.kvWorkload();
+    long target = clients.acknowledged() + config.writesBetweenFaults();
+    long calmUntil = System.nanoTime() + (config.demonstration() ? CALM_PERIOD.toNanos() : 0);
+    while (clients.acknowledged() < target || System.nanoTime() - calmUntil < 0) {
+      clients.awaitChanges(1, WRITE_PROGRESS_TIMEOUT);
+    }
+  }
+
+  private static String describe(FaultRecord fault, long startNanos) {
+    return ChaosResult.format(
+        "At %.0f s, %s (%s). %s%s.",
+        (fault.startNanos() - startNanos) / 1e9,
+        fault.action(),
+        fault.isEffective() ? fault.evidence() : "NO EFFECT",
+        fault.failoverMillis() < 0
+            ? ""
+            : "There was a new leader after " + fault.failoverMillis() + " ms. ",
         fault.readyNanos() == 0
-            ? "NOT READY in time"
-            : "ready " + fault.recoveryMillis() + " ms after healing";
-    String evidence = fault.isEffective() ? fault.evidence() : "NO EFFECT";
-    return fault.scheduled() + "  " + fault.members() + ": " + evidence + detected + ", " + ready;
+            ? "The members were NOT READY in time"
+            : "All members were ready " + fault.recoveryMillis() + " ms after healing");
   }
 }

@@ -10,15 +10,16 @@ import io.tidemark.tools.chaos.load.BackupRecord;
 import io.tidemark.tools.chaos.load.BackupWorkload;
 import io.tidemark.tools.chaos.load.CompactionWorkload;
 import io.tidemark.tools.chaos.load.EventLogRecorder;
-import io.tidemark.tools.chaos.load.LeaderPoller;
 import io.tidemark.tools.chaos.load.LeaseLifetimeRecord;
 import io.tidemark.tools.chaos.load.LeaseWorkload;
 import io.tidemark.tools.chaos.load.LockHoldRecord;
 import io.tidemark.tools.chaos.load.LockWorkload;
 import io.tidemark.tools.chaos.load.MemberChangeRecord;
 import io.tidemark.tools.chaos.load.MembershipWorkload;
+import io.tidemark.tools.chaos.load.MetricsPoller;
 import io.tidemark.tools.chaos.load.WatchRecording;
 import io.tidemark.tools.chaos.load.WatchWorkload;
+import io.tidemark.tools.chaos.nemesis.FaultKind;
 import io.tidemark.tools.chaos.nemesis.FaultRecord;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ProcessCluster;
@@ -37,6 +38,10 @@ import java.util.concurrent.locks.LockSupport;
 final class ChaosWorkload implements AutoCloseable {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
   private static final int KEY_CLIENTS = 12;
+
+  /** Keeps a quarter of the clients waiting for a response, however fast the machine is. */
+  private static final int THINK_TIME_PER_LATENCY = 3;
+
   private static final int KEYS = 24;
   private static final int WATCHERS = 4;
   private static final int LOCK_CLIENTS = 4;
@@ -54,11 +59,12 @@ final class ChaosWorkload implements AutoCloseable {
   private final CompactionWorkload compactionWorkload;
   private final MembershipWorkload membership;
   private final BackupWorkload backups;
-  private final LeaderPoller leaders;
+  private final MetricsPoller metrics;
+  private volatile boolean retainHistory;
 
-  ChaosWorkload(ProcessCluster cluster, long seed, Duration thinkTime) {
+  ChaosWorkload(ProcessCluster cluster, ChaosConfig config) {
     this.cluster = cluster;
-    this.seed = seed;
+    this.seed = config.seed();
     List<MemberClient> members = cluster.clients();
     List<MemberClient> shortTimeoutClients =
         members.stream().map(client -> client.withTimeout(REQUEST_TIMEOUT)).toList();
@@ -68,16 +74,21 @@ final class ChaosWorkload implements AutoCloseable {
     }
     this.kvWorkload =
         KvWorkload.start("c", shortTimeoutClients, KEY_CLIENTS, KEYS, seed)
-            .withThinkTime(thinkTime);
+            .withThinkTime(config.thinkTime(), config.demonstration() ? THINK_TIME_PER_LATENCY : 0);
     this.watchWorkload =
         new WatchWorkload(members, WATCHERS, KEYS, this::maxObservedRevision, seed);
+    if (config.kinds().contains(FaultKind.ISOLATE_INSTALL)) {
+      watchWorkload.watchEveryKey(members, KEYS);
+    }
     this.lockWorkload = new LockWorkload(members, LOCK_CLIENTS, seed);
     this.leaseWorkload = new LeaseWorkload(members, LEASE_CLIENTS, seed);
-    this.compactionWorkload = new CompactionWorkload(members, this::majorityObservedRevision, seed);
+    this.compactionWorkload = new CompactionWorkload(members, this::compactableRevision, seed);
     URI unusedPeerUrl = URI.create("http://127.0.0.1:" + PortAllocator.allocate());
     this.membership = new MembershipWorkload(members, unusedPeerUrl, seed);
     this.backups = new BackupWorkload(members, cluster.directory().resolve("backup.db"), seed);
-    this.leaders = new LeaderPoller(members);
+    this.metrics =
+        new MetricsPoller(
+            cluster.all().stream().map(i -> cluster.member(i).spec().clientUrl()).toList());
   }
 
   /**
@@ -89,16 +100,21 @@ final class ChaosWorkload implements AutoCloseable {
   }
 
   /**
-   * Returns the highest revision that a majority of members have delivered to the watches that
-   * record their events.
+   * Returns the highest revision that a majority of members, or all of them while the history is
+   * retained, have delivered to the watches that record their events.
    */
-  private long majorityObservedRevision() {
+  private long compactableRevision() {
     return eventRecorders.stream()
         .mapToLong(EventLogRecorder::lastRevision)
         .sorted()
-        .skip((eventRecorders.size() - 1) / 2)
+        .skip(retainHistory ? 0 : (eventRecorders.size() - 1) / 2)
         .findFirst()
         .orElse(0);
+  }
+
+  /** Sets whether compactions keep the revisions that any member has yet to deliver. */
+  void retainHistory(boolean retain) {
+    retainHistory = retain;
   }
 
   KvWorkload kvWorkload() {
@@ -126,7 +142,7 @@ final class ChaosWorkload implements AutoCloseable {
     long last = cluster.client(0).get("health").orThrow().getHeader().getRevision();
     eventRecorders.forEach(recorder -> recorder.awaitRevision(last, EVENT_DELIVERY_TIMEOUT));
     eventRecorders.forEach(recorder -> watchRecordings.addAll(recorder.stop()));
-    List<LeaderPoller.Sample> leaderSamples = leaders.stop();
+    List<MetricsPoller.Sample> samples = metrics.stop();
     List<MemberState> states = new ArrayList<>();
     List<MemberLeaseState> leaseStates = new ArrayList<>();
     for (int member = 0; member < cluster.size(); member++) {
@@ -145,7 +161,7 @@ final class ChaosWorkload implements AutoCloseable {
         compacted,
         changes,
         backupRecords,
-        leaderSamples,
+        samples,
         faults,
         states,
         leaseStates);
@@ -174,7 +190,7 @@ final class ChaosWorkload implements AutoCloseable {
     compactionWorkload.close();
     membership.close();
     backups.close();
-    leaders.close();
+    metrics.close();
     eventRecorders.forEach(EventLogRecorder::close);
   }
 }

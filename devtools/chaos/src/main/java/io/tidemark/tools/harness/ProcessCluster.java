@@ -37,7 +37,9 @@ import org.jspecify.annotations.Nullable;
  * members and deletes the directory.
  */
 public final class ProcessCluster implements AutoCloseable {
-  private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
+  /** Only detects a hang: on a busy machine, JVMs that start together need over a minute. */
+  private static final Duration READY_TIMEOUT = Duration.ofMinutes(5);
+
   private static final Duration RESTORE_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(30);
 

@@ -3,10 +3,10 @@ package io.tidemark.tools.chaos.checker;
 import io.tidemark.tools.chaos.history.CompactionRecord;
 import io.tidemark.tools.chaos.history.KvOperation;
 import io.tidemark.tools.chaos.load.BackupRecord;
-import io.tidemark.tools.chaos.load.LeaderPoller;
 import io.tidemark.tools.chaos.load.LeaseLifetimeRecord;
 import io.tidemark.tools.chaos.load.LockHoldRecord;
 import io.tidemark.tools.chaos.load.MemberChangeRecord;
+import io.tidemark.tools.chaos.load.MetricsPoller;
 import io.tidemark.tools.chaos.load.WatchRecording;
 import io.tidemark.tools.chaos.nemesis.FaultRecord;
 import java.util.List;
@@ -26,7 +26,7 @@ import java.util.List;
  * @param compactions all compaction requests
  * @param memberChanges all membership requests
  * @param backups all backup attempts
- * @param leaderSamples the leader as reported by the members over time
+ * @param samples the metrics of the members over time
  * @param faults the injected faults
  * @param finalStates the final state of each member
  * @param leaseStates the final leases of each member
@@ -43,7 +43,7 @@ public record RunRecording(
     List<CompactionRecord> compactions,
     List<MemberChangeRecord> memberChanges,
     List<BackupRecord> backups,
-    List<LeaderPoller.Sample> leaderSamples,
+    List<MetricsPoller.Sample> samples,
     List<FaultRecord> faults,
     List<MemberState> finalStates,
     List<MemberLeaseState> leaseStates) {
@@ -55,7 +55,7 @@ public record RunRecording(
     compactions = List.copyOf(compactions);
     memberChanges = List.copyOf(memberChanges);
     backups = List.copyOf(backups);
-    leaderSamples = List.copyOf(leaderSamples);
+    samples = List.copyOf(samples);
     faults = List.copyOf(faults);
     finalStates = List.copyOf(finalStates);
     leaseStates = List.copyOf(leaseStates);

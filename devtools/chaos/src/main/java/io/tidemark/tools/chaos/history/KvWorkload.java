@@ -39,6 +39,7 @@ public final class KvWorkload extends Workload<KvOperation> {
   private final Mix mix;
   private final int keys;
   private volatile long thinkNanos;
+  private volatile int thinkTimePerLatency;
 
   private KvWorkload(String name, Mix mix, int keys) {
     this.name = name;
@@ -75,7 +76,13 @@ public final class KvWorkload extends Workload<KvOperation> {
    * {@code mean}.
    */
   public KvWorkload withThinkTime(Duration mean) {
+    return withThinkTime(mean, 0);
+  }
+
+  /** Like {@link #withThinkTime(Duration)}, but the mean is at least a multiple of the latency. */
+  public KvWorkload withThinkTime(Duration mean, int perLatency) {
     thinkNanos = mean.toNanos();
+    thinkTimePerLatency = perLatency;
     return this;
   }
 
@@ -96,6 +103,7 @@ public final class KvWorkload extends Workload<KvOperation> {
     KvRequestGenerator generator =
         new KvRequestGenerator(keys, client, random, compareRevisionChooser);
     long revision = 0;
+    long previousLatency = 0;
     boolean failed = false;
     while (!isStopped()) {
       KvRequest kvRequest =
@@ -106,14 +114,20 @@ public final class KvWorkload extends Workload<KvOperation> {
             // checker sees whether its revision went backwards.
             case EVERYTHING -> failed ? generator.get(true) : generator.next(revision);
           };
+      long startNanos = System.nanoTime();
       Optional<KvResult.Success> success = recordingClient.execute(kvRequest).success();
+      long latency = success.isPresent() ? System.nanoTime() - startNanos : 0;
+      // The lower of two latencies, because a pause after a failover would look like an outage.
+      long meanNanos =
+          Math.max(thinkNanos, thinkTimePerLatency * Math.min(latency, previousLatency));
+      previousLatency = latency;
       revision = success.map(KvResult.Success::revision).orElse(revision);
       failed = success.isEmpty();
       if (failed && !isStopped()) {
         LockSupport.parkNanos(Math.max(RETRY_DELAY_NANOS, thinkNanos));
         member.resetConnectBackoff();
-      } else if (thinkNanos > 0) {
-        LockSupport.parkNanos((long) (2 * thinkNanos * random.nextDouble()));
+      } else if (meanNanos > 0) {
+        LockSupport.parkNanos((long) (2 * meanNanos * random.nextDouble()));
       }
     }
   }

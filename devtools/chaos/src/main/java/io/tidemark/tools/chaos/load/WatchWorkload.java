@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 
 /**
  * Clients that repeatedly open a watch stream to a random member, record it for a while, and close
@@ -44,23 +45,46 @@ public final class WatchWorkload extends Workload<WatchRecording> {
             watchOnce(members, random.nextInt(members.size()), keys, latestRevision, random));
   }
 
+  /** Adds a stream to each member that has a watch on every key, and that stays open. */
+  public void watchEveryKey(List<MemberClient> members, int keys) {
+    List<WatchCreateRequest> requests =
+        IntStream.range(0, keys)
+            .mapToObj(
+                key ->
+                    WatchCreateRequest.newBuilder()
+                        .setWatchId(key + 1L)
+                        .setKey(keyName(key))
+                        .build())
+            .toList();
+    start(
+        "it-key-watcher-",
+        members.size(),
+        0,
+        (member, random) -> watch(member, members.get(member), requests, Duration.ofDays(1)));
+  }
+
   private void watchOnce(
       List<MemberClient> members, int member, int keys, LongSupplier latestRevision, Random random)
       throws InterruptedException {
-    members.get(member).resetConnectBackoff();
     List<WatchCreateRequest> requests = new ArrayList<>();
     for (int id = 1; id <= 1 + random.nextInt(3); id++) {
       requests.add(request(id, keys, latestRevision.getAsLong(), random));
     }
-    Duration lifetime = Duration.ofMillis(300 + random.nextInt(6_000));
+    watch(member, members.get(member), requests, Duration.ofMillis(300 + random.nextInt(6_000)));
+  }
+
+  private void watch(
+      int member, MemberClient client, List<WatchCreateRequest> requests, Duration lifetime)
+      throws InterruptedException {
+    client.resetConnectBackoff();
     try (RecordingWatchStream stream =
         RecordingWatchStream.open(
-            member, WatchRecording.Purpose.CLIENT, members.get(member).channel(), requests)) {
+            member, WatchRecording.Purpose.CLIENT, client.channel(), requests)) {
       Duration half = lifetime.dividedBy(2);
       listen(stream, half);
       stream.requestProgress();
       listen(stream, half);
-      stream.awaitCaughtUp(ReplicaStates.localRevision(members.get(member)), CATCH_UP_TIMEOUT);
+      stream.awaitCaughtUp(ReplicaStates.localRevision(client), CATCH_UP_TIMEOUT);
       records.add(stream.recording());
     }
     sleep(Duration.ofMillis(100));

@@ -48,6 +48,8 @@ public enum FaultKind {
   WIPE,
   /** Keeps a member down until it needs a snapshot to catch up. */
   INSTALL,
+  /** Isolates a member until it needs a snapshot, which it installs while its watches are open. */
+  ISOLATE_INSTALL,
   /** Fills a member's disk. The others must carry on, and it must rejoin once space is freed. */
   DISK_FULL,
   /** Makes a member's fsync calls fail. The member must exit, and is then restarted. */
@@ -84,7 +86,7 @@ public enum FaultKind {
     };
   }
 
-  /** Returns whether all member processes survive this kind of fault. */
+  /** Returns whether all member processes survive this kind of fault, and keep their stores. */
   public boolean keepsProcessesAlive() {
     return switch (this) {
       case PAUSE,

@@ -1,5 +1,7 @@
 package io.tidemark.tools.chaos.nemesis;
 
+import java.util.Locale;
+
 /**
  * The record of an injected fault. Times are {@link System#nanoTime} values.
  *
@@ -21,6 +23,16 @@ public record FaultRecord(
     long readyNanos,
     long failoverMillis,
     String evidence) {
+  /** Returns what happened as a clause, such as "leader m0 was killed". */
+  public String action() {
+    String target = scheduled.role().name().toLowerCase(Locale.ROOT) + " " + members;
+    return switch (scheduled.kind()) {
+      case KILL, INSTALL -> target + " was killed";
+      case ISOLATE, ISOLATE_INSTALL -> target + " was isolated";
+      default -> scheduled.kind().flagName() + " hit " + members;
+    };
+  }
+
   /** Returns whether the fault took effect. */
   public boolean isEffective() {
     return !evidence.isEmpty();

@@ -112,7 +112,8 @@ public final class Nemesis {
       case ROLLING_RESTART -> new RollingRestartFault(cluster, random);
       case REPLACE -> new MemberReplacementFault(cluster, target);
       case WIPE -> new DiskWipeFault(cluster, target);
-      case INSTALL -> new SnapshotInstallFault(cluster, target);
+      case INSTALL -> new SnapshotInstallFault(cluster, target, /* kill= */ true);
+      case ISOLATE_INSTALL -> new SnapshotInstallFault(cluster, target, /* kill= */ false);
       case DISK_FULL -> new DiskFullFault(cluster, SMALL_DISK_MEMBER);
       case FSYNC_ERROR -> FsyncFault.error(cluster, target);
       case SLOW_DISK ->

@@ -21,6 +21,11 @@ public record ScheduledFault(int number, FaultKind kind, Role role, Duration dur
     FOLLOWER
   }
 
+  /** Returns a copy that targets the leader. */
+  public ScheduledFault againstLeader() {
+    return new ScheduledFault(number, kind, Role.LEADER, duration, seed);
+  }
+
   @Override
   public String toString() {
     return String.format(

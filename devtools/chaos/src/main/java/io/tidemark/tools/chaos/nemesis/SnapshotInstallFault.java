@@ -11,8 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Forces a snapshot install. Kills a member and writes large values until the other members have
- * purged their Raft logs past its last entry, so that it can catch up only from a snapshot.
+ * Forces a snapshot install. Kills or isolates a member and writes large values until the other
+ * members have purged their Raft logs past its last entry, so that it can catch up only from a
+ * snapshot.
  */
 final class SnapshotInstallFault extends MemberFault {
   /**
@@ -23,21 +24,32 @@ final class SnapshotInstallFault extends MemberFault {
   private static final int WRITERS = 4;
   private static final int KEYS = 8;
   private static final ByteString VALUE = ByteString.copyFrom(new byte[16 << 10]);
-  private static final Duration TIMEOUT = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   /** How many entries beyond the target's last index the other members must have purged. */
   private static final int MARGIN_ENTRIES = 20;
 
+  private static final String INSTALLS = "tidemark_snapshot_installs_total";
+
+  private final boolean kill;
+  private long installsBefore;
   private long firstLogIndex;
 
-  SnapshotInstallFault(ProcessCluster cluster, int target) {
+  SnapshotInstallFault(ProcessCluster cluster, int target, boolean kill) {
     super(cluster, target, /* forcesElection= */ false);
+    this.kill = kill;
   }
 
   @Override
   public void inject() {
+    if (!kill) {
+      cluster.links().isolate(target);
+      installsBefore = cluster.metrics(target).get(INSTALLS);
+    }
     long lastIndex = cluster.client(target).status().orThrow().getRaftIndex();
-    cluster.kill(target);
+    if (kill) {
+      cluster.kill(target);
+    }
     cluster.awaitLeader(cluster.allBut(target));
     List<Integer> others = List.copyOf(cluster.allBut(target));
     List<Thread> writers = new ArrayList<>();
@@ -81,8 +93,17 @@ final class SnapshotInstallFault extends MemberFault {
   }
 
   @Override
+  public void heal() {
+    if (kill) {
+      super.heal();
+    } else {
+      cluster.links().heal();
+    }
+  }
+
+  @Override
   public String evidenceAfterRecovery(String evidence) {
-    long installs = cluster.metrics(target).get("tidemark_snapshot_installs_total");
+    long installs = cluster.metrics(target).get(INSTALLS) - installsBefore;
     return installs == 0 ? "" : evidence + ", snapshots installed: " + installs;
   }
 }

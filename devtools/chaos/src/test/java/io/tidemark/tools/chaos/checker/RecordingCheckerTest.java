@@ -3,11 +3,14 @@ package io.tidemark.tools.chaos.checker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.checker.Violation;
 import io.tidemark.tools.chaos.ChaosResult;
-import io.tidemark.tools.chaos.JsonReport;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
+import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the checkers find the violation in each recording, and that the reports show it. */
 class RecordingCheckerTest {
@@ -29,25 +32,46 @@ class RecordingCheckerTest {
   }
 
   @Test
-  void reportsShowViolationWithContext() {
+  void reportsShowViolationWithContext(@TempDir Path directory) throws IOException {
     RecordingFixtures.InvalidRecording invalid = RecordingFixtures.INVALID.get(0);
-    List<Violation> violations = RecordingChecker.check(invalid.runRecording());
-    ChaosResult result = ChaosResult.of(invalid.runRecording(), violations);
+    ChaosResult.of(invalid.runRecording()).writeTo(directory);
 
-    String json = JsonReport.of(invalid.runRecording(), violations, result.passed(), result);
+    String json = Files.readString(directory.resolve("result.json"));
     assertTrue(json.contains("\"passed\": false"), json);
     assertTrue(json.contains("m0 delivered PUT"), json);
     assertTrue(json.contains("\"kind\": \"" + invalid.kind() + "\""), json);
   }
 
   @Test
-  void summaryCountsEverything() {
-    ChaosResult result = ChaosResult.of(RecordingFixtures.VALID, List.of());
+  void summarySaysWhatHappenedAndWhatWasChecked() {
     assertEquals(
-        "PASSED: seed 7: 1 faults took effect, 0 had no effect, 0 not recovered in time; 7"
-            + " operations (3 acknowledged writes, 1 indeterminate), 2 compare-and-swaps (1"
-            + " succeeded), 1 watch streams, 1 lock holds, 1 leases, 2 membership changes (1 more"
-            + " failed), 1 backups (1 more failed), revision 8; 0 violations",
-        result.summary());
+        """
+        Writes stopped for 3.00 s when leader m1 was killed.
+        m0 restored a snapshot: 5 watchers became unsynced, and were synced again after 0.04 s.
+
+        The run checked that:
+        - 6 operations were linearizable, and none of the 3 acknowledged writes was lost;
+        - 3 watchers received each of their events once and in order;
+        - a lock that was acquired 1 times never had two holders;
+        - 1 leases expired neither early nor late;
+        - 1 backups and 2 membership changes matched the cluster's state;
+        - all 2 members ended with the same keys, leases and member list.
+
+        PASSED: every check held, and the cluster recovered from every fault (seed 7).""",
+        ChaosResult.of(RecordingFixtures.VALID).summary());
+  }
+
+  @Test
+  void pictureShowsFaultsAndSnapshotRestores(@TempDir Path directory) throws Exception {
+    ChaosResult.of(RecordingFixtures.VALID).writeTo(directory);
+
+    String text =
+        DocumentBuilderFactory.newInstance()
+            .newDocumentBuilder()
+            .parse(directory.resolve("run.svg").toFile())
+            .getDocumentElement()
+            .getTextContent();
+    assertTrue(text.contains("leader m1 was killed\nno writes for 3.00 s"), text);
+    assertTrue(text.contains("snapshot restored: 5 watchers unsynced, all synced in 0.04 s"), text);
   }
 }

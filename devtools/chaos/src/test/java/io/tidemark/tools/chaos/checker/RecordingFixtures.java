@@ -13,10 +13,10 @@ import io.tidemark.tools.chaos.history.KvRequest;
 import io.tidemark.tools.chaos.history.KvResult;
 import io.tidemark.tools.chaos.history.StringKeyRange;
 import io.tidemark.tools.chaos.load.BackupRecord;
-import io.tidemark.tools.chaos.load.LeaderPoller;
 import io.tidemark.tools.chaos.load.LeaseLifetimeRecord;
 import io.tidemark.tools.chaos.load.LockHoldRecord;
 import io.tidemark.tools.chaos.load.MemberChangeRecord;
+import io.tidemark.tools.chaos.load.MetricsPoller;
 import io.tidemark.tools.chaos.load.WatchRecording;
 import io.tidemark.tools.chaos.nemesis.FaultKind;
 import io.tidemark.tools.chaos.nemesis.FaultRecord;
@@ -230,7 +230,11 @@ final class RecordingFixtures {
         List.of(new CompactionRecord(3, nanos(50), nanos(60))),
         CHANGES,
         BACKUPS,
-        List.of(new LeaderPoller.Sample(nanos(1), 0, 11, 11, 2)),
+        List.of(
+            new MetricsPoller.Sample(nanos(10), 0, "follower", 5, 0, 0),
+            new MetricsPoller.Sample(nanos(20), 0, "follower", 0, 5, 1),
+            new MetricsPoller.Sample(nanos(30), 0, "follower", 3, 2, 1),
+            new MetricsPoller.Sample(nanos(60), 0, "follower", 5, 0, 1)),
         List.of(
             new FaultRecord(
                 scheduledFault,
@@ -268,7 +272,7 @@ final class RecordingFixtures {
         VALID.compactions(),
         changes,
         backups,
-        VALID.leaderSamples(),
+        VALID.samples(),
         VALID.faults(),
         states,
         leaseStates);
