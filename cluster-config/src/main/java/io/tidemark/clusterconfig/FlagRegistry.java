@@ -483,6 +483,8 @@ final class FlagRegistry {
         "enable-grpc-gateway",
         true,
         "Enable the gRPC gateway, which serves the v3 API as JSON over HTTP.");
+    boolFlag(
+        "enable-console", true, "Serve the web console at /console. It needs the gRPC gateway.");
     ignored("enable-pprof", Kind.BOOL, "false");
     textFlag(
         "metrics",

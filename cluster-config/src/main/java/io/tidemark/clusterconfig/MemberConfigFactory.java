@@ -393,6 +393,7 @@ final class MemberConfigFactory {
         flags.list("cors"),
         flags.list("host-whitelist"),
         flags.bool("enable-grpc-gateway"),
+        flags.bool("enable-console"),
         metrics.equals("extensive"));
   }
 }

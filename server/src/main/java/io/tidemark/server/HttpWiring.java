@@ -80,9 +80,11 @@ final class HttpWiring {
               }
             }));
 
-    if (config.http().gateway()) {
+    if (config.http().gateway() && config.http().console()) {
       new GatewayHandler(methods).register(clientRouter);
       new ConsoleAssetHandler().register(clientRouter);
+    } else if (config.http().gateway()) {
+      new GatewayHandler(methods).registerWithoutConsole(clientRouter);
     }
     clientRouter
         .addGet(

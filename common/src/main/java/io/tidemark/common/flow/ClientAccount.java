@@ -46,14 +46,23 @@ public final class ClientAccount {
 
   private final String name;
   private final AtomicLongArray usage = new AtomicLongArray(Usage.ALL.size());
+  private volatile String label = "";
 
   public ClientAccount(String name) {
     this.name = name;
   }
 
-  /** Returns {@code user:NAME}, {@code anonymous}, or the address and port of a connection. */
+  /**
+   * Returns {@code user:NAME}, {@code anonymous}, or the address and port of a connection, followed
+   * by the label in parentheses if there is one.
+   */
   public String name() {
-    return name;
+    return label.isEmpty() ? name : name + " (" + label + ")";
+  }
+
+  /** Sets what kind of client this is, for display only. */
+  public void setLabel(String label) {
+    this.label = label;
   }
 
   public void add(Usage quantity, long delta) {

@@ -1,6 +1,8 @@
 package io.tidemark.it.console;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
+import com.google.protobuf.UnknownFieldSet.Field;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
@@ -16,6 +18,11 @@ import java.util.Locale;
  */
 final class ConsoleFixture {
   static final String FLAGS_KEY = "/config/billing/flags.json";
+
+  /** A script that opens a watch as the console does, and keeps it open in any view. */
+  static final String WATCH_AS_OTHER_TAB =
+      "import('/console/api.js').then(api => {"
+          + " api.stream('/v3/watch', {create_request: {key: 'AA=='}}, () => {}).catch(() => {}); })";
 
   private static final List<String> APPS =
       List.of("api", "auth", "billing", "cart", "catalog", "email", "feed", "images", "search");
@@ -86,6 +93,32 @@ final class ConsoleFixture {
 
   void putBytes(ByteString key, ByteString value) {
     var unused = client.put(PutRequest.newBuilder().setKey(key).setValue(value).build()).orThrow();
+  }
+
+  /** Wraps an object of API version v1 as the Kubernetes API server stores it. */
+  static ByteString kubernetesValue(String kind, ByteString object) {
+    return ByteString.copyFromUtf8("k8s\0")
+        .concat(field(1, field(1, "v1"), field(2, kind)))
+        .concat(field(2, object))
+        .concat(field(3, ""))
+        .concat(field(4, ""));
+  }
+
+  static ByteString field(int number, String text) {
+    return field(number, ByteString.copyFromUtf8(text));
+  }
+
+  static ByteString field(int number, ByteString... parts) {
+    return encode(
+        number, Field.newBuilder().addLengthDelimited(ByteString.copyFrom(List.of(parts))));
+  }
+
+  static ByteString field(int number, long value) {
+    return encode(number, Field.newBuilder().addVarint(value));
+  }
+
+  private static ByteString encode(int number, Field.Builder field) {
+    return UnknownFieldSet.newBuilder().addField(number, field.build()).build().toByteString();
   }
 
   private static PutRequest.Builder request(String key, String value) {

@@ -1,5 +1,7 @@
 package io.tidemark.it.console;
 
+import static io.tidemark.it.console.ConsoleFixture.field;
+import static io.tidemark.it.console.ConsoleFixture.kubernetesValue;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -14,12 +16,15 @@ import io.tidemark.it.browser.BrowserPage;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.Product;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Year;
 import java.time.ZoneId;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -107,6 +112,7 @@ class ConsoleIT {
     int leader = cluster.awaitLeader();
     browserPage.awaitTexts(".card h2", "m0", "m1", "m2");
     browserPage.awaitTexts(".card.leader h2", "m" + leader);
+    browserPage.awaitTexts("#summary .good + b", "Accepts writes");
     browserPage.awaitText("#identity", "m" + servingMember);
 
     checkKeysView();
@@ -124,7 +130,13 @@ class ConsoleIT {
     browserPage.awaitTexts(".card.leader h2", "m" + next);
     browserPage.awaitText(".events", "m" + next + " is leader");
     browserPage.awaitText(".events", "m" + leader + " is unreachable");
+    browserPage.awaitTexts("#summary .warn + b", "Accepts writes");
+    browserPage.awaitText("#advice", "Unreachable or without a leader: m" + leader + ".");
     screenshot("members");
+
+    browserPage.press("8");
+    browserPage.awaitTexts(
+        "main .error", "This list is incomplete: no response from m" + leader + ".");
 
     browserPage.press("5");
     browserPage.awaitTexts(".watchers .unknown td", "m" + leader, "No response", "unknown");
@@ -133,7 +145,6 @@ class ConsoleIT {
     assertEquals(List.of(), browserPage.texts("main .empty"));
     screenshot("watchers-unknown");
 
-    browserPage.press("4");
     checkWatchFeedResumes(next);
 
     cluster.restart(leader);
@@ -206,6 +217,28 @@ class ConsoleIT {
     browserPage.awaitTexts(".feed td.key", "/live/a", "/live/a", "/live/a");
     browserPage.awaitTexts(".feed td.text", "two", "two", "one");
     screenshot("watch");
+
+    // The feed has no watcher while its tab is hidden or another view is open.
+    setHidden(true);
+    awaitWatchers(0);
+    setHidden(false);
+    awaitWatchers(1);
+    browserPage.press("1");
+    awaitWatchers(0);
+  }
+
+  private void setHidden(boolean hidden) {
+    browserPage.evaluate(
+        "Object.defineProperty(document, 'hidden', {configurable: true, value: "
+            + hidden
+            + "}); document.dispatchEvent(new Event('visibilitychange'))");
+  }
+
+  private void awaitWatchers(int count) {
+    Await.until(
+        count + " watchers",
+        Duration.ofSeconds(30),
+        () -> cluster.metrics(servingMember).get("etcd_debugging_mvcc_watcher_total") == count);
   }
 
   private void watchPrefix(String prefix) {
@@ -221,6 +254,7 @@ class ConsoleIT {
   private void checkWatchFeedResumes(int viaMember) {
     long revision =
         cluster.client(viaMember).put("/live/b", "after").orThrow().getHeader().getRevision();
+    browserPage.press("4");
     browserPage.awaitText(".feed td.key", "/live/b");
     assertTrue(
         browserPage.texts(".feed td.number").get(0).replace(",", "").equals("" + revision),
@@ -239,6 +273,7 @@ class ConsoleIT {
   private void checkClientsView() {
     browserPage.press("8");
     browserPage.awaitText(".clients td.key", "127.0.0.1:");
+    browserPage.awaitText(".clients td.key", " (console)");
     for (int member = 0; member < 3; member++) {
       browserPage.awaitText(".clients td:nth-child(2)", "m" + member);
     }
@@ -258,9 +293,19 @@ class ConsoleIT {
     var raised = maintenance.alarm(raise);
     browserPage.awaitTexts(".alarm h2", "NOSPACE");
     browserPage.awaitTexts(".alarm .pill", "m1");
+    browserPage.awaitTexts("#summary .bad + b", "Writes rejected: NOSPACE alarm");
+    browserPage.awaitText("#advice", "Delete keys and compact");
     screenshot("alarms");
-    var disarmed =
-        maintenance.alarm(raise.toBuilder().setAction(AlarmRequest.AlarmAction.DEACTIVATE).build());
+    var corrupt = maintenance.alarm(raise.toBuilder().setAlarm(AlarmType.CORRUPT).build());
+    browserPage.awaitTexts("#summary .bad + b", "Writes rejected: CORRUPT and NOSPACE alarm");
+    for (AlarmType type : List.of(AlarmType.CORRUPT, AlarmType.NOSPACE)) {
+      var disarmed =
+          maintenance.alarm(
+              raise.toBuilder()
+                  .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
+                  .setAlarm(type)
+                  .build());
+    }
     browserPage.awaitText("main .empty", "No alarms");
   }
 
@@ -308,7 +353,9 @@ class ConsoleIT {
     browserPage.awaitText(".plot h2", "Linearizable read latency");
     browserPage.await("a few samples", "document.querySelectorAll('.plot .line').length >= 6");
     browserPage.awaitText(".plot:nth-child(1) .legend", "revisions");
-    for (int i = 0; i < 40; i++) {
+    // The charts start empty, so the screenshot needs some history.
+    long end = System.nanoTime() + Duration.ofSeconds(SCREENSHOT_DIR == null ? 0 : 40).toNanos();
+    for (int i = 0; i < 40 || System.nanoTime() < end; i++) {
       fixture.put("/rates/" + i % 8, "value " + i);
     }
     browserPage.press("d");
@@ -365,6 +412,78 @@ class ConsoleIT {
         browserPage
             .evaluate("document.querySelectorAll('main img, main script').length")
             .getAsInt());
+  }
+
+  @Test
+  void kubernetesObjectsShowTheirFields() {
+    browserPage.press("4");
+    browserPage.awaitText(".status", "Watching: 0 events.");
+    ByteString key = ByteString.copyFromUtf8("k8s/pod");
+    for (String image : List.of("nginx:1.27", "nginx:1.28")) {
+      ByteString metadata =
+          field(1, field(1, "web"), field(11, field(1, "app"), field(2, "<b>\u202E")));
+      ByteString spec = field(2, field(2, field(1, "web"), field(2, image)), field(4, -1));
+      fixture.putBytes(key, kubernetesValue("Pod", metadata.concat(spec)));
+    }
+    browserPage.awaitTexts(".feed td.text", "v1 Pod web", "v1 Pod web");
+    selectKey("k8s/pod");
+    browserPage.awaitTexts(
+        ".json",
+        """
+        apiVersion: "v1"
+        kind: "Pod"
+        metadata:
+        name: "web"
+        labels:
+        key: "app"
+        value: "<b>\\u{202e}"
+        2:
+        2:
+        1: "web"
+        2: "nginx:1.28"
+        4: -1\
+        """);
+    browserPage.awaitTexts(".diff .added", "+\n2: \"nginx:1.28\"");
+    screenshot("kubernetes");
+
+    ByteString deep = field(2, 1);
+    for (int i = 0; i < 5000; i++) {
+      deep = field(2, deep);
+    }
+    assertEquals(2 + 17, showObject("Deep", deep).size());
+    List<String> wide =
+        showObject("Wide", ByteString.copyFrom(Collections.nCopies(500_000, field(2, 1))));
+    assertEquals(List.of("2: 1", "… (more fields are not shown)"), wide.subList(3999, wide.size()));
+    assertEquals(
+        "raw: 0x12ffffffff0f", showObject("Cut", ByteString.fromHex("12ffffffff0f")).get(2));
+
+    fixture.putBytes(ByteString.copyFromUtf8("k8s/bad"), ByteString.fromHex("6b3873000aff"));
+    selectKey("k8s/bad");
+    browserPage.awaitText("pre.code", "000000  6b 38 73 00 0a ff");
+  }
+
+  private List<String> showObject(String kind, ByteString object) {
+    fixture.putBytes(ByteString.copyFromUtf8("k8s/" + kind), kubernetesValue(kind, object));
+    selectKey("k8s/" + kind);
+    browserPage.awaitText(".json", "kind: \"" + kind + "\"");
+    return browserPage.texts(".json").get(0).lines().toList();
+  }
+
+  @Test
+  void flagDisablesTheConsoleButNotTheGateway() {
+    try (ProcessCluster other =
+        ClustersExtension.embedded(ClusterSpec.of(1).flags("--enable-console=false")).start()) {
+      browserPage.navigate(other.member(0).spec().clientUrl() + "/version");
+      browserPage.awaitText("body", "etcdserver");
+      assertEquals(
+          "[404,404,404,200]",
+          browserPage
+              .evaluate(
+                  "Promise.all([fetch('/console'), fetch('/console/app.js'),"
+                      + " ...['/console/api/members', '/v3/maintenance/status'].map(path =>"
+                      + " fetch(path, {method: 'POST', body: '{}'}))].map(async r => (await r).status))")
+              .toString());
+    }
   }
 
   /** Checks that the page fits a phone screen and follows {@code prefers-color-scheme}. */

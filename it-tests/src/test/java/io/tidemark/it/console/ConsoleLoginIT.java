@@ -80,6 +80,7 @@ class ConsoleLoginIT {
 
     browserPage.click("#tools button"); // the first button is "Log out"
     browserPage.awaitText("h1", "Log in");
+    browserPage.awaitTexts("#summary", "Not logged in");
     login(browserPage, "root", "root");
     browserPage.awaitText("main .empty", "No alarms"); // the view survives the logout
     browserPage.press("3");
@@ -89,7 +90,9 @@ class ConsoleLoginIT {
     browserPage.press("4");
     browserPage.awaitText(".status", "Watching");
     browserPage.press("5");
-    browserPage.awaitText(".watchers td:nth-child(3)", "root");
+    browserPage.evaluate(ConsoleFixture.WATCH_AS_OTHER_TAB);
+    browserPage.awaitTexts(".watchers td:nth-child(3)", "root");
+    browserPage.awaitText(".watchers td:nth-child(2)", " (console)");
     assertEquals(List.of(), browserPage.consoleErrors());
     browserPage.close();
   }

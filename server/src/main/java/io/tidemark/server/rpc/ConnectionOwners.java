@@ -47,11 +47,17 @@ public final class ConnectionOwners {
     }
   }
 
-  /** Like {@link #onCall}, for an HTTP request, whose metadata has the gateway's prefix. */
+  /**
+   * Like {@link #onCall}, for an HTTP request, whose metadata has the gateway's prefix. Also labels
+   * the connections of the web console.
+   */
   public static void onHttpRequest(
       MethodRegistry methods,
       ClientConnection connection,
       Function<String, @Nullable CharSequence> header) {
+    if (header.apply("tidemark-console") != null) {
+      connection.account().setLabel("console");
+    }
     onCall(
         methods,
         connection,

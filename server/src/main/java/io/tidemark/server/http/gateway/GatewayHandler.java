@@ -34,8 +34,13 @@ public record GatewayHandler(MethodRegistry methodRegistry) implements HttpHandl
           "/v3beta/", GatewayRoutes.ETCD,
           "/console/api/", GatewayRoutes.CONSOLE);
 
+  /** Registers etcd's API and the console's. */
   public void register(HttpRouter router) {
     ROUTES_BY_PREFIX.keySet().forEach(prefix -> router.add(prefix, this));
+  }
+
+  public void registerWithoutConsole(HttpRouter router) {
+    router.add("/v3/", this).add("/v3beta/", this);
   }
 
   @Override

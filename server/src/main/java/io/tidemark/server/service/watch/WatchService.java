@@ -2,7 +2,6 @@ package io.tidemark.server.service.watch;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Attributes;
-import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -20,8 +19,6 @@ import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.watch.WatchStream;
 import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.model.WatchMessage;
-import java.net.InetSocketAddress;
-import java.net.SocketAddress;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
@@ -97,15 +94,9 @@ public final class WatchService implements AutoCloseable {
 
   /** Opens a watch stream on the store, labelled with the client's remote address. */
   WatchStream openStream(Attributes attributes, StreamAuthorizer authorizer, Runnable onOutbound) {
+    String client = CallAttributes.connectionAccount(attributes).name();
     return watchableStore.newWatchStream(
-        CallAttributes.eventLoop(attributes), remoteAddress(attributes), authorizer, onOutbound);
-  }
-
-  private static String remoteAddress(Attributes attributes) {
-    SocketAddress remote = attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-    return remote instanceof InetSocketAddress inet
-        ? inet.getAddress().getHostAddress() + ":" + inet.getPort()
-        : String.valueOf(remote);
+        CallAttributes.eventLoop(attributes), client, authorizer, onOutbound);
   }
 
   StreamAuthorizer newAuthorizer(Metadata headers, Attributes attributes) {

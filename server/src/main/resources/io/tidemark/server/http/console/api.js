@@ -8,6 +8,8 @@ const USER_KEY = "tidemark.user";
 // The errors that mean that the auth token is missing, invalid or expired.
 const AUTH_ERRORS = ["etcdserver: user name is empty", "etcdserver: invalid auth token", "etcdserver: authentication failed, invalid auth token"];
 
+export const UNAVAILABLE = 14;
+
 export class ApiError extends Error {
   constructor(message, code) {
     super(message);
@@ -54,67 +56,76 @@ function toApiError(body, fallback, sentToken) {
   return new ApiError(message, code);
 }
 
-async function post(path, body, signal, sentToken) {
-  const headers = { "content-type": "application/json" };
-  if (sentToken && path !== LOGIN_PATH) headers.authorization = sentToken;
+// Sends a request and passes its response to read(). The header labels the connection in the lists
+// of clients and watchers.
+async function send(path, { headers, ...options }, read) {
   try {
-    return await fetch(path, { method: "POST", headers, body: JSON.stringify(body), signal, cache: "no-store", credentials: "same-origin" });
+    return await read(await fetch(path, { ...options, headers: { ...headers, "tidemark-console": "true" }, cache: "no-store" }));
   } catch (cause) {
-    if (cause.name === "AbortError") throw cause;
-    throw new ApiError("member unreachable", 14);
+    if (isAbort(cause) || cause instanceof ApiError) throw cause;
+    throw new ApiError(cause.name === "TimeoutError" ? "no response in time" : "the connection to the member failed", UNAVAILABLE);
   }
 }
 
-/** Makes a unary call and returns the parsed response. Throws ApiError if the call fails. */
-export async function call(path, body = {}, signal = undefined) {
+function post(path, body, signal, read) {
   const sentToken = token();
-  const response = await post(path, body, signal, sentToken);
-  let result = null;
-  try {
-    result = await response.json();
-  } catch (cause) {
-    if (cause.name === "AbortError") throw cause;
-  }
-  if (!response.ok || result === null) throw toApiError(result, `${response.status} ${response.statusText}`, sentToken);
-  return result;
+  const headers = { "content-type": "application/json" };
+  if (sentToken && path !== LOGIN_PATH) headers.authorization = sentToken;
+  return send(path, { method: "POST", headers, body: JSON.stringify(body), signal }, async (response) => {
+    if (!response.ok) throw toApiError(await response.json().catch(() => null), `${response.status} ${response.statusText}`, sentToken);
+    return read(response, sentToken);
+  });
+}
+
+/** Makes a unary call and returns the parsed response. Throws ApiError if the call fails. */
+export function call(path, body = {}, signal = undefined) {
+  return post(path, body, signal, (response) => response.json());
 }
 
 /**
  * Makes a streaming call and passes each newline-delimited response to onResponse. Resolves when
  * the stream ends.
  */
-export async function stream(path, body, onResponse, signal) {
-  const sentToken = token();
-  const response = await post(path, body, signal, sentToken);
-  if (!response.ok) throw toApiError(await response.json().catch(() => null), `${response.status} ${response.statusText}`, sentToken);
-  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-  let partialLine = "";
-  try {
-    for (;;) {
-      const { done, value } = await reader.read();
-      if (done) return;
-      const lines = (partialLine + value).split("\n");
-      partialLine = lines.pop();
-      for (const line of lines) {
-        if (!line) continue;
-        const message = JSON.parse(line);
-        if (message.error) throw toApiError(message, "stream failed", sentToken);
-        onResponse(message.result);
+export function stream(path, body, onResponse, signal) {
+  return post(path, body, signal, async (response, sentToken) => {
+    const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+    let partialLine = "";
+    try {
+      for (;;) {
+        const { done, value } = await reader.read();
+        if (done) return;
+        const lines = (partialLine + value).split("\n");
+        partialLine = lines.pop();
+        for (const line of lines) {
+          if (!line) continue;
+          const message = JSON.parse(line);
+          if (message.error) throw toApiError(message, "stream failed", sentToken);
+          onResponse(message.result);
+        }
       }
+    } finally {
+      reader.cancel().catch(() => {});
     }
-  } catch (cause) {
-    if (cause.name === "AbortError" || cause instanceof ApiError) throw cause;
-    throw new ApiError("connection lost", 14);
-  } finally {
-    reader.cancel().catch(() => {});
-  }
+  });
 }
 
 /** Returns /metrics in the Prometheus text format. */
-export async function metrics(signal) {
-  const response = await fetch("/metrics", { signal, cache: "no-store" });
-  if (!response.ok) throw new ApiError(`${response.status} ${response.statusText}`, 2);
-  return response.text();
+export function metrics(signal) {
+  return send("/metrics", { signal }, (response) => {
+    if (!response.ok) throw new ApiError(`${response.status} ${response.statusText}`, 2);
+    return response.text();
+  });
+}
+
+/**
+ * Returns the member's alarms, and the error of a linearizable read or "" if it succeeded. /health
+ * reports only its first finding, so each alarm is excluded in turn.
+ */
+export async function health(signal, alarms = []) {
+  const query = new URLSearchParams(alarms.map((alarm) => ["exclude", alarm]));
+  const { reason } = await send(`/health?${query}`, { signal }, (response) => response.json());
+  const alarm = /^ALARM (.+)/.exec(reason)?.[1];
+  return alarm ? health(signal, [...alarms, alarm]) : { alarms, error: reason };
 }
 
 /** Returns whether the error only means that the caller aborted the request. */

@@ -1,11 +1,15 @@
 // The application shell: routing between views, keyboard shortcuts, the theme and the login flow.
+//
+// A view has an element and freshness(), which returns { updatedAt, failure, stale } like a Poller.
+// It may have start(parameters), stop(), update() and keys. It makes no requests after stop().
 
 import { logout, user, whenLoginNeeded } from "./api.js";
 import { Cluster } from "./cluster.js";
-import { button, count, h, hex, show } from "./dom.js";
+import { age, button, count, formatTime, h, hex, show } from "./dom.js";
 import { helpDialog } from "./help.js";
 import { loginForm } from "./login.js";
-import { Sampler } from "./rates.js";
+import { GRACE_MS } from "./poller.js";
+import { clusterStatus } from "./status.js";
 import * as alarms from "./alarms.js";
 import * as clients from "./clients.js";
 import * as feed from "./feed.js";
@@ -27,14 +31,20 @@ const VIEWS = [
 ];
 const THEME_KEY = "tidemark.theme";
 const TOAST_MS = 6000;
+const STATUS_MS = 500;
 
 const main = document.getElementById("main");
-const cluster = new Cluster();
-const sampler = new Sampler();
+const content = document.getElementById("view");
+const cluster = new Cluster(() => {
+  current?.update?.();
+  renderStatus();
+});
 const help = helpDialog();
 const toast = h("div", { class: "toast", role: "alert", hidden: true });
 const viewInstances = new Map();
 let current = null;
+let openedAt = 0;
+let routedHash;
 let loggingIn = false;
 let toastTimer;
 
@@ -50,19 +60,20 @@ function showError(failure) {
 }
 
 function view(name) {
-  if (!viewInstances.has(name)) viewInstances.set(name, VIEWS.find(([id]) => id === name)[2].create({ cluster, sampler, showError }));
+  if (!viewInstances.has(name)) viewInstances.set(name, VIEWS.find(([id]) => id === name)[2].create({ cluster, showError }));
   return viewInstances.get(name);
 }
 
 async function route() {
   const [path, query = ""] = location.hash.replace(/^#\/?/, "").split("?");
   const name = VIEWS.some(([id]) => id === path) ? path : "members";
-  if (loggingIn) return;
+  if (loggingIn || document.hidden) return;
+  routedHash = location.hash;
   const next = view(name);
   if (current !== next) {
-    current?.stop();
+    current?.stop?.();
     current = next;
-    show(main, next.element);
+    show(content, next.element);
     main.dataset.view = name;
   }
   document.title = `${VIEWS.find(([id]) => id === name)[1]} · Tidemark`;
@@ -70,10 +81,29 @@ async function route() {
     if (link.dataset.view === name) link.setAttribute("aria-current", "page");
     else link.removeAttribute("aria-current");
   }
+  await startView(new URLSearchParams(query));
+}
+
+async function startView(parameters) {
+  if (document.hidden) return;
+  openedAt = Date.now();
   try {
-    await next.start(new URLSearchParams(query));
+    await current?.start?.(parameters);
   } catch (failure) {
     showError(failure);
+  }
+  renderStatus();
+}
+
+// A hidden tab makes no requests.
+function onVisibilityChange() {
+  if (loggingIn) return;
+  if (document.hidden) {
+    cluster.stop();
+    current?.stop?.();
+  } else {
+    cluster.start().then(() => (current && routedHash === location.hash ? startView(new URLSearchParams()) : route()));
+    renderStatus();
   }
 }
 
@@ -93,32 +123,48 @@ function renderTools() {
   );
 }
 
-function renderSummary() {
-  const reachableCount = cluster.members.filter((member) => member.reachable).length;
+// Keeps an unchanged text in place, so that the user can select it.
+function setNotice(id, text) {
+  const notice = document.getElementById(id);
+  notice.hidden = !text;
+  if (text && notice.textContent !== text) notice.textContent = text;
+  return notice;
+}
+
+function renderStatus() {
+  const [level, headline, advice] = loggingIn ? ["warn", "Not logged in"] : clusterStatus(cluster);
   const leader = cluster.leader();
   const localMember = cluster.localMember();
-  const state = cluster.failure ? "bad" : !leader ? "bad" : reachableCount < cluster.members.length ? "warn" : "good";
-  const text = cluster.failure
-    ? cluster.failure.message
-    : `${reachableCount} of ${cluster.members.length} reachable · ${leader ? `Leader ${leader.name}` : "No leader"} · Revision ${count(localMember?.revision ?? 0)}`;
-  show(document.getElementById("summary"), h("i", { class: `dot ${state}` }), text);
+  const reachable = `${cluster.members.filter((member) => member.reachable).length} of ${cluster.members.length} reachable`;
+  const details = loggingIn || cluster.memberPoller.stale ? [] : [reachable, leader ? `Leader ${leader.name}` : "No leader", `Revision ${count(localMember?.revision ?? 0)}`];
+  show(document.getElementById("summary"), h("i", { class: `dot ${level}` }), h("b", {}, headline), details.join(" · "));
   show(document.getElementById("identity"), localMember ? [h("b", {}, localMember.name), h("code", { title: "Cluster ID" }, cluster.id ? hex(cluster.id) : "")] : null);
+  setNotice("advice", advice).className = level;
+  content.classList.toggle("stale", !setNotice("stale", current && staleText(current.freshness())).hidden);
+}
+
+function staleText({ updatedAt, failure, stale }) {
+  const loading = !updatedAt && !failure && Date.now() - openedAt < GRACE_MS;
+  if (!stale || loading) return "";
+  const cause = failure ? `: ${failure.message}` : "";
+  return updatedAt ? `This view is ${age(updatedAt)} old, from ${formatTime(new Date(updatedAt))}${cause}.` : `This view has no current data${cause}.`;
 }
 
 function showLogin() {
   if (loggingIn) return;
   loggingIn = true;
-  current?.stop();
+  cluster.stop();
+  current?.stop?.();
   current = null;
   viewInstances.clear();
   renderTools();
   const form = loginForm(() => {
     loggingIn = false;
     renderTools();
-    cluster.start();
-    route();
+    cluster.start().then(route);
   });
-  show(main, form);
+  show(content, form);
+  renderStatus();
   main.dataset.view = "login";
   form.querySelector("input").focus();
 }
@@ -166,11 +212,8 @@ document.body.append(help, toast);
 whenLoginNeeded(showLogin);
 renderSidebar();
 renderTools();
-cluster.listen(() => {
-  renderSummary();
-  if (!loggingIn) current?.update();
-});
 addEventListener("hashchange", route);
 addEventListener("keydown", onKeyDown);
-cluster.start().then(route);
-sampler.start();
+document.addEventListener("visibilitychange", onVisibilityChange);
+setInterval(renderStatus, STATUS_MS);
+onVisibilityChange();

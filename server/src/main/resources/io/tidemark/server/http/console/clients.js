@@ -36,9 +36,13 @@ function clientRow({ member, client }) {
 
 export function create({ cluster }) {
   const clients = h("div", {});
-  const element = h("div", {}, heading("Clients", "The 20 most active users or connections of each member."), clients);
+  const note = h("p", { class: "error subtitle" });
+  const element = h("div", {}, heading("Clients", "The 20 most active users or connections of each member."), note, clients);
 
   function update() {
+    const missing = cluster.members.filter((member) => !member.reachable).map((member) => member.name);
+    note.hidden = missing.length === 0;
+    note.textContent = `This list is incomplete: no response from ${missing.join(", ")}.`;
     const rows = cluster.members
       .flatMap((member) => (member.clients ?? []).map((client) => ({ member, client })))
       .sort((a, b) => (b.client.activity ?? 0) - (a.client.activity ?? 0));
@@ -46,5 +50,5 @@ export function create({ cluster }) {
     else show(clients, empty("No clients to show", "With authentication enabled, this list requires the root role."));
   }
 
-  return { element, start: update, stop() {}, update };
+  return { element, start: update, update, freshness: () => cluster.memberPoller };
 }

@@ -1,45 +1,54 @@
-// Polls the status of all members once per second and notifies the listeners.
+// Polls the status of all members and the health of the serving member once per second.
 
-import { call, isAbort } from "./api.js";
+import { call, health } from "./api.js";
 import { formatTime, hex } from "./dom.js";
+import { GRACE_MS, Poller } from "./poller.js";
 
 const POLL_MS = 1000;
-const HIDDEN_POLL_MS = 5000;
 const MAX_LAG_SAMPLES = 120;
 const MAX_EVENTS = 50;
 const STALE_MS = 1000;
 
 export class Cluster {
-  constructor() {
+  /** onChange() runs after each poll. */
+  constructor(onChange) {
     this.members = [];
     this.self = null;
     this.id = null;
-    this.failure = null;
     this.events = [];
-    this.listeners = new Set();
     this.lags = new Map();
-    this.generation = 0;
+    this.syncedAt = 0;
+    this.memberPoller = new Poller(POLL_MS, async (timeout) => this.applyResponse(await call("/console/api/members", {}, timeout())), onChange);
+    this.healthPoller = new Poller(POLL_MS, (timeout) => this.checkHealth(timeout()), onChange);
   }
 
-  listen(listener) {
-    this.listeners.add(listener);
-    return () => this.listeners.delete(listener);
+  /** Resolves after the first attempt to list the members. */
+  start() {
+    this.lags.clear();
+    this.healthPoller.start();
+    return this.memberPoller.start();
   }
 
-  /** Polls immediately, and then periodically. */
-  async start() {
-    clearTimeout(this.timer);
-    const generation = ++this.generation;
-    try {
-      this.applyResponse(await call("/console/api/members", {}));
-      this.failure = null;
-    } catch (failure) {
-      if (isAbort(failure)) return;
-      this.failure = failure;
-    }
-    if (generation !== this.generation) return;
-    this.listeners.forEach((listener) => listener(this));
-    this.timer = setTimeout(() => this.start(), document.hidden ? HIDDEN_POLL_MS : POLL_MS);
+  stop() {
+    this.healthPoller.stop();
+    this.memberPoller.stop();
+  }
+
+  async checkHealth(signal) {
+    const startedAt = Date.now();
+    this.health = await health(signal);
+    if (!this.health.error) this.syncedAt = startedAt;
+  }
+
+  /**
+   * Returns the freshness of data that was read from the serving member's own store at updatedAt. A
+   * member without a quorum still serves such reads, so the data is no newer than its last
+   * linearizable read.
+   */
+  localFreshness(updatedAt, failure) {
+    const oldest = Math.min(updatedAt, this.syncedAt);
+    const cause = failure ?? this.healthPoller.failure ?? (this.health?.error ? new Error("the member cannot confirm that it has the latest writes") : null);
+    return { updatedAt: oldest, failure: cause, stale: cause !== null || Date.now() - oldest > POLL_MS + GRACE_MS };
   }
 
   applyResponse(response) {
@@ -130,6 +139,7 @@ function parseMember({ member, status, is_read_replica: readReplica = false, rou
     compacted: number("compact_revision"),
     bytes: number("db_size"),
     bytesInUse: number("db_size_in_use"),
+    quota: number("quota_bytes"),
     clients: status.clients ?? [],
     backup: status.backup ? { revision: Number(status.backup.restorable_revision ?? 0), age: Number(status.backup.age_millis ?? 0) } : null,
     watchers: {

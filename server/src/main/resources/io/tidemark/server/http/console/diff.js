@@ -1,10 +1,11 @@
 // A line-based diff of two values. Within a changed line, the part between the common prefix and
 // suffix is highlighted.
 
-import { asText, renderBytes, utf8 } from "./bytes.js";
+import { asText, bytesEqual, renderBytes, utf8 } from "./bytes.js";
 import { h } from "./dom.js";
 import { hexLines } from "./hex.js";
-import { jsonText } from "./json.js";
+import { jsonLines, lineTexts } from "./json.js";
+import { kubernetesLines, kubernetesObject } from "./kubernetes.js";
 
 // The maximum size of the LCS table. Larger inputs are shown as a full replacement.
 const MAX_CELLS = 1_000_000;
@@ -12,13 +13,15 @@ const MAX_ROWS = 400;
 const MAX_LINE_BYTES = 2000;
 
 /**
- * Splits both values into lines in a common format: a hex dump, pretty-printed JSON or plain text.
+ * Splits both values into lines in a common format: Kubernetes fields, hex, JSON or plain text.
  */
 function linesOf(a, b) {
+  const objects = [a, b].map(kubernetesObject);
+  if ([a, b].every((bytes, i) => objects[i] || bytes.length === 0)) return objects.map((object) => (object ? lineTexts(kubernetesLines(object)) : []));
   const texts = [asText(a), asText(b)];
   if (texts.includes(null)) return [a, b].map((bytes) => hexLines(bytes.subarray(0, 16 * 512)));
-  const formatted = texts.map((text) => (text.length < 200_000 ? jsonText(text) : null));
-  return formatted.includes(null) ? texts.map((text) => (text === "" ? [] : text.split("\n"))) : formatted;
+  const formatted = texts.map((text) => (text.length < 200_000 ? jsonLines(text) : null));
+  return formatted.includes(null) ? texts.map((text) => (text === "" ? [] : text.split("\n"))) : formatted.map(lineTexts);
 }
 
 /** Returns the edit script as [sign, line] pairs, where sign is " ", "-" or "+". */
@@ -81,7 +84,7 @@ function highlightChange(line, other) {
 export function renderDiff(before, after) {
   const [a, b] = linesOf(before, after);
   const steps = collapseUnchanged(compare(a, b));
-  if (!steps.some(([sign]) => sign !== " " && sign !== "…")) return h("p", { class: "muted" }, "The value did not change.");
+  if (!steps.some(([sign]) => sign !== " " && sign !== "…")) return h("p", { class: "muted" }, bytesEqual(before, after) ? "The value did not change." : "The value changed in a part that is not shown.");
   const rows = steps.slice(0, MAX_ROWS).map(([sign, line], i) => {
     // If exactly one line was replaced by one line, highlight the difference within it.
     const isSingleReplacement = (at) => steps[at]?.[0] === "-" && steps[at + 1]?.[0] === "+" && steps[at - 1]?.[0] !== "-" && steps[at + 2]?.[0] !== "+";

@@ -86,6 +86,12 @@ export function formatDateTime(millis) {
   return `${day.join("-")} ${formatTime(date)}`;
 }
 
+/** Formats the time since an instant: 12 s, 5 min, 3 h. */
+export function age(millis) {
+  const seconds = Math.round((Date.now() - millis) / 1000);
+  return seconds < 120 ? `${seconds} s` : seconds < 7200 ? `${Math.floor(seconds / 60)} min` : `${Math.floor(seconds / 3600)} h`;
+}
+
 export function formatTime(date = new Date()) {
   return date.toTimeString().slice(0, 8);
 }

@@ -1,13 +1,20 @@
 // The Watch view: a live feed of events. Events that arrive faster than they can be rendered are
 // counted and dropped.
 
-import { ApiError, isAbort, stream } from "./api.js";
+import { ApiError, isAbort, stream, UNAVAILABLE } from "./api.js";
 import { fromBase64, prefixEnd, renderBytes, toBase64, parseInput } from "./bytes.js";
 import { formatTime, count, h, heading, show } from "./dom.js";
+import { kubernetesObject } from "./kubernetes.js";
 
 const MAX_ROWS = 400;
 const RENDER_INTERVAL_MS = 100;
 const RETRY_MS = 1000;
+
+function preview(base64) {
+  const value = fromBase64(base64);
+  const object = kubernetesObject(value);
+  return object ? [object.apiVersion, object.kind, object.name].map((bytes) => bytes && [renderBytes(bytes, { maxBytes: 160 }), " "]) : renderBytes(value, { maxBytes: 160 });
+}
 
 export function create({ showError, cluster }) {
   const prefix = h("input", { type: "search", class: "prefix", placeholder: "Key prefix (empty for all keys)", "aria-label": "Prefix", spellcheck: "false", autocomplete: "off" });
@@ -20,22 +27,27 @@ export function create({ showError, cluster }) {
   const table = h("table", { class: "feed" }, h("thead", {}, h("tr", {}, ["Received", "Revision", "Event", "Key", "Value"].map((name) => h("th", {}, name)))), rows);
   const element = h("div", {}, heading("Watch", "Live events, starting at any revision that has not been compacted."), form, statusLine, table);
 
+  // The watch that the user has started, as { start, next }. It outlives its streams.
   let watching = null;
+  let aborter;
+  let connected = false;
+  let disconnectedAt = 0;
   let paused = false;
   let pending = [];
   let total = 0;
   let skipped = 0;
   let renderTimer;
 
-  function setStatus(text) {
+  function setStatus(text, live = false) {
     statusLine.textContent = text;
+    statusLine.classList.toggle("live", live);
   }
 
   function status() {
-    if (!watching) return;
+    if (!connected) return;
     const skippedText = skipped ? `, ${count(skipped)} not displayed` : "";
     const pendingText = paused && pending.length ? `; ${count(pending.length)} buffered` : "";
-    setStatus(`${paused ? "Paused" : "Watching"}: ${count(total)} events${skippedText}${pendingText}.`);
+    setStatus(`${paused ? "Paused" : "Watching"}: ${count(total)} events${skippedText}${pendingText}.`, !paused);
   }
 
   function togglePause() {
@@ -44,8 +56,18 @@ export function create({ showError, cluster }) {
     draw();
   }
 
+  function markDisconnected() {
+    if (connected) disconnectedAt = Date.now();
+    connected = false;
+  }
+
+  function disconnect() {
+    aborter?.abort();
+    markDisconnected();
+  }
+
   function stop(text = "Stopped.") {
-    watching?.abort();
+    disconnect();
     watching = null;
     toggle.textContent = "Watch";
     pauseButton.hidden = true;
@@ -59,43 +81,48 @@ export function create({ showError, cluster }) {
       return;
     }
     pending = [];
-    total = skipped = 0;
+    total = skipped = disconnectedAt = 0;
     paused = false;
     pauseButton.textContent = "Pause";
     pauseButton.hidden = false;
     show(rows);
-    watching = new AbortController();
     toggle.textContent = "Stop";
-    watch(parseInput(prefix.value), Number(startRevision.value.replaceAll(/\D/g, "")) || 0, watching.signal);
+    watching = { start: parseInput(prefix.value), next: Number(startRevision.value.replaceAll(/\D/g, "")) || 0 };
+    watch(watching);
   }
 
   // Runs the watch. If the stream fails, reconnects and resumes after the last revision received.
-  async function watch(start, revision, signal) {
-    let next = revision;
+  async function watch(position) {
+    disconnect();
+    setStatus("Connecting.");
+    const { signal } = (aborter = new AbortController());
+    const { start } = position;
     const range = start.length ? { key: toBase64(start), range_end: toBase64(prefixEnd(start)) } : { key: "AA==", range_end: "AA==" };
     while (!signal.aborted) {
       try {
-        const request = { create_request: { ...range, start_revision: String(next), prev_kv: true, fragment: true } };
+        const request = { create_request: { ...range, start_revision: String(position.next), prev_kv: true, fragment: true } };
         await stream("/v3/watch", request, (message) => {
           if (message.canceled) throw new ApiError(cancelReason(message), 11);
+          connected = true;
           if (message.created) status();
-          if (next === 0 && message.created) next = Number(message.header.revision) + 1;
+          if (position.next === 0 && message.created) position.next = Number(message.header.revision) + 1;
           for (const watchEvent of message.events ?? []) {
             // A fragment may end within a revision, which must then be requested again.
-            next = Math.max(next, Number(watchEvent.kv.mod_revision) + (message.fragment ? 0 : 1));
+            position.next = Math.max(position.next, Number(watchEvent.kv.mod_revision) + (message.fragment ? 0 : 1));
             enqueue(watchEvent);
           }
         }, signal);
         setStatus("The member closed the watch stream. Reconnecting.");
       } catch (failure) {
         if (isAbort(failure) || signal.aborted) return;
-        if (failure.code !== 14) {
+        if (failure.code !== UNAVAILABLE) {
           showError(failure);
           stop(failure.message);
           return;
         }
-        setStatus(`Watch interrupted: ${failure.message}. Resuming from revision ${count(next)}.`);
+        setStatus(`Watch interrupted: ${failure.message}. Resuming from revision ${count(position.next)}.`);
       }
+      markDisconnected();
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
     }
   }
@@ -137,7 +164,7 @@ export function create({ showError, cluster }) {
       h("td", { class: "number" }, h("a", { href: link, title: "Browse the keys at this revision" }, count(BigInt(kv.mod_revision)))),
       h("td", {}, h("span", { class: `pill ${kind}` }, kind)),
       h("td", { class: "key" }, renderBytes(fromBase64(kv.key), { maxBytes: 300 })),
-      h("td", { class: "text" }, deleted ? h("s", {}, before ? renderBytes(fromBase64(before.value), { maxBytes: 160 }) : "") : renderBytes(fromBase64(kv.value), { maxBytes: 160 })),
+      h("td", { class: "text" }, deleted ? h("s", {}, before ? preview(before.value) : "") : preview(kv.value)),
     );
   }
 
@@ -146,9 +173,11 @@ export function create({ showError, cluster }) {
   return {
     element,
     start() {
-      if (!watching && total === 0) submit();
+      if (watching) watch(watching);
+      else if (total === 0) submit();
     },
-    stop() {},
+    stop: disconnect,
+    freshness: () => (watching ? cluster.localFreshness(connected ? Date.now() : disconnectedAt) : { stale: false }),
     update() {
       startRevision.placeholder = cluster.localMember() ? `rev ${count(cluster.localMember().revision)}` : "current";
     },

@@ -13,7 +13,7 @@ const GROUPS = [
       ["{ }", "Back or forward 100 revisions"],
       [", .", "Previous or next version of the selected key"],
       ["n", "Follow the current revision"],
-      ["t j x", "Show the value as text, JSON or hex"],
+      ["t j f x", "Show the value as text, JSON, Kubernetes fields or hex"],
     ],
   ],
   ["Watch", [["/", "Edit the prefix"], ["p", "Pause or resume"]]],

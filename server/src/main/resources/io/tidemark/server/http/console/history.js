@@ -38,7 +38,10 @@ export class HistoryView {
     const keyChanged = this.key === null || toBase64(this.key) !== toBase64(key);
     this.key = key;
     this.revision = revision;
-    if (keyChanged) this.versions = [];
+    if (keyChanged) {
+      this.versions = [];
+      this.element.hidden = true;
+    }
     await this.load(false);
   }
 

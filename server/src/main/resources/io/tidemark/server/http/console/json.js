@@ -1,5 +1,6 @@
 // Pretty-prints JSON from its tokens, so that large numbers keep their precision.
 
+import { escapeToString, utf8 } from "./bytes.js";
 import { h } from "./dom.js";
 
 const TOKEN = /\s+|("(?:[^"\\\u0000-\u001f]|\\.)*")|(-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)|(true|false|null)|([[\]{},:])/y;
@@ -59,9 +60,9 @@ export function jsonLines(text) {
   return lines;
 }
 
-/** Returns the pretty-printed lines as strings, for diffing. */
-export function jsonText(text) {
-  return jsonLines(text)?.map((line) => line.map(([, piece]) => piece).join("")) ?? null;
+/** Returns the lines as strings, for diffing. */
+export function lineTexts(lines) {
+  return lines.map((line) => line.map(([, piece]) => piece).join(""));
 }
 
 /** Renders the lines with syntax highlighting. */
@@ -69,6 +70,6 @@ export function jsonElement(lines) {
   return h(
     "pre",
     { class: "code json" },
-    lines.flatMap((line) => [...line.map(([kind, piece]) => (kind === "punctuation" ? piece : h("span", { class: kind }, piece))), "\n"]),
+    lines.flatMap((line) => [...line.map(([kind, piece]) => (kind === "punctuation" ? piece : h("span", { class: kind }, escapeToString(utf8(piece))))), "\n"]),
   );
 }

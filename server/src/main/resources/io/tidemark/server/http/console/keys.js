@@ -1,7 +1,7 @@
 // The Keys view: the key tree on the left, the value and its history on the right, and above them
 // the slider that selects the revision.
 
-import { call, isAbort } from "./api.js";
+import { call, isAbort, UNAVAILABLE } from "./api.js";
 import { fromBase64, toBase64, formatInput, parseInput } from "./bytes.js";
 import { h, heading } from "./dom.js";
 import { HistoryView } from "./history.js";
@@ -19,9 +19,9 @@ const FOLLOW_FACTOR = 20;
 
 export function create({ cluster, showError }) {
   const timeline = new Timeline(() => onRevisionChange());
-  const tree = new KeyTree({ onSelect: (key) => selectKey(key), onFailure: showError });
+  const tree = new KeyTree({ onSelect: (key) => selectKey(key), onFailure });
   const value = new ValueView();
-  const history = new HistoryView({ onVersion: (revision) => timeline.go(revision), onVersions: (revisions) => timeline.mark(revisions), onFailure: showError });
+  const history = new HistoryView({ onVersion: (revision) => timeline.go(revision), onVersions: (revisions) => timeline.mark(revisions), onFailure });
   const prefix = h("input", { type: "search", class: "prefix", placeholder: "Key or prefix", "aria-label": "Prefix", spellcheck: "false", autocomplete: "off" });
   const separator = h("input", { type: "text", class: "separator", value: "/", "aria-label": "Path separator", title: "Path separator", spellcheck: "false" });
   // A form with two inputs needs a submit button for Enter to submit it.
@@ -32,10 +32,35 @@ export function create({ cluster, showError }) {
   const element = h("div", { class: "keys" }, heading("Keys", "Move the slider to browse earlier revisions."), timeline.element, h("div", { class: "panes" }, left, right));
 
   let selectedKey = null;
+  let active = false;
   let loadedRevision = -1;
+  let updatedAt = 0;
+  let lastFailure = null;
+  let loading = null;
   let debounceTimer;
   let following;
   let valueAborter = new AbortController();
+
+  function onFailure(failure) {
+    lastFailure = failure;
+    showError(failure);
+  }
+
+  // Waits for requests that reload the whole view, and records the time at which it was current.
+  async function track(...requests) {
+    const attempt = (loading = { startedAt: Date.now(), earlierFailure: lastFailure });
+    loadedRevision = cluster.localMember()?.revision ?? 0;
+    await Promise.all(requests);
+    if (loading !== attempt) return;
+    loading = null;
+    if (lastFailure !== attempt.earlierFailure) return;
+    lastFailure = null;
+    updatedAt = attempt.startedAt;
+  }
+
+  function reload(treeRequest = tree.setRevision(timeline.revision)) {
+    return track(treeRequest, open(), timeline.loadTime(), selectedKey === null ? null : history.open(selectedKey, timeline.revision));
+  }
 
   function onRevisionChange() {
     clearTimeout(debounceTimer);
@@ -44,15 +69,15 @@ export function create({ cluster, showError }) {
     debounceTimer = setTimeout(reloadAtRevision, DEBOUNCE_MS);
   }
 
-  async function reloadAtRevision() {
-    await Promise.all([tree.setRevision(timeline.revision), open(), timeline.loadTime()]);
+  function reloadAtRevision() {
+    track(tree.setRevision(timeline.revision), open(), timeline.loadTime());
   }
 
   async function submit(event) {
     event?.preventDefault();
     const bytes = parseInput(prefix.value);
-    await tree.start(bytes, separatorOf(separator.value));
-    if (event && bytes.length > 0 && (await exists(bytes))) await selectKey(bytes);
+    await reload(tree.start(bytes, separatorOf(separator.value)));
+    if (event && active && bytes.length > 0 && (await exists(bytes))) await selectKey(bytes);
   }
 
   async function exists(key) {
@@ -68,6 +93,7 @@ export function create({ cluster, showError }) {
     selectedKey = key;
     tree.selectedKey = key;
     timeline.mark([]);
+    value.blank("Loading…", "");
     await Promise.all([open(), history.open(key, timeline.revision)]);
   }
 
@@ -82,17 +108,19 @@ export function create({ cluster, showError }) {
       if (kv) value.open({ ...kv, key, value: fromBase64(kv.value) });
       else value.blank("Key not found", timeline.follows ? "The key does not exist at the current revision. Any retained versions are listed below." : "The key did not exist at this revision.");
     } catch (failure) {
-      if (!isAbort(failure)) showError(failure);
+      if (!isAbort(failure)) onFailure(failure);
     }
   }
 
-  // Reloads the view when the current revision advances, backing off if reloads are slow.
+  // Reloads the view when the current revision advances or a reload failed, backing off if reloads are slow.
   async function follow(revision) {
-    if (!timeline.follows || following || revision === loadedRevision || document.hidden) return;
+    if (loading) return;
+    const unchanged = !timeline.follows || revision === loadedRevision;
+    if (unchanged && !lastFailure) updatedAt = Math.max(updatedAt, cluster.memberPoller.updatedAt);
+    if (following || (unchanged && lastFailure?.code !== UNAVAILABLE)) return;
     following = true;
-    loadedRevision = revision;
     const startTime = performance.now();
-    await Promise.all([tree.reload(), open(), selectedKey === null ? null : history.open(selectedKey, 0)]);
+    await reload();
     const pause = Math.max(FOLLOW_MIN_MS, FOLLOW_FACTOR * (performance.now() - startTime));
     setTimeout(() => {
       following = false;
@@ -103,7 +131,7 @@ export function create({ cluster, showError }) {
     const localMember = cluster.localMember();
     if (!localMember) return;
     timeline.bounds(localMember.compacted, localMember.revision);
-    if (loadedRevision !== -1) follow(localMember.revision);
+    if (active) follow(localMember.revision);
   }
 
   async function start(parameters) {
@@ -111,19 +139,25 @@ export function create({ cluster, showError }) {
     if (parameters.has("prefix")) prefix.value = formatInput(fromBase64(parameters.get("prefix")));
     const revision = Number(parameters.get("rev") ?? 0);
     if (revision > 0) timeline.go(revision);
-    if (loadedRevision === -1 || parameters.has("prefix")) await submit();
-    loadedRevision = cluster.localMember()?.revision ?? 0;
-    if (parameters.has("key")) {
+    active = true;
+    await (loadedRevision === -1 || parameters.has("prefix") ? submit() : reload());
+    if (active && parameters.has("key")) {
       const key = fromBase64(parameters.get("key"));
       await selectKey(key);
-      await tree.reveal(key);
+      if (active) await tree.reveal(key);
     }
   }
 
   return {
     element,
     start,
-    stop() {},
+    stop() {
+      active = false;
+      loading = null;
+      clearTimeout(debounceTimer);
+      for (const aborter of [valueAborter, tree.aborter, history.aborter, timeline.aborter]) aborter?.abort();
+    },
+    freshness: () => cluster.localFreshness(updatedAt, lastFailure),
     update,
     keys: {
       "/": () => prefix.select(),
@@ -136,6 +170,7 @@ export function create({ cluster, showError }) {
       ".": () => history.step(-1),
       t: () => value.format("text"),
       j: () => value.format("json"),
+      f: () => value.format("fields"),
       x: () => value.format("hex"),
       k: () => tree.element.focus(),
     },

@@ -1,48 +1,36 @@
 // The Leases view: the remaining TTL and the attached keys of each lease.
 
-import { call, isAbort } from "./api.js";
+import { call } from "./api.js";
 import { fromBase64, renderBytes } from "./bytes.js";
 import { button, count, empty, h, heading, hex, show } from "./dom.js";
+import { Poller } from "./poller.js";
 
 const PAGE_SIZE = 50;
 const MAX_IN_FLIGHT = 4;
 const REFRESH_MS = 3000;
 const MAX_KEYS = 8;
 
-export function create({ showError }) {
+export function create() {
   const body = h("div", {});
   const note = h("p", { class: "muted subtitle" });
   const element = h("div", {}, heading("Leases", "When a lease expires or is revoked, its attached keys are deleted."), note, body);
   note.textContent = "Loading…";
   let limit = PAGE_SIZE;
-  let timer;
-  let aborter = new AbortController();
   const details = new Map();
+  const poller = new Poller(REFRESH_MS, async (timeout) => {
+    const { leases = [] } = await call("/v3/lease/leases", {}, timeout());
+    const ids = leases.map(({ ID }) => ID);
+    for (const id of details.keys()) if (!ids.includes(id)) details.delete(id);
+    const visible = ids.slice(0, limit);
+    draw(ids, visible);
+    const queue = [...visible];
+    await Promise.all(Array.from({ length: MAX_IN_FLIGHT }, () => worker(queue, timeout)));
+    draw(ids, visible);
+  });
 
-  async function refresh() {
-    clearTimeout(timer);
-    aborter.abort();
-    aborter = new AbortController();
-    const { signal } = aborter;
-    try {
-      const { leases = [] } = await call("/v3/lease/leases", {}, signal);
-      const ids = leases.map(({ ID }) => ID);
-      for (const id of details.keys()) if (!ids.includes(id)) details.delete(id);
-      const visible = ids.slice(0, limit);
-      draw(ids, visible);
-      const queue = [...visible];
-      await Promise.all(Array.from({ length: MAX_IN_FLIGHT }, () => worker(queue, signal)));
-      draw(ids, visible);
-    } catch (failure) {
-      if (isAbort(failure)) return;
-      showError(failure);
-    }
-    if (!signal.aborted) timer = setTimeout(refresh, REFRESH_MS);
-  }
-
-  async function worker(queue, signal) {
+  async function worker(queue, timeout) {
     for (let id = queue.shift(); id !== undefined; id = queue.shift()) {
-      const response = await call("/v3/lease/timetolive", { ID: id, keys: true }, signal);
+      const response = await call("/v3/lease/timetolive", { ID: id, keys: true }, timeout());
       details.set(id, { remaining: Number(response.TTL ?? 0), granted: Number(response.grantedTTL ?? 0), keys: response.keys ?? [] });
     }
   }
@@ -56,7 +44,7 @@ export function create({ showError }) {
     note.textContent = `${count(ids.length)} total${ids.length > visible.length ? `, ${count(visible.length)} shown` : ""}.`;
     const more = () => {
       limit += PAGE_SIZE;
-      refresh();
+      poller.start();
     };
     const names = ["Lease ID", "Remaining TTL", "", "Attached keys"];
     show(
@@ -87,13 +75,5 @@ export function create({ showError }) {
     );
   }
 
-  return {
-    element,
-    start: refresh,
-    stop() {
-      clearTimeout(timer);
-      aborter.abort();
-    },
-    update() {},
-  };
+  return { element, start: () => poller.start(), stop: () => poller.stop(), freshness: () => poller };
 }

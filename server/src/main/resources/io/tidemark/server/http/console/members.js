@@ -74,5 +74,5 @@ export function create({ cluster }) {
     show(cards, cluster.members.map((member) => card(member, cluster)));
     show(events, cluster.events.map(({ at, text, kind }) => h("li", { class: kind }, h("time", {}, at), text)));
   }
-  return { element, start: update, stop() {}, update };
+  return { element, start: update, update, freshness: () => cluster.memberPoller };
 }

@@ -1,12 +1,14 @@
 // The Rates view: per-second rates and latencies of the member that serves the console.
 
-import { call, isAbort, metrics } from "./api.js";
+import { call, metrics } from "./api.js";
 import { h, heading, short, size } from "./dom.js";
 import { Plot } from "./plot.js";
+import { Poller } from "./poller.js";
 import { parse, quantile, sum } from "./prometheus.js";
 
 const SCRAPE_MS = 1000;
 const SPAN = 120;
+const MAX_GAP_SECONDS = 10;
 
 const CALLS = "grpc_server_handled_total";
 const HANDLING = "grpc_server_handling_seconds";
@@ -37,51 +39,30 @@ const KINDS = [
 const millis = (value) => `${value < 10 ? value.toFixed(value < 1 ? 2 : 1) : Math.round(value)} ms`;
 const perSecond = (value) => `${short(value)}/s`;
 
-/**
- * Scrapes the metrics once per second from page load on, so that the charts have data when the view
- * is opened.
- */
-export class Sampler {
+/** Turns scrapes of the metrics into series with one value per second. */
+class Sampler {
   constructor() {
     this.series = {};
-    this.listeners = new Set();
   }
 
-  start() {
-    clearTimeout(this.timer);
-    this.scrape().finally(() => {
-      this.timer = setTimeout(() => this.start(), SCRAPE_MS);
-    });
-  }
-
-  async scrape() {
-    if (document.hidden) return;
-    const sample = { now: performance.now(), values: null, read: null };
-    try {
-      const startTime = performance.now();
-      await call("/v3/kv/range", { key: "AA==", limit: "1", keys_only: true });
-      sample.read = performance.now() - startTime;
-    } catch {
-      // A failed read shows as a gap in the chart.
-    }
-    try {
-      sample.values = parse(await metrics(), WANTED);
-    } catch (failure) {
-      if (isAbort(failure)) return;
-    }
-    this.record(sample);
-    this.listeners.forEach((listener) => listener());
+  async scrape(timeout) {
+    const startTime = performance.now();
+    // A failed read shows as a gap in the chart.
+    const read = await call("/v3/kv/range", { key: "AA==", limit: "1", keys_only: true }, timeout()).then(() => performance.now() - startTime, () => null);
+    this.record({ read, values: parse(await metrics(timeout()), WANTED), now: Date.now() });
   }
 
   record(sample) {
-    const before = this.last;
+    const seconds = this.last ? (sample.now - this.last.now) / 1000 : 1;
+    // The time without samples stays empty, so that older values keep their place on the time axis.
+    for (let missed = Math.min(SPAN, Math.floor(seconds)); missed > 1; missed--) Object.keys(this.series).forEach((name) => this.push(name, null));
+    const before = seconds < MAX_GAP_SECONDS ? this.last : null;
     this.last = sample;
     this.push("read", sample.read);
     const { values } = sample;
-    this.push("memory", values && sum(values, "process_resident_memory_bytes"));
-    const seconds = before ? (sample.now - before.now) / 1000 : 1;
+    this.push("memory", sum(values, "process_resident_memory_bytes"));
     const rate = (filter, name) => {
-      if (!values || !before?.values) return null;
+      if (!before) return null;
       const [after, earlier] = [sum(values, name, filter), sum(before.values, name, filter)];
       return after === null || earlier === null ? null : Math.max(0, (after - earlier) / seconds);
     };
@@ -94,15 +75,15 @@ export class Sampler {
     pushRate("cpu", "process_cpu_seconds_total");
     for (const [kind, filter] of KINDS) this.push(kind, rate(({ grpc_method: method }) => filter(method), CALLS));
     const histogram = (name, q) => {
-      const value = values && before?.values ? quantile(before.values, values, name, q) : null;
+      const value = before ? quantile(before.values, values, name, q) : null;
       return value === null ? null : value * 1000;
     };
     this.push("fsync50", histogram(FSYNC, 0.5));
     this.push("fsync99", histogram(FSYNC, 0.99));
     this.push("call50", histogram(HANDLING, 0.5));
     this.push("call99", histogram(HANDLING, 0.99));
-    this.hasRpcLatencyMetrics = Boolean(values?.has(`${HANDLING}_bucket`));
-    this.hasFsyncMetrics = Boolean(values?.has(`${FSYNC}_bucket`));
+    this.hasRpcLatencyMetrics = values.has(`${HANDLING}_bucket`);
+    this.hasFsyncMetrics = values.has(`${FSYNC}_bucket`);
   }
 
   push(name, value) {
@@ -112,7 +93,8 @@ export class Sampler {
   }
 }
 
-export function create({ sampler, cluster }) {
+export function create({ cluster }) {
+  const sampler = new Sampler();
   const plots = [
     [new Plot("Write rate", perSecond, SPAN), [["revisions", "revisions"], ["applied entries", "entries"]]],
     [new Plot("RPC rate", perSecond, SPAN), KINDS.map(([kind]) => [kind, kind])],
@@ -130,21 +112,13 @@ export function create({ sampler, cluster }) {
   description.className = "muted subtitle";
   function draw() {
     const localMember = cluster.localMember();
-    description.textContent = `Metrics of ${localMember ? localMember.name : "this member"} for the last two minutes. Open another member's console to see its metrics.`;
+    description.textContent = `Metrics of ${localMember ? localMember.name : "this member"} for the last two minutes, collected while this view is open. Open another member's console to see its metrics.`;
     for (const [plot, lines, requiredFlag] of plots) {
       plot.element.hidden = Boolean(requiredFlag) && !sampler[requiredFlag];
       if (!plot.element.hidden) plot.draw(lines.map(([name, key]) => ({ name, values: sampler.series[key] ?? [] })));
     }
   }
-  return {
-    element,
-    start() {
-      draw();
-      sampler.listeners.add(draw);
-    },
-    stop() {
-      sampler.listeners.delete(draw);
-    },
-    update() {},
-  };
+  const poller = new Poller(SCRAPE_MS, (timeout) => sampler.scrape(timeout), draw);
+  draw();
+  return { element, start: () => poller.start(), stop: () => poller.stop(), freshness: () => poller };
 }

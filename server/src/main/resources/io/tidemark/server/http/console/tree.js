@@ -36,6 +36,7 @@ export class KeyTree {
     this.root = folder(prefix, 0);
     this.root.open = true;
     this.focused = null;
+    show(this.element);
     await this.reload();
   }
 

@@ -1,14 +1,15 @@
-// Shows one key's metadata and its value as text, JSON or hex.
+// Shows one key's metadata and its value as text, JSON, the fields of a Kubernetes object, or hex.
 
 import { asText, renderBytes, toBase64 } from "./bytes.js";
 import { button, count, h, hex, show, size } from "./dom.js";
 import { hexLines } from "./hex.js";
 import { jsonElement, jsonLines } from "./json.js";
+import { kubernetesLines, kubernetesObject } from "./kubernetes.js";
 
 const MAX_TEXT_BYTES = 64 * 1024;
 const MAX_HEX_BYTES = 4 * 1024;
 const MAX_JSON_BYTES = 128 * 1024;
-const FORMATS = { text: "Text", json: "JSON", hex: "Hex" };
+const FORMATS = { text: "Text", json: "JSON", fields: "Fields", hex: "Hex" };
 
 export class ValueView {
   constructor() {
@@ -40,9 +41,10 @@ export class ValueView {
   draw() {
     const { key, value } = this.kv;
     const text = asText(value);
-    const lines = text !== null && value.length <= MAX_JSON_BYTES ? jsonLines(text) : null;
-    const supported = { text: true, json: lines !== null, hex: true };
-    const defaultFormat = lines !== null ? "json" : text !== null ? "text" : "hex";
+    const object = kubernetesObject(value);
+    const lines = object ? kubernetesLines(object) : text !== null && value.length <= MAX_JSON_BYTES ? jsonLines(text) : null;
+    const supported = { text: true, json: !object && lines !== null, fields: object !== null, hex: true };
+    const defaultFormat = object ? "fields" : lines !== null ? "json" : text !== null ? "text" : "hex";
     const format = this.preferredFormat && supported[this.preferredFormat] ? this.preferredFormat : defaultFormat;
     const tabs = Object.entries(FORMATS).map(([name, label]) =>
       h("button", { type: "button", role: "tab", "aria-selected": String(name === format), disabled: !supported[name], onclick: () => this.format(name) }, label),
@@ -72,7 +74,7 @@ export class ValueView {
 
   body(format, value, lines) {
     if (value.length === 0) return h("p", { class: "muted" }, "The value is empty.");
-    if (format === "json") return jsonElement(lines);
+    if (format === "json" || format === "fields") return jsonElement(lines);
     const maxBytes = this.showAll ? Infinity : format === "hex" ? MAX_HEX_BYTES : MAX_TEXT_BYTES;
     const truncated = value.length > maxBytes ? value.subarray(0, maxBytes) : value;
     const body = format === "hex" ? h("pre", { class: "code" }, hexLines(truncated).join("\n")) : h("pre", { class: "code wrap" }, renderBytes(truncated, { keepLines: true }));

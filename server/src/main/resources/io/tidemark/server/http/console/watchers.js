@@ -4,10 +4,9 @@ import { call } from "./api.js";
 import { fromBase64, bytesEqual, parseInput, prefixEnd, renderBytes, toBase64, utf8 } from "./bytes.js";
 import { parseMembers } from "./cluster.js";
 import { count, empty, h, heading, short, show, size } from "./dom.js";
+import { Poller } from "./poller.js";
 
 const POLL_MS = 1000;
-// The serving member waits one second for the others.
-const TIMEOUT_MS = 3000;
 const PERMISSION_DENIED = 7;
 const COLUMNS = ["Member", "Client", "User", "Key range", "State", "Pending events", "Next revision", "Lag behind leader"];
 const PILLS = { synced: "good", unsynced: "warn", victim: "bad" };
@@ -89,49 +88,37 @@ function listing(members, leaderRevision) {
   ];
 }
 
-export function create({ cluster }) {
+export function create() {
   const cards = h("div", { class: "cards" });
   const results = h("div", {});
   const key = h("input", { type: "text", class: "prefix", placeholder: "Key (empty for all keys)", "aria-label": "Key", spellcheck: "false", autocomplete: "off" });
   const prefix = h("input", { type: "checkbox", onchange: submit });
   const form = h("form", { class: "toolbar", onsubmit: submit }, key, h("label", {}, prefix, "Prefix"), h("button", { type: "submit" }, "Find"));
   const element = h("div", {}, heading("Watchers", "Each watcher is served by the member that its client is connected to."), cards, h("h2", { class: "section-title" }, "Who watches a key"), form, results);
-  let request;
-  let timer;
+  // This view polls by itself, so that members list their watchers only while it is open.
+  const poller = new Poller(POLL_MS, load);
+  let watchers;
 
   function submit(event) {
     event?.preventDefault();
     const bytes = parseInput(key.value);
-    poll({ watchers: { key: toBase64(bytes), range_end: prefix.checked || !bytes.length ? toBase64(prefixEnd(bytes)) : "" } });
-  }
-
-  // This view polls by itself, so that members list their watchers only while it is open.
-  async function poll(sent) {
-    clearTimeout(timer);
-    request = sent;
-    if (!document.hidden) {
-      const response = await call("/console/api/members", sent, AbortSignal.timeout(TIMEOUT_MS)).catch((failure) => ({ failure }));
-      if (request !== sent) return;
-      if (sent.watchers && response.failure?.code === PERMISSION_DENIED) return poll({});
-      render(response);
-    }
-    timer = setTimeout(() => poll(sent), POLL_MS);
-  }
-
-  function render(response) {
-    const members = response.failure ? cluster.members.map(({ name }) => ({ name })) : parseMembers(response);
-    show(cards, members.map(card));
-    if (response.failure) show(results, empty("The watchers are unknown", response.failure.message));
-    else if (request.watchers) show(results, listing(members, Number(response.leader_revision ?? 0)));
-    else show(results, empty("Listing watchers requires the root role", "The list reveals keys and users."));
-  }
-
-  function stop() {
-    clearTimeout(timer);
-    request = null;
-    show(cards);
+    watchers = { key: toBase64(bytes), range_end: prefix.checked || !bytes.length ? toBase64(prefixEnd(bytes)) : "" };
     show(results);
+    return poller.start();
   }
 
-  return { element, start: () => submit(), stop, update() {}, keys: { "/": () => key.select() } };
+  async function load(timeout) {
+    try {
+      const response = await call("/console/api/members", { watchers }, timeout());
+      const members = parseMembers(response);
+      show(cards, members.map(card));
+      show(results, watchers ? listing(members, Number(response.leader_revision ?? 0)) : empty("Listing watchers requires the root role", "The list reveals keys and users."));
+    } catch (failure) {
+      if (!watchers || failure.code !== PERMISSION_DENIED) throw failure;
+      watchers = undefined;
+      await load(timeout);
+    }
+  }
+
+  return { element, start: () => submit(), stop: () => poller.stop(), freshness: () => poller, keys: { "/": () => key.select() } };
 }
