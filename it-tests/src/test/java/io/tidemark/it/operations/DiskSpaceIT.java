@@ -9,6 +9,7 @@ import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.PutResponse;
+import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.tools.client.CallResult;
@@ -170,6 +171,30 @@ class DiskSpaceIT {
       acknowledged.put(sample.getKey().toStringUtf8(), sample.getValue());
     }
     assertHasEveryAcknowledgedWrite(client);
+  }
+
+  /** The keys do not compress, and would not fit with their copies in the rollups of the counts. */
+  @Test
+  @Tag("long")
+  void longKeysFitWithoutCompaction() throws IOException {
+    ProcessCluster cluster = clusters.start(ClusterSpec.of(1).smallDisks(Set.of(0)));
+    TmpfsDisk.resize(cluster.member(0).spec().dataDir(), 588);
+    MemberClient client = cluster.client(0);
+    byte[] key = new byte[200];
+    for (int txn = 0; txn < 5_500; txn++) {
+      TxnRequest.Builder puts = TxnRequest.newBuilder();
+      for (int i = 0; i < 100; i++) {
+        random.nextBytes(key);
+        puts.addSuccessBuilder().getRequestPutBuilder().setKey(ByteString.copyFrom(key));
+      }
+      client.txn(puts.build()).orThrow();
+    }
+    ByteString zero = ByteString.copyFrom(new byte[1]);
+    var count = RangeRequest.newBuilder().setKey(zero).setRangeEnd(zero).setCountOnly(true);
+    for (int txns : new int[] {10, 2_000, 5_490}) {
+      assertEquals(
+          100 * txns, client.range(count.setRevision(1 + txns).build()).orThrow().getCount());
+    }
   }
 
   @Test

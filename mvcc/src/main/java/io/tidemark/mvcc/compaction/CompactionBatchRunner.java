@@ -2,7 +2,7 @@ package io.tidemark.mvcc.compaction;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.compaction.EventGarbageCollector.Garbage;
-import io.tidemark.mvcc.count.CountKeyCodec;
+import io.tidemark.mvcc.count.CountRollupFloor;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.SystemTable;
@@ -125,7 +125,7 @@ public final class CompactionBatchRunner {
     superseded.forEach((key, revisions) -> deleteVersions(batch, key, revisions));
     removedVersions.addAndGet(versions);
     if (!next.isInProgress()) {
-      deleteRollups(batch, state.targetRevision());
+      CountRollupFloor.deleteRollups(backend, batch, state.targetRevision());
       deleteRevisionRows(batch, state);
     }
     batch.put(ColumnFamily.META, CompactionState.key(), next.encode());
@@ -169,17 +169,6 @@ public final class CompactionBatchRunner {
         resumeKey == null ? target : KeyCodec.mainRevision(resumeKey),
         resumeKey == null ? 0 : KeyCodec.subRevision(resumeKey),
         state.removedBytes() + removedBytes);
-  }
-
-  /**
-   * Deletes the key count changes (rollups) of the revision intervals that start at or below {@code
-   * target}. Counting keys at a readable revision needs only the changes after it.
-   */
-  private void deleteRollups(RowBatch batch, long target) {
-    for (int level = 0; level <= backend.countIndexConfig().levels(); level++) {
-      byte[] end = CountKeyCodec.rollupKey(level, target + 1);
-      batch.deleteRange(ColumnFamily.COUNT, CountKeyCodec.rollupKey(level, 0), end);
-    }
   }
 
   /**

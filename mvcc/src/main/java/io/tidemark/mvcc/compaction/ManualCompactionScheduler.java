@@ -3,6 +3,7 @@ package io.tidemark.mvcc.compaction;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.common.concurrent.DaemonThreads;
+import io.tidemark.mvcc.count.CountRollupFloor;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.schema.ColumnFamily;
@@ -209,20 +210,32 @@ final class ManualCompactionScheduler implements AutoCloseable {
   }
 
   /**
-   * Stops the copies of values, which only make reads faster, while they would take much of the
-   * free space. Deletes the rows of {@code values} once the disk may lack the space to compact
-   * them.
+   * Limits the copies of values and of keys, which only make reads faster. Values are not copied
+   * while that would take much of the free space. The rows of {@code values} and the older rollups
+   * are deleted once the disk may lack the space to compact them.
    */
   private void dropCopiesIfDue() {
     long available = backend.availableDiskBytes();
     long bytes = backend.fileBytes(ColumnFamily.VALUES);
     backend.setKeepsCopies(available / 4 > Math.max(bytes, logicalBytes.getAsLong()));
-    if (bytes >= Math.max(MIN_RECLAIMED_BYTES, available / 2)
-        && heldFamilies.add(ColumnFamily.VALUES)) {
+    if (exceeds(ColumnFamily.VALUES, available / 2)) {
       backend.deleteAllRows(ColumnFamily.VALUES);
-      heldSequence = backend.latestSequence();
+      rewriteAfterOpenViews(ColumnFamily.VALUES);
+    }
+    if (exceeds(ColumnFamily.COUNT, available / 16) && CountRollupFloor.raise(backend)) {
+      rewriteAfterOpenViews(ColumnFamily.COUNT);
     }
     reclaimHeldRows();
+  }
+
+  private boolean exceeds(ColumnFamily family, long bytes) {
+    return !heldFamilies.contains(family)
+        && backend.fileBytes(family) >= Math.max(MIN_RECLAIMED_BYTES, bytes);
+  }
+
+  private void rewriteAfterOpenViews(ColumnFamily family) {
+    heldFamilies.add(family);
+    heldSequence = backend.latestSequence();
   }
 
   /** Waits until {@code bytes} can be written and half of the free disk space remains. */

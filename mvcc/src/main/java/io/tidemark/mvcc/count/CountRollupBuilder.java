@@ -108,7 +108,9 @@ public final class CountRollupBuilder implements AutoCloseable {
       deleteIncompleteRollups();
       while (awaitRevisions()) {
         long newest = storeRevision.getAsLong();
-        build(newest, compactedRevision.getAsLong());
+        long floor =
+            CountRollupFloor.decode(backend.get(ColumnFamily.META, CountRollupFloor.key()));
+        build(newest, Math.max(floor, compactedRevision.getAsLong()));
         synchronized (lock) {
           builtRevision = newest;
           lock.notifyAll();
