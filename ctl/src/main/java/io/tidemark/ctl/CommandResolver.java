@@ -1,7 +1,6 @@
 package io.tidemark.ctl;
 
 import io.tidemark.ctl.cli.CommandException;
-import io.tidemark.ctl.cli.SurplusArguments;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,22 +9,19 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
  * Finds the command that the arguments name. etcd's tools accept a command's options before its
  * name, as in {@code etcdutl --data-dir DIR snapshot restore FILE}, and picocli does not.
  */
 final class CommandResolver {
-  private static final String ETCD_GROUPS = "lease|member|endpoint|auth|user|role|snapshot|alarm";
-
   private CommandResolver() {}
 
   /**
    * Adds the necessary commands to {@code root}, and returns the arguments with the names of the
    * command and its subcommand first.
    *
-   * @param err receives the warning about an unknown subcommand that etcd's tools ignore
+   * @param err receives the warning about an unknown subcommand that etcdutl ignores
    * @throws CommandException if only etcd's tool has the command
    * @throws CommandLine.ParameterException if the command is unknown
    */
@@ -57,10 +53,10 @@ final class CommandResolver {
       try {
         command = findSubcommand(command, name);
       } catch (CommandLine.ParameterException e) {
-        if (program == ProgramName.TIDEMARKCTL || !command.getCommandName().matches(ETCD_GROUPS)) {
+        if (program == ProgramName.TIDEMARKCTL || command.getParent() == null) {
           throw e;
         }
-        // etcd's tools print the group's help and succeed. No later word may select a command.
+        // etcdutl prints the group's help and succeeds. No later word may select a command.
         err.println("Warning: " + e.getMessage());
         while (!name.isEmpty()) {
           name = removeFirstWord(command, rest);
@@ -70,18 +66,6 @@ final class CommandResolver {
       }
       resolved.add(command.getCommandName());
       name = command.getSubcommands().isEmpty() ? "" : removeFirstWord(command, rest);
-    }
-    if (program != ProgramName.TIDEMARKCTL
-        && SurplusArguments.ignoresAll(String.join(" ", resolved))) {
-      command
-          .getCommandSpec()
-          .addPositional(
-              PositionalParamSpec.builder()
-                  .index("0..*")
-                  .arity("0..*")
-                  .type(String[].class)
-                  .hidden(true)
-                  .build());
     }
     resolved.addAll(rest);
     return resolved.toArray(String[]::new);

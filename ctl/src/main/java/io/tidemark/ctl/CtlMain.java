@@ -3,10 +3,8 @@ package io.tidemark.ctl;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.clusterconfig.types.GoBool;
 import io.tidemark.clusterconfig.types.GoDuration;
-import io.tidemark.ctl.cli.ArgumentBytes;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.RpcErrorFormatter;
-import io.tidemark.ctl.cli.SurplusArguments;
 import io.tidemark.ctl.client.GlobalOptions;
 import io.tidemark.ctl.command.CliContext;
 import io.tidemark.ctl.command.CompletionCommand;
@@ -43,15 +41,11 @@ import io.tidemark.ctl.command.top.TopCommand;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
-import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.Security;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -94,28 +88,11 @@ public final class CtlMain {
     int exitCode =
         run(
             ProgramName.valueOf(name.toUpperCase(Locale.ROOT)),
-            name.equals("etcdctl") ? withOriginalBytes(args) : args,
+            args,
             System.getenv(),
             new CliContext(new GlobalOptions(), System.in, out, System.err));
     out.flush();
     System.exit(exitCode);
-  }
-
-  /** Recovers the bytes that the JVM has replaced with U+FFFD, which is possible only on Linux. */
-  private static String[] withOriginalBytes(String[] args) {
-    if (String.join("", args).indexOf('\uFFFD') < 0) {
-      return args;
-    }
-    try {
-      String[] all =
-          Files.readString(Path.of("/proc/self/cmdline"), StandardCharsets.ISO_8859_1)
-              .split("\0", -1);
-      return Arrays.stream(all, all.length - 1 - args.length, all.length - 1)
-          .map(ArgumentBytes::decodeLatin1)
-          .toArray(String[]::new);
-    } catch (IOException e) {
-      return args;
-    }
   }
 
   /**
@@ -131,14 +108,14 @@ public final class CtlMain {
    * Runs one command without exiting the process.
    *
    * @param env the environment; {@code TIDEMARKCTL_<OPTION>} supplies the default of a global
-   *     option, and for etcdctl {@code ETCDCTL_<OPTION>} takes precedence over it
+   *     option
    * @param context the standard streams, and options that no other command has used
    * @return the exit code
    */
   public static int run(
       ProgramName program, String[] args, Map<String, String> env, CliContext context) {
     PrintStream err = context.err();
-    context.options().etcdTool = program != ProgramName.TIDEMARKCTL;
+    context.options().etcdutl = program == ProgramName.ETCDUTL;
     CommandLine root =
         new CommandLine(new RootCommand(context)).setCommandName(program.executable());
     if (program == ProgramName.ETCDUTL) {
@@ -147,25 +124,23 @@ public final class CtlMain {
     String[] resolved;
     try {
       resolved = CommandResolver.resolve(program, root, commands(program), args, err);
-      requireText(args, resolved.length > 0 && resolved[0].matches("put|get|del"));
+      requireText(args);
     } catch (CommandException e) {
       err.println("Error: " + e.getMessage());
       return e.exitCode();
     } catch (ParameterException e) {
       return reportUsageError(e, context);
     }
-    configure(root, program, env, context);
+    configure(root, env, context);
     int exitCode = root.execute(resolved);
     context.out().flush();
     return exitCode;
   }
 
-  /** Rejects an argument whose bytes are lost or would be, since it might name the wrong key. */
-  private static void requireText(String[] args, boolean acceptsBytes) {
+  /** Rejects an argument whose bytes are lost, since it might name the wrong key. */
+  private static void requireText(String[] args) {
     for (int i = 0; i < args.length; i++) {
-      if (args[i]
-          .codePoints()
-          .anyMatch(c -> c == 0xFFFD || (!acceptsBytes && ArgumentBytes.isEscape(c)))) {
+      if (args[i].indexOf('\uFFFD') >= 0) {
         throw CommandException.badArguments(
             "argument "
                 + (i + 1)
@@ -190,10 +165,7 @@ public final class CtlMain {
   }
 
   /** Configures the parser. picocli applies a setting only to the commands added before it. */
-  private static void configure(
-      CommandLine root, ProgramName program, Map<String, String> env, CliContext context) {
-    Map<String, String> etcdctlEnv = program == ProgramName.ETCDCTL ? env : Map.of();
-    context.options().etcdctlEnv = etcdctlEnv;
+  private static void configure(CommandLine root, Map<String, String> env, CliContext context) {
     root.setOut(new PrintWriter(context.out(), true, StandardCharsets.UTF_8))
         .setErr(new PrintWriter(context.err(), true, StandardCharsets.UTF_8))
         .setExpandAtFiles(false)
@@ -204,28 +176,13 @@ public final class CtlMain {
         .registerConverter(Boolean.class, CtlMain::parseBoolean)
         .setDefaultValueProvider(
             argument -> {
-              String value = etcdctlValue(etcdctlEnv, argument);
-              value = value.isEmpty() ? env.get(variable("TIDEMARKCTL_", argument)) : value;
+              String value = env.get(variable(argument));
               return value == null || value.isEmpty() ? null : value;
             })
         .setExecutionStrategy(parsed -> execute(parsed, context.options()))
         .setParameterExceptionHandler((failure, rawArgs) -> reportUsageError(failure, context))
         .setExecutionExceptionHandler(
             (failure, command, parsed) -> reportFailure(failure, context));
-  }
-
-  /** Returns an option's variable. As in etcdctl, an invalid value is not an error. */
-  private static String etcdctlValue(Map<String, String> env, ArgSpec argument) {
-    String name = variable("ETCDCTL_", argument);
-    String value = env.getOrDefault(name, "");
-    if (!value.isEmpty() && argument.typeInfo().isBoolean()) {
-      return GoBool.parse(value).orElse(false).toString();
-    }
-    boolean invalid =
-        name.matches(".*_TIME(OUT)?")
-            ? GoDuration.parse(value).isEmpty()
-            : name.endsWith("_BYTES") && !value.matches("\\d{1,9}");
-    return invalid ? "" : value;
   }
 
   private static int execute(ParseResult parsed, GlobalOptions options) {
@@ -247,26 +204,12 @@ public final class CtlMain {
           throw new ParameterException(
               command, option.longestName() + " needs a duration, such as 5s");
         }
-        String variable = variable("ETCDCTL_", option);
-        if (!options.etcdctlEnv.getOrDefault(variable, "").isEmpty()) {
-          options.conflictingVariable = variable;
-        }
       }
     }
     CommandLine last = commands.get(commands.size() - 1);
-    if (options.etcdTool && !last.getSubcommands().isEmpty()) {
+    if (options.etcdutl && !last.getSubcommands().isEmpty()) {
       last.usage(last.getOut());
       return 0;
-    }
-    if (options.etcdTool) {
-      String name = last.getCommandSpec().qualifiedName().split(" ", 2)[1];
-      SurplusArguments.drop(name, last);
-      boolean hasTimeout =
-          last.getParseResult().hasMatchedOption("--command-timeout")
-              || options.etcdctlEnv.containsKey("ETCDCTL_COMMAND_TIMEOUT");
-      options.waitsWithoutLimit =
-          name.matches("txn|watch|lock|elect|(user|role) .*|lease (list|timetolive|keep-alive)")
-              || (name.equals("snapshot save") && !hasTimeout);
     }
     return new CommandLine.RunLast().execute(parsed);
   }
@@ -275,17 +218,15 @@ public final class CtlMain {
     String name = failure.getCommandLine().getCommandSpec().qualifiedName();
     context.err().println("Error: " + UsageErrors.message(failure));
     context.err().println("Run '" + name + " --help' for usage.");
-    return context.options().etcdTool ? CommandException.ERROR : CommandException.BAD_ARGUMENTS;
+    return context.options().etcdutl ? CommandException.ERROR : CommandException.BAD_ARGUMENTS;
   }
 
   /** Returns the top-level commands by name, in the order in which the help lists them. */
   private static Map<String, Supplier<Object>> commands(ProgramName program) {
     Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
     Supplier<Object> snapshot = group(SnapshotCommand::new, "save", "status", "restore");
-    if (program != ProgramName.TIDEMARKCTL) {
-      commands.put("completion", CompletionCommand::new);
-    }
     if (program == ProgramName.ETCDUTL) {
+      commands.put("completion", CompletionCommand::new);
       commands.put("snapshot", snapshot);
       commands.put("defrag", OfflineDefragCommand::new);
       commands.put("version", () -> new VersionCommand(program.executable()));
@@ -301,12 +242,8 @@ public final class CtlMain {
     commands.put("revert", RevertCommand::new);
     commands.put(
         "lease", group(LeaseCommand::new, "grant", "revoke", "timetolive", "list", "keep-alive"));
-    // The arguments after the lock name belong to the child program. etcdctl needs "--" for that.
-    commands.put(
-        "lock",
-        () ->
-            new CommandLine(new LockCommand())
-                .setStopAtPositional(program == ProgramName.TIDEMARKCTL));
+    // The arguments after the lock name belong to the child program.
+    commands.put("lock", () -> new CommandLine(new LockCommand()).setStopAtPositional(true));
     commands.put("elect", ElectCommand::new);
     commands.put(
         "member",
@@ -368,7 +305,7 @@ public final class CtlMain {
     }
     if (failure instanceof StatusRuntimeException status) {
       context.err().println("Error: " + RpcErrorFormatter.message(status));
-      return context.exitCode(status);
+      return RpcErrorFormatter.exitCode(status);
     }
     throw failure;
   }
@@ -376,10 +313,11 @@ public final class CtlMain {
   /**
    * Returns the environment variable of a global option, or an empty string for other arguments.
    */
-  private static String variable(String prefix, ArgSpec argument) {
+  private static String variable(ArgSpec argument) {
     return argument instanceof OptionSpec option
             && (option.inherited() || option.scopeType() == CommandLine.ScopeType.INHERIT)
-        ? prefix + option.longestName().substring(2).toUpperCase(Locale.ROOT).replace('-', '_')
+        ? "TIDEMARKCTL_"
+            + option.longestName().substring(2).toUpperCase(Locale.ROOT).replace('-', '_')
         : "";
   }
 

@@ -7,11 +7,10 @@ import org.jspecify.annotations.Nullable;
 /** The names under which the command-line client is installed. */
 public enum ProgramName {
   TIDEMARKCTL,
-  ETCDCTL,
   /** Has only the commands that work on files. */
   ETCDUTL;
 
-  private static final Map<String, String> ETCDCTL_ALTERNATIVES =
+  private static final Map<String, String> TIDEMARKCTL_ALTERNATIVES =
       Map.of(
           "check", "use etcd's own etcdctl, which works with Tidemark",
           "make-mirror", "use etcd's own etcdctl, which works with Tidemark");
@@ -28,6 +27,6 @@ public enum ProgramName {
 
   /** Returns what replaces a command that only etcd's tool has, or null for any other word. */
   @Nullable String alternativeTo(String command) {
-    return (this == ETCDUTL ? ETCDUTL_ALTERNATIVES : ETCDCTL_ALTERNATIVES).get(command);
+    return (this == ETCDUTL ? ETCDUTL_ALTERNATIVES : TIDEMARKCTL_ALTERNATIVES).get(command);
   }
 }

@@ -90,11 +90,7 @@ class CommandArgumentsTest {
             "get a --nonsense", "",
             "nonsense", "")
         .forEach(
-            (line, name) -> {
-              for (ProgramName program : List.of(ProgramName.TIDEMARKCTL, ProgramName.ETCDCTL)) {
-                assertEquals(name, suggestion(program, line), line);
-              }
-            });
+            (line, name) -> assertEquals(name, suggestion(ProgramName.TIDEMARKCTL, line), line));
     assertEquals("--data-dir", suggestion(ProgramName.ETCDUTL, "snapshot restore a --datadir=b"));
     assertEquals("status", suggestion(ProgramName.ETCDUTL, "snapshot stauts a"));
   }
@@ -186,7 +182,8 @@ class CommandArgumentsTest {
             + " is set",
         runFailing("get", "a", "b", "--prefix"));
     assertEquals("4 Error: bad sort order XX", runFailing("get", "a", "--order", "XX"));
-    assertEquals("4 Error: unsupported output format", runFailing("get", "a", "-w", "bogus"));
+    assertEquals(
+        "4 Error: bogus not supported as output format", runFailing("get", "a", "-w", "bogus"));
     assertEquals(
         "128 Error: put command needs 1 argument and input from stdin or 2 arguments",
         runFailing("put"));
@@ -229,7 +226,7 @@ class CommandArgumentsTest {
   }
 
   private static TxnRequest parseTxn(String text) {
-    return TxnScriptParser.parse(text.lines().toList(), false);
+    return TxnScriptParser.parse(text.lines().toList());
   }
 
   @Test

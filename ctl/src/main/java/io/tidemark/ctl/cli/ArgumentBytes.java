@@ -5,8 +5,9 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Carries binary keys and values through the argument parser, which needs strings. As in Python's
- * {@code surrogateescape} (PEP 383), a lone low surrogate stands for a byte. Stateless.
+ * Carries binary keys and values from a transaction script through the argument parser, which needs
+ * strings. As in Python's {@code surrogateescape} (PEP 383), a lone low surrogate stands for a
+ * byte. Stateless.
  */
 public final class ArgumentBytes {
   private static final int ESCAPE = 0xDC00;
@@ -45,7 +46,7 @@ public final class ArgumentBytes {
   }
 
   /** Returns whether the code point stands for a byte. */
-  public static boolean isEscape(int codePoint) {
+  private static boolean isEscape(int codePoint) {
     return (codePoint & ~0xff) == ESCAPE;
   }
 }

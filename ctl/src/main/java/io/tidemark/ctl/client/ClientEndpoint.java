@@ -1,7 +1,6 @@
 package io.tidemark.ctl.client;
 
 import io.tidemark.ctl.cli.CommandException;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -32,19 +31,6 @@ public record ClientEndpoint(String text, String host, int port, boolean tls, bo
             .toList();
     if (endpoints.isEmpty()) {
       throw CommandException.badArguments("no endpoints given");
-    }
-    return endpoints;
-  }
-
-  /** Returns the well-formed endpoints of a comma-separated list, which may be none. */
-  public static List<ClientEndpoint> parseValid(String list) {
-    List<ClientEndpoint> endpoints = new ArrayList<>();
-    for (String item : list.split(",", -1)) {
-      try {
-        endpoints.add(parse(item.trim()));
-      } catch (CommandException ignored) {
-        // etcdctl treats it as an endpoint that is down.
-      }
     }
     return endpoints;
   }

@@ -1,6 +1,5 @@
 package io.tidemark.ctl.client;
 
-import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -31,7 +30,6 @@ import io.tidemark.api.etcdserverpb.StatusRequest;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
-import io.tidemark.ctl.cli.RpcErrorFormatter;
 import java.io.FileNotFoundException;
 import java.net.ConnectException;
 import java.time.Duration;
@@ -45,7 +43,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -97,7 +94,7 @@ public final class ClusterConnection implements AutoCloseable {
    */
   public static ClusterConnection openWhenListening(
       GlobalOptions options, List<ClientEndpoint> endpoints) {
-    return open(options, endpoints, options.connectWait());
+    return open(options, endpoints, options.dialTimeout());
   }
 
   private static ClusterConnection open(
@@ -107,7 +104,7 @@ public final class ClusterConnection implements AutoCloseable {
     List<NettyChannelBuilder> builders = channelBuilders(options, endpoints);
     ManagedChannel channel = builders.get(0).build();
     Deadline deadline = Deadline.after(maxWait.toNanos(), TimeUnit.NANOSECONDS);
-    for (int i = 1; !deadline.isExpired() && isDown(channel, deadline, options.etcdTool); i++) {
+    for (int i = 1; !deadline.isExpired() && isDown(channel, deadline); i++) {
       channel.shutdownNow(); // a new channel resolves and connects again, without gRPC's backoff
       LockSupport.parkNanos(RETRY_BACKOFF_NANOS);
       channel = builders.get(i % builders.size()).build();
@@ -115,21 +112,16 @@ public final class ClusterConnection implements AutoCloseable {
     return new ClusterConnection(channel, authenticate(channel, options, timeout), timeout);
   }
 
-  /**
-   * Returns a builder for each socket type. As in etcdctl, the first endpoint decides whether all
-   * use TLS, but an {@code https} endpoint is never contacted in plaintext.
-   */
+  /** Returns a builder for each socket type. */
   private static List<NettyChannelBuilder> channelBuilders(
       GlobalOptions options, List<ClientEndpoint> endpoints) {
     boolean tls = options.usesTls(endpoints.get(0));
     Map<Boolean, List<ClientEndpoint>> byType = new LinkedHashMap<>();
     for (ClientEndpoint endpoint : endpoints) {
-      if (!options.etcdTool && options.usesTls(endpoint) != tls) {
+      if (options.usesTls(endpoint) != tls) {
         throw CommandException.badArguments("cannot mix TLS and plaintext endpoints");
       }
-      if (tls || !endpoint.tls()) {
-        byType.computeIfAbsent(endpoint.isUnix(), unix -> new ArrayList<>()).add(endpoint);
-      }
+      byType.computeIfAbsent(endpoint.isUnix(), unix -> new ArrayList<>()).add(endpoint);
     }
     return byType.values().stream().map(group -> channelBuilder(options, group, tls)).toList();
   }
@@ -141,8 +133,7 @@ public final class ClusterConnection implements AutoCloseable {
             .maxInboundMessageSize(
                 options.maxRecvBytes > 0 ? options.maxRecvBytes : Integer.MAX_VALUE)
             .withOption(
-                ChannelOption.CONNECT_TIMEOUT_MILLIS,
-                (int) GoFormat.parseDuration("--dial-timeout", options.dialTimeout).toMillis());
+                ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) options.dialTimeout().toMillis());
     if (endpoints.get(0).isUnix()) {
       useUnixSockets(builder);
     }
@@ -164,9 +155,7 @@ public final class ClusterConnection implements AutoCloseable {
   }
 
   private static void configureKeepalive(NettyChannelBuilder builder, GlobalOptions options) {
-    String defaultTime = options.etcdTool ? "10s" : "0"; // gRPC raises etcdctl's 2s to 10s
-    String text = options.keepaliveTime.isEmpty() ? defaultTime : options.keepaliveTime;
-    long time = GoFormat.parseDuration("--keepalive-time", text).toNanos();
+    long time = GoFormat.parseDuration("--keepalive-time", options.keepaliveTime).toNanos();
     long wait = GoFormat.parseDuration("--keepalive-timeout", options.keepaliveTimeout).toNanos();
     if (time > 0 && wait > 0) {
       builder
@@ -192,13 +181,8 @@ public final class ClusterConnection implements AutoCloseable {
             1, new DefaultThreadFactory("tidemark-ctl-unix", true), EpollIoHandler.newFactory());
   }
 
-  /**
-   * Connects, and returns whether that failed because nothing listens.
-   *
-   * @param anyCause whether other failures count too, such as an unknown host or a proxy that
-   *     closes the connection. A TLS error never does.
-   */
-  private static boolean isDown(ManagedChannel channel, Deadline deadline, boolean anyCause) {
+  /** Connects, and returns whether that failed because nothing listens. */
+  private static boolean isDown(ManagedChannel channel, Deadline deadline) {
     ConnectivityState state = channel.getState(true);
     while (state == ConnectivityState.IDLE || state == ConnectivityState.CONNECTING) {
       CountDownLatch changed = new CountDownLatch(1);
@@ -220,9 +204,6 @@ public final class ClusterConnection implements AutoCloseable {
               .status(StatusRequest.getDefaultInstance());
       return false;
     } catch (StatusRuntimeException error) {
-      if (anyCause) {
-        return Throwables.getCausalChain(error).stream().noneMatch(SSLException.class::isInstance);
-      }
       // A Unix socket does not exist until its member listens.
       return error.getCause() instanceof ConnectException
           || error.getCause() instanceof FileNotFoundException;
@@ -246,10 +227,6 @@ public final class ClusterConnection implements AutoCloseable {
         return null;
       }
       managedChannel.shutdownNow();
-      if (options.etcdTool) {
-        throw new CommandException(
-            CommandException.BAD_CONNECTION, RpcErrorFormatter.message(error));
-      }
       throw error;
     }
   }

@@ -3,18 +3,13 @@ package io.tidemark.ctl.client;
 import io.tidemark.clusterconfig.types.SrvRecords;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
-import java.io.ByteArrayOutputStream;
 import java.io.Console;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
@@ -41,7 +36,7 @@ public final class GlobalOptions {
   @Option(
       names = {"-w", "--write-out"},
       scope = ScopeType.INHERIT,
-      description = "Output format: simple, fields, json, protobuf or table.")
+      description = "Output format: simple, json or table.")
   public String writeOut = "simple";
 
   @Option(
@@ -119,9 +114,8 @@ public final class GlobalOptions {
   @Option(
       names = "--keepalive-time",
       scope = ScopeType.INHERIT,
-      description =
-          "Idle time before a keepalive ping, at least 10s (default: no pings; 10s in etcdctl).")
-  String keepaliveTime = "";
+      description = "Idle time before a keepalive ping, at least 10s (default: no pings).")
+  String keepaliveTime = "0";
 
   @Option(
       names = "--keepalive-timeout",
@@ -167,29 +161,14 @@ public final class GlobalOptions {
   @Option(names = "--debug", hidden = true, scope = ScopeType.INHERIT, description = "Ignored.")
   boolean ignoredFlag;
 
-  /** An {@code ETCDCTL_*} variable whose option was given too, or an empty string. */
-  public String conflictingVariable = "";
-
   /** An option for a TLS file that was given with an empty value, or an empty string. */
   public String emptyTlsOption = "";
 
-  /** The environment if the program runs as etcdctl, and otherwise empty. */
-  public Map<String, String> etcdctlEnv = Map.of();
-
-  /** Whether the program runs as etcdctl or etcdutl, and keeps to their output and exit codes. */
-  public boolean etcdTool;
-
-  /** Whether etcdctl applies no timeout while this command waits for an endpoint. */
-  public boolean waitsWithoutLimit;
+  /** Whether the program runs as etcdutl, and keeps to its output and exit codes. */
+  public boolean etcdutl;
 
   /** Rejects the options with which a command might reach a cluster that the user did not mean. */
   void validateForConnection() {
-    if (!conflictingVariable.isEmpty()) {
-      throw CommandException.failure(
-          "conflicting environment variable "
-              + conflictingVariable
-              + "; unset it or omit its flag");
-    }
     if (!emptyTlsOption.isEmpty()) {
       throw CommandException.badArguments(
           "empty string is passed to " + emptyTlsOption + " option");
@@ -220,13 +199,8 @@ public final class GlobalOptions {
     return String.join(",", found.isEmpty() ? endpoints : found);
   }
 
-  /** Returns how long to wait for an endpoint. etcdctl limits only a login by the dial timeout. */
-  Duration connectWait() {
-    Duration dial = GoFormat.parseDuration("--dial-timeout", dialTimeout);
-    if (!etcdTool || (loginName() != null && !dial.isZero())) {
-      return dial;
-    }
-    return waitsWithoutLimit ? Duration.ofNanos(Long.MAX_VALUE) : commandTimeout();
+  Duration dialTimeout() {
+    return GoFormat.parseDuration("--dial-timeout", dialTimeout);
   }
 
   public Duration commandTimeout() {
@@ -239,39 +213,13 @@ public final class GlobalOptions {
         || (!endpoint.plaintext() && (hasFiles || !insecureTransport || insecureSkipTlsVerify));
   }
 
-  /**
-   * Returns the user to authenticate, or null. etcdctl skips the login if the password is empty.
-   */
+  /** Returns the user to authenticate, or null. */
   @Nullable String loginName() {
     if (user.isEmpty() || !authToken.isEmpty()) {
       return null;
     }
     int colon = user.indexOf(':');
-    String name = colon < 0 || !password.isEmpty() ? user : user.substring(0, colon);
-    return etcdTool && (name.isEmpty() || userPassword().isEmpty()) ? null : name;
-  }
-
-  /** Like etcdctl, reads a missing password from the first line of a redirected input. */
-  public synchronized void readPipedPassword(InputStream in, PrintStream out) {
-    boolean given = user.contains(":") || !(password + passwordFile + authToken).isEmpty();
-    if (!etcdTool || user.isEmpty() || given || System.console() != null) {
-      return;
-    }
-    out.print("Password: \n");
-    password = readLine(in);
-  }
-
-  /** Reads a line with a password, and nothing beyond it. */
-  public static String readLine(InputStream in) {
-    ByteArrayOutputStream line = new ByteArrayOutputStream();
-    try {
-      for (int next = in.read(); next >= 0 && next != '\n'; next = in.read()) {
-        line.write(next);
-      }
-    } catch (IOException e) {
-      throw CommandException.failure("cannot read the password: " + e.getMessage());
-    }
-    return line.toString(StandardCharsets.UTF_8).replaceFirst("\r$", "");
+    return colon < 0 || !password.isEmpty() ? user : user.substring(0, colon);
   }
 
   /** Returns the password. If none was given and there is a terminal, prompts for it once. */

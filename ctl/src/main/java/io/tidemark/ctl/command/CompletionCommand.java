@@ -5,7 +5,7 @@ import picocli.AutoComplete;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** The {@code completion SHELL} command of etcdctl and etcdutl. */
+/** The {@code completion SHELL} command of etcdutl. */
 @Command(name = "completion", description = "Print a completion script for bash or zsh.")
 public final class CompletionCommand extends CliCommand implements Runnable {
   @Parameters(paramLabel = "SHELL")

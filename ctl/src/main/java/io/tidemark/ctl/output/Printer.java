@@ -14,7 +14,6 @@ import io.tidemark.api.etcdserverpb.LeaseTimeToLiveResponse;
 import io.tidemark.api.etcdserverpb.MemberListResponse;
 import io.tidemark.api.etcdserverpb.PutResponse;
 import io.tidemark.api.etcdserverpb.RangeResponse;
-import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.backup.SnapshotFileReader.FileStatus;
@@ -64,18 +63,11 @@ public interface Printer {
     other(response);
   }
 
-  /** Only the protobuf format keeps this default, and those of the other reports. */
-  default void endpointStatus(List<EndpointStatus> endpoints) {
-    throw CommandException.unsupportedFormat("protobuf");
-  }
+  void endpointStatus(List<EndpointStatus> endpoints);
 
-  default void endpointHealth(List<EndpointHealth> endpoints) {
-    throw CommandException.unsupportedFormat("protobuf");
-  }
+  void endpointHealth(List<EndpointHealth> endpoints);
 
-  default void endpointHashKv(List<EndpointHashKv> endpoints) {
-    throw CommandException.unsupportedFormat("protobuf");
-  }
+  void endpointHashKv(List<EndpointHashKv> endpoints);
 
   default void alarms(AlarmResponse response) {
     other(response);
@@ -86,7 +78,7 @@ public interface Printer {
    *
    * @param message the text for the simple format
    */
-  default void authChange(Message response, ResponseHeader header, String message) {
+  default void authChange(Message response, String message) {
     other(response);
   }
 
@@ -100,8 +92,8 @@ public interface Printer {
     other(response);
   }
 
-  /** Prints user or role names; {@code field} labels them in the {@code fields} format. */
-  default void nameList(Message response, ResponseHeader header, String field, List<String> names) {
+  /** Prints user or role names. */
+  default void nameList(Message response, List<String> names) {
     other(response);
   }
 
@@ -110,9 +102,7 @@ public interface Printer {
     other(response);
   }
 
-  default void snapshotStatus(FileStatus status) {
-    throw CommandException.unsupportedFormat("protobuf");
-  }
+  void snapshotStatus(FileStatus status);
 
   default void grant(LeaseGrantResponse response) {
     other(response);

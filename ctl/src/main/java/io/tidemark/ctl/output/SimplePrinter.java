@@ -17,7 +17,6 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.MemberListResponse;
 import io.tidemark.api.etcdserverpb.PutResponse;
 import io.tidemark.api.etcdserverpb.RangeResponse;
-import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.ResponseOp;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.api.etcdserverpb.WatchResponse;
@@ -153,7 +152,7 @@ public record SimplePrinter(PrintStream out, Content content, boolean hex) imple
   }
 
   @Override
-  public void authChange(Message response, ResponseHeader header, String message) {
+  public void authChange(Message response, String message) {
     printLine(message);
   }
 
@@ -187,7 +186,7 @@ public record SimplePrinter(PrintStream out, Content content, boolean hex) imple
   }
 
   @Override
-  public void nameList(Message response, ResponseHeader header, String field, List<String> names) {
+  public void nameList(Message response, List<String> names) {
     names.forEach(this::printLine);
   }
 

@@ -1,7 +1,4 @@
-/**
- * The output formats of {@code --write-out}: simple, fields, JSON and table, as etcdctl prints
- * them.
- */
+/** The output formats of {@code --write-out}: simple, JSON and table. */
 @NullMarked
 package io.tidemark.ctl.output;
 

@@ -22,8 +22,6 @@ import org.junit.jupiter.api.Test;
 class AuthPrintersTest {
   private static final ResponseHeader HEADER =
       ResponseHeader.newBuilder().setClusterId(1).setMemberId(2).setRevision(3).build();
-  private static final String HEADER_FIELDS =
-      "\"ClusterID\" : 1\n\"MemberID\" : 2\n\"Revision\" : 3\n\"RaftTerm\" : 0\n";
   private static final AuthRoleGetResponse ROLE =
       AuthRoleGetResponse.newBuilder()
           .setHeader(HEADER)
@@ -60,18 +58,11 @@ class AuthPrintersTest {
             + "\t[p, q) (prefix p)\n\ty\n",
         printed(AuthPrintersTest::simple, p -> p.roleGet(ROLE, "r")));
     assertEquals(
-        HEADER_FIELDS
-            + "\"PermType\" :  READWRITE\n\"Key\" : \"a\"\n\"RangeEnd\" : \"c\"\n"
-            + "\"PermType\" :  WRITE\n\"Key\" : \"p\"\n\"RangeEnd\" : \"q\"\n"
-            + "\"PermType\" :  READ\n\"Key\" : \"x\"\n\"RangeEnd\" : \"\\x00\"\n"
-            + "\"PermType\" :  WRITE\n\"Key\" : \"y\"\n\"RangeEnd\" : \"\"\n",
-        printed(out -> new FieldsPrinter(out, false), p -> p.roleGet(ROLE, "r")));
-    assertEquals(
         "{\"header\":{\"cluster_id\":1,\"member_id\":2,\"revision\":3},\"perm\":["
-            + "{\"permType\":2,\"key\":\"YQ==\",\"range_end\":\"Yw==\"},"
-            + "{\"permType\":1,\"key\":\"cA==\",\"range_end\":\"cQ==\"},"
-            + "{\"key\":\"eA==\",\"range_end\":\"AA==\"},{\"permType\":1,\"key\":\"eQ==\"}]}\n",
-        printed(out -> new JsonPrinter(out, false), p -> p.roleGet(ROLE, "r")));
+            + "{\"permType\":\"READWRITE\",\"key\":\"YQ==\",\"range_end\":\"Yw==\"},"
+            + "{\"permType\":\"WRITE\",\"key\":\"cA==\",\"range_end\":\"cQ==\"},"
+            + "{\"key\":\"eA==\",\"range_end\":\"AA==\"},{\"permType\":\"WRITE\",\"key\":\"eQ==\"}]}\n",
+        printed(JsonPrinter::new, p -> p.roleGet(ROLE, "r")));
   }
 
   @Test
@@ -83,15 +74,8 @@ class AuthPrintersTest {
     AuthUserListResponse list =
         AuthUserListResponse.newBuilder().setHeader(HEADER).addUsers("u").addUsers("v").build();
     assertEquals(
-        "u\nv\n",
-        printed(
-            AuthPrintersTest::simple,
-            p -> p.nameList(list, list.getHeader(), "Users", list.getUsersList())));
-    assertEquals(
-        HEADER_FIELDS,
-        printed(out -> new FieldsPrinter(out, false), p -> p.authChange(list, HEADER, "done")));
-    assertEquals(
-        "done\n", printed(AuthPrintersTest::simple, p -> p.authChange(list, HEADER, "done")));
+        "u\nv\n", printed(AuthPrintersTest::simple, p -> p.nameList(list, list.getUsersList())));
+    assertEquals("done\n", printed(AuthPrintersTest::simple, p -> p.authChange(list, "done")));
   }
 
   private static String runFailing(String... args) {

@@ -27,22 +27,13 @@ class LeasePrinterTest {
           .setRaftTerm(2)
           .build();
   private static final String JSON =
-      "{\"cluster_id\":6964728607212473779,\"member_id\":9685874076489904787,"
-          + "\"revision\":3,\"raft_term\":2";
-  private static final String FIELDS =
-      """
-      "ClusterID" : 6964728607212473779
-      "MemberID" : 9685874076489904787
-      "Revision" : 3
-      "RaftTerm" : 2
-      """;
+      "{\"header\":{\"cluster_id\":6964728607212473779,\"member_id\":9685874076489904787,"
+          + "\"revision\":3,\"raft_term\":2}";
 
-  private static void assertPrints(
-      String simple, String json, String fields, Consumer<Printer> action) {
+  private static void assertPrints(String simple, String json, Consumer<Printer> action) {
     assertEquals(
         simple, printed(out -> new SimplePrinter(out, SimplePrinter.Content.ALL, false), action));
-    assertEquals(json, printed(out -> new JsonPrinter(out, false), action));
-    assertEquals(fields, printed(out -> new FieldsPrinter(out, false), action));
+    assertEquals(json, printed(JsonPrinter::new, action));
   }
 
   private static String printed(Function<PrintStream, Printer> format, Consumer<Printer> action) {
@@ -57,8 +48,7 @@ class LeasePrinterTest {
         LeaseGrantResponse.newBuilder().setHeader(HEADER).setID(-5).setTTL(30).build();
     assertPrints(
         "lease fffffffffffffffb granted with TTL(30s)\n",
-        JSON + ",\"ID\":-5,\"TTL\":30,\"Error\":\"\"}\n",
-        FIELDS + "\"ID\" : -5\n\"TTL\" : 30\n",
+        JSON + ",\"ID\":-5,\"TTL\":30}\n",
         printer -> printer.grant(response));
   }
 
@@ -66,10 +56,7 @@ class LeasePrinterTest {
   void revoke() {
     LeaseRevokeResponse response = LeaseRevokeResponse.newBuilder().setHeader(HEADER).build();
     assertPrints(
-        "lease 00000000000003e7 revoked\n",
-        "{\"header\":" + JSON + "}}\n",
-        FIELDS,
-        printer -> printer.revoke(999, response));
+        "lease 00000000000003e7 revoked\n", JSON + "}\n", printer -> printer.revoke(999, response));
   }
 
   @Test
@@ -85,17 +72,13 @@ class LeasePrinterTest {
             .build();
     assertPrints(
         "lease 00000000000003e7 granted with TTL(30s), remaining(29s), attached keys([fob foo])\n",
-        JSON + ",\"id\":999,\"ttl\":29,\"granted-ttl\":30,\"keys\":[\"Zm9i\",\"Zm9v\"]}\n",
-        FIELDS
-            + "\"ID\" : 999\n\"TTL\" : 29\n\"GrantedTTL\" : 30\n"
-            + "\"Key\" : \"fob\"\n\"Key\" : \"foo\"\n",
+        JSON + ",\"ID\":999,\"TTL\":29,\"grantedTTL\":30,\"keys\":[\"Zm9i\",\"Zm9v\"]}\n",
         printer -> printer.timeToLive(response, true));
     LeaseTimeToLiveResponse expired =
         LeaseTimeToLiveResponse.newBuilder().setHeader(HEADER).setID(999).setTTL(-1).build();
     assertPrints(
         "lease 00000000000003e7 already expired\n",
-        JSON + ",\"id\":999,\"ttl\":-1,\"granted-ttl\":0,\"keys\":null}\n",
-        FIELDS + "\"ID\" : 999\n\"TTL\" : -1\n\"GrantedTTL\" : 0\n",
+        JSON + ",\"ID\":999,\"TTL\":-1}\n",
         printer -> printer.timeToLive(expired, true));
   }
 
@@ -109,8 +92,7 @@ class LeasePrinterTest {
             .build();
     assertPrints(
         "found 2 leases\n0000000000000001\n0000000000000002\n",
-        JSON + ",\"leases\":[{\"id\":1},{\"id\":2}]}\n",
-        FIELDS + "\"ID\" : 1\n\"ID\" : 2\n",
+        JSON + ",\"leases\":[{\"ID\":1},{\"ID\":2}]}\n",
         printer -> printer.leases(response));
   }
 
@@ -121,7 +103,6 @@ class LeasePrinterTest {
     assertPrints(
         "lease 00000000000003e7 keepalived with TTL(30)\n",
         JSON + ",\"ID\":999,\"TTL\":30}\n",
-        FIELDS + "\"ID\" : 999\n\"TTL\" : 30\n",
         printer -> printer.keepAlive(response));
   }
 }

@@ -26,7 +26,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** Checks that responses are printed as etcdctl prints them. */
+/** Checks the output formats. */
 class PrintersTest {
   private static final ResponseHeader HEADER =
       ResponseHeader.newBuilder()
@@ -46,13 +46,6 @@ class PrintersTest {
   private static final String HEADER_JSON =
       "{\"cluster_id\":10070740744294554632,\"member_id\":1577014977364948703,"
           + "\"revision\":6,\"raft_term\":19}";
-  private static final String HEADER_FIELDS =
-      """
-      "ClusterID" : 10070740744294554632
-      "MemberID" : 1577014977364948703
-      "Revision" : 6
-      "RaftTerm" : 19
-      """;
   private static final String B_JSON =
       "{\"key\":\"Yg==\",\"create_revision\":4,\"mod_revision\":5,\"version\":2,"
           + "\"value\":\"Mw==\"}";
@@ -75,18 +68,7 @@ class PrintersTest {
     assertEquals("OK\nb\n3\n", printed(PrintersTest::simple, p -> p.put(response)));
     assertEquals(
         "{\"header\":" + HEADER_JSON + ",\"prev_kv\":" + B_JSON + "}\n",
-        printed(out -> new JsonPrinter(out, false), p -> p.put(response)));
-    assertEquals(
-        HEADER_FIELDS
-            + """
-            "PrevKey" : "b"
-            "PrevCreateRevision" : 4
-            "PrevModRevision" : 5
-            "PrevVersion" : 2
-            "PrevValue" : "3"
-            "PrevLease" : 0
-            """,
-        printed(out -> new FieldsPrinter(out, false), p -> p.put(response)));
+        printed(JsonPrinter::new, p -> p.put(response)));
     CommandException failure =
         assertThrows(
             CommandException.class,
@@ -123,20 +105,7 @@ class PrintersTest {
             p -> p.range(count)));
     assertEquals(
         "{\"header\":" + HEADER_JSON + ",\"kvs\":[" + B_JSON + "],\"more\":true,\"count\":2}\n",
-        printed(out -> new JsonPrinter(out, false), p -> p.range(response)));
-    assertEquals(
-        HEADER_FIELDS
-            + """
-            "Key" : "b"
-            "CreateRevision" : 4
-            "ModRevision" : 5
-            "Version" : 2
-            "Value" : "3"
-            "Lease" : 0
-            "More" : true
-            "Count" : 2
-            """,
-        printed(out -> new FieldsPrinter(out, false), p -> p.range(response)));
+        printed(JsonPrinter::new, p -> p.range(response)));
   }
 
   @Test
@@ -160,11 +129,11 @@ class PrintersTest {
     assertEquals(
         "{\"header\":"
             + HEADER_JSON
-            + ",\"responses\":[{\"Response\":{\"response_put\":{}}},"
-            + "{\"Response\":{\"response_range\":{\"kvs\":["
+            + ",\"responses\":[{\"response_put\":{}},"
+            + "{\"response_range\":{\"kvs\":["
             + B_JSON
-            + "],\"count\":1}}}]}\n",
-        printed(out -> new JsonPrinter(out, false), p -> p.txn(response)));
+            + "],\"count\":1}}]}\n",
+        printed(JsonPrinter::new, p -> p.txn(response)));
   }
 
   @Test
@@ -181,15 +150,14 @@ class PrintersTest {
     assertEquals(
         "PUT\nb\n3\nb\n3\nDELETE\nb\n\n", printed(PrintersTest::simple, p -> p.watch(response)));
     assertEquals(
-        "{\"Header\":"
+        "{\"header\":"
             + HEADER_JSON
-            + ",\"Events\":[{\"kv\":"
+            + ",\"events\":[{\"kv\":"
             + B_JSON
             + ",\"prev_kv\":"
             + B_JSON
-            + "},{\"type\":1,\"kv\":{\"key\":\"Yg==\",\"mod_revision\":6}}],"
-            + "\"CompactRevision\":0,\"Canceled\":false,\"Created\":false,\"CancelReason\":\"\"}\n",
-        printed(out -> new JsonPrinter(out, false), p -> p.watch(response)));
+            + "},{\"type\":\"DELETE\",\"kv\":{\"key\":\"Yg==\",\"mod_revision\":6}}]}\n",
+        printed(JsonPrinter::new, p -> p.watch(response)));
     assertEquals(
         "progress notify: 6\n",
         printed(
@@ -233,7 +201,7 @@ class PrintersTest {
             + "\"peerURLs\":[\"http://127.0.0.1:24821\"],"
             + "\"clientURLs\":[\"http://127.0.0.1:24820\"]},"
             + "{\"ID\":16,\"peerURLs\":[\"http://a:1\"],\"isLearner\":true}]}\n",
-        printed(out -> new JsonPrinter(out, false), p -> p.memberList(response)));
+        printed(JsonPrinter::new, p -> p.memberList(response)));
   }
 
   @Test
@@ -265,7 +233,7 @@ class PrintersTest {
             + "\"raftIndex\":61,\"raftTerm\":19,\"raftAppliedIndex\":60,\"dbSizeInUse\":16384,"
             + "\"storageVersion\":\"3.7.0\",\"dbSizeQuota\":2147483648},"
             + "\"Lag\":{\"appliedRevision\":31,\"dispatchedRevision\":30,\"leaderCommit\":61,\"entries\":1,\"ageMillis\":40}}]\n",
-        printed(out -> new JsonPrinter(out, false), p -> p.endpointStatus(one)));
+        printed(JsonPrinter::new, p -> p.endpointStatus(one)));
   }
 
   @Test
@@ -283,6 +251,6 @@ class PrintersTest {
         "[{\"endpoint\":\"a:1\",\"health\":true,\"took\":\"1.855428ms\"},"
             + "{\"endpoint\":\"b:1\",\"health\":false,\"took\":\"5s\","
             + "\"error\":\"context deadline exceeded\"}]\n",
-        printed(out -> new JsonPrinter(out, false), p -> p.endpointHealth(both)));
+        printed(JsonPrinter::new, p -> p.endpointHealth(both)));
   }
 }

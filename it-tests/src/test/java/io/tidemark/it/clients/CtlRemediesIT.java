@@ -35,6 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Follows the remedies that the command-line client prints. */
 @Tag("long")
+@RequiresEtcd37
 class CtlRemediesIT {
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
@@ -53,8 +54,8 @@ class CtlRemediesIT {
     Files.copy(keys, cluster.directory().resolve("keys"));
     shell(
         cluster,
-        "mkdir bin; for name in tidemarkctl etcdctl etcdutl; do ln -s '%s/bin/tidemarkctl' bin/$name; done"
-            .formatted(Product.installation()));
+        "mkdir bin; ln -s '%s/bin/tidemarkctl' bin/etcdutl; ln -s '%s/etcdctl' bin"
+            .formatted(Product.installation(), EtcdBinaries.directory()));
     Await.until(
         "a backup",
         TIMEOUT,
@@ -74,13 +75,12 @@ class CtlRemediesIT {
           tidemarkctl get --nonsense ¦ Run 'tidemarkctl get --help' for usage ¦ tidemarkctl get --help ¦ --prefix
           tidemarkctl get k --prefix --from-key ¦ choose one ¦ tidemarkctl get k --prefix && tidemarkctl get k --from-key --limit=1 ¦ ^key.value.key.value.$
           tidemarkctl get key --at=0s --rev=2 ¦ choose one ¦ tidemarkctl get key --at=0s && tidemarkctl get key --rev=2 ¦ ^key.value.key.old.$
-          tidemarkctl get key --keys-only --count-only ¦ choose one ¦ tidemarkctl get key --keys-only && tidemarkctl get key --count-only -w fields ¦ ^key.*"Count" : 1
+          tidemarkctl get key --keys-only --count-only ¦ choose one ¦ tidemarkctl get key --keys-only && tidemarkctl get key --count-only ¦ ^key..1.$
           tidemarkctl get key --at=2026-03-01 ¦ use RFC 3339 with a time zone ¦ tidemarkctl get key --at=$(date -u +%FT%T.%NZ) ¦ ^key.value.$
           tidemarkctl get key --print-value-only -w json ¦ only for `--write-out=simple` ¦ tidemarkctl get key --print-value-only --write-out=simple ¦ ^value.$
           tidemarkctl get key --dial-timeout=5 ¦ needs a duration, such as 5s ¦ tidemarkctl get key --dial-timeout 5s ¦ ^key.value.$
           tidemarkctl get key --debug=maybe ¦ the valid values are true and false ¦ tidemarkctl get key --debug=false ¦ ^key.value.$
           tidemarkctl get key --discovery-srv=a..b ¦ list the members in --endpoints ¦ unset TIDEMARKCTL_ENDPOINTS; tidemarkctl get key --endpoints=$AT ¦ ^key.value.$
-          ETCDCTL_ENDPOINTS=$AT etcdctl get key --endpoints=$AT ¦ unset it or omit its flag ¦ unset TIDEMARKCTL_ENDPOINTS; etcdctl get key --endpoints=$AT && ETCDCTL_ENDPOINTS=$AT etcdctl get key ¦ ^key.value.key.value.$
           tidemarkctl put binary $(printf '\\377') ¦ put reads a binary value from standard input ¦ printf '\\377' | tidemarkctl put binary && tidemarkctl get binary -w json ¦ "value":"/w=="
           LC_ALL=C $JAVA_CTL put text $(printf '\\303\\251') ¦ set LC_ALL=C.UTF-8 ¦ LC_ALL=C.UTF-8 $JAVA_CTL put text $(printf '\\303\\251') && tidemarkctl get text ¦ text.é.$
           tidemarkctl watch --interactive ¦ run one 'watch KEY' command ¦ ! tidemarkctl watch key --rev=3 -- false ¦ ^PUT.key.value.$
@@ -89,15 +89,15 @@ class CtlRemediesIT {
           tidemarkctl member retain http://127.0.0.1:1 ¦ see `member list` ¦ tidemarkctl member retain $(tidemarkctl member list | cut -d, -f4) && tidemarkctl member list ¦ started, m0
           tidemarkctl downgrade ¦ validate, enable or cancel ¦ tidemarkctl downgrade validate 0.4 ¦ validate success
           tidemarkctl snapshot save saved.db --data-dir=m0 ¦ use --endpoints instead of --data-dir ¦ unset TIDEMARKCTL_ENDPOINTS; tidemarkctl snapshot save saved.db --endpoints=$AT ¦ Snapshot saved
-          tidemarkctl snapshot restore first.db --data-dir=archive ¦ give another directory ¦ tidemarkctl snapshot restore first.db --data-dir=another && ls another/member ¦ identity
-          tidemarkctl snapshot restore first.db --bump-revision=9 ¦ missing [mark-compacted] ¦ tidemarkctl snapshot restore first.db --bump-revision=9 --mark-compacted && ls default.etcd/member ¦ identity
+          tidemarkctl snapshot restore first.db --data-dir=archive ¦ give another directory ¦ tidemarkctl snapshot restore first.db --data-dir=another && ls another/member ¦ metadata
+          tidemarkctl snapshot restore first.db --bump-revision=9 ¦ missing [mark-compacted] ¦ tidemarkctl snapshot restore first.db --bump-revision=9 --mark-compacted && ls default.etcd/member ¦ metadata
           tidemarkctl backup list archive ¦ give --key-file to read them ¦ tidemarkctl backup verify archive --key-file=keys && echo verified ¦ verified
           tidemarkctl backup restore archive --key-file=keys --output=x.db ¦ give exactly one of --to-revision, --to-time and --latest ¦ tidemarkctl backup restore archive --key-file=keys --output=x.db --latest && ls x.db ¦ x.db
           etcdutl defrag --data-dir=m0/member ¦ check --data-dir ¦ etcdutl defrag --data-dir=m0 2>&1 ¦ Nothing was changed
           etcdutl defrag --data-dir=m0 ¦ 'etcdctl defrag' waits for that ¦ etcdctl defrag ¦ Finished defragmenting
           etcdutl hashkv ¦ run 'etcdctl endpoint hashkv' against a running member ¦ etcdctl endpoint hashkv -w json ¦ "hash":\\d+
           etcdutl migrate ¦ run 'etcdctl downgrade enable' ¦ etcdctl downgrade enable 0.4 && etcdctl downgrade cancel ¦ enable success
-          etcdctl completion fish ¦ --help lists the commands and options ¦ etcdctl --help ¦ snapshot
+          etcdutl completion fish ¦ --help lists the commands and options ¦ etcdutl --help ¦ snapshot
           """)
   void theRemedyWorks(String command, String remedy, String corrected, String output) {
     Result error = run(command);
@@ -110,9 +110,8 @@ class CtlRemediesIT {
   }
 
   @Test
-  @RequiresEtcd37
   void etcdsOwnClientChecksThePerformance() {
-    assertFails(run("etcdctl check perf"), "use etcd's own etcdctl");
+    assertFails(run("tidemarkctl check perf"), "use etcd's own etcdctl");
     ProcessCluster checked = CLUSTERS.start(ClusterSpec.of(1));
     // The check lasts a minute. Its exit code depends on the speed of the machine.
     Result result =
@@ -124,9 +123,8 @@ class CtlRemediesIT {
   }
 
   @Test
-  @RequiresEtcd37
   void etcdsOwnClientMakesAMirror() {
-    assertFails(run("etcdctl make-mirror"), "use etcd's own etcdctl");
+    assertFails(run("tidemarkctl make-mirror"), "use etcd's own etcdctl");
     ProcessCluster mirror = CLUSTERS.start(ClusterSpec.of(1));
     try (ExternalCommand.Running unused =
         EtcdBinaries.etcdctl(
@@ -177,7 +175,6 @@ class CtlRemediesIT {
   }
 
   @Test
-  @RequiresEtcd37
   void revisionsReplaceTimesWithEtcdAndItsSnapshots() {
     ProcessCluster etcd = startWithKey(CLUSTERS, ClusterSpec.of(1, Product.ETCD));
     etcd.client(0).delete("key").orThrow();
@@ -207,6 +204,7 @@ class CtlRemediesIT {
                         + System.getenv("PATH"),
                 "TIDEMARK_JAVA_HOME", ClusterSpec.newestJdk().toString(),
                 "TIDEMARKCTL_ENDPOINTS", cluster.endpoint(0),
+                "ETCDCTL_ENDPOINTS", cluster.endpoint(0),
                 "AT", cluster.endpoint(0),
                 "JAVA_CTL",
                     ClusterSpec.newestJdk().resolve("bin/java")

@@ -10,18 +10,12 @@ import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Result;
 import io.tidemark.tools.process.Product;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that tidemarkctl, like etcdctl, waits for a member that is not listening yet. */
 @Tag("clients")
@@ -53,32 +47,5 @@ class DialTimeoutIT {
 
     cluster.member(0).start();
     assertEquals(new Result(0, "OK\n", ""), waiting.join());
-  }
-
-  /** A proxy in front of a member that is starting, such as Docker's, closes each connection. */
-  @Test
-  void etcdctlWaitsBeyondTheDialTimeout(@TempDir Path directory) throws IOException {
-    ProcessCluster cluster = clustersExtension.startEmbedded(ClusterSpec.of(1));
-    cluster.member(0).kill();
-    Path etcdctl =
-        Files.createSymbolicLink(
-            directory.resolve("etcdctl"), Product.installation().resolve("bin/tidemarkctl"));
-    ExternalCommand command =
-        ExternalCommand.of(
-                etcdctl.toString(), "--endpoints=" + cluster.endpoint(0), "--dial-timeout=1s")
-            .withArgs("endpoint", "health", "--command-timeout=60s");
-    CompletableFuture<Result> waiting;
-    try (ServerSocket proxy =
-        new ServerSocket(
-            cluster.member(0).spec().clientPort(), 1, InetAddress.getLoopbackAddress())) {
-      proxy.setSoTimeout((int) TIMEOUT.toMillis());
-      waiting = CompletableFuture.supplyAsync(() -> command.run(TIMEOUT));
-      for (int attempt = 0; attempt < 7; attempt++) { // 200 ms apart
-        proxy.accept().close();
-      }
-    }
-    cluster.member(0).start();
-    Result result = waiting.join();
-    assertEquals(0, result.exitCode(), result::describe);
   }
 }

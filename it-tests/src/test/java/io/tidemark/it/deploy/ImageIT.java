@@ -5,12 +5,16 @@ import static io.tidemark.it.deploy.Commands.parseYaml;
 import static io.tidemark.it.deploy.Commands.run;
 import static io.tidemark.it.deploy.Commands.string;
 import static io.tidemark.tools.process.MemberProcess.READY_LINE;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.hash.Hashing;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.EtcdBinaries;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Running;
 import io.tidemark.tools.process.MemberProcess;
@@ -22,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -79,6 +84,29 @@ final class ImageIT {
     Files.writeString(volume.resolve("etcd.yaml"), "data-dir: /var/lib/etcd/restored\n");
     startMember("restored", container.command("etcd", "--config-file=/var/lib/etcd/etcd.yaml"));
     assertEquals("clé\nvalue\n", run(container.command("etcdctl", "get", "", "--prefix")));
+    assertEtcdctlIsEtcds(container);
+  }
+
+  /** Exec probes run etcdctl with too little CPU time for a JVM. */
+  private static void assertEtcdctlIsEtcds(Container container) throws IOException {
+    byte[] reference = Files.readAllBytes(EtcdBinaries.directory().resolve("etcdctl"));
+    assertEquals(
+        Hashing.sha256().hashBytes(reference) + "  /usr/local/bin/etcdctl\n",
+        run(container.command("sha256sum", "/usr/local/bin/etcdctl")));
+    String licenses = run(container.command("cat", "/opt/tidemark/THIRD-PARTY-etcdctl.txt"));
+    // A Go binary lists the modules that are linked into it.
+    List<String> modules =
+        Pattern.compile("\n(?:mod|dep)\t(\\S+)\t(\\S+)\t")
+            .matcher(new String(reference, ISO_8859_1))
+            .results()
+            .map(module -> module.group(1) + " " + module.group(2))
+            .toList();
+    assertTrue(modules.get(0).startsWith("go.etcd.io/etcd/etcdctl/v3 "), modules::toString);
+    assertEquals(
+        List.of(),
+        modules.stream()
+            .filter(module -> !licenses.contains("==== " + module + ": LICEN"))
+            .toList());
   }
 
   @Test

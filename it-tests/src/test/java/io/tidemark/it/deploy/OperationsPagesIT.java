@@ -126,7 +126,7 @@ final class OperationsPagesIT {
         .run(
             """
             until tidemarkctl endpoint health >/dev/null 2>&1; do sleep 1; done
-            tidemarkctl get '' --prefix -w fields | grep -Ev 'ClusterID|MemberID|RaftTerm'
+            tidemarkctl get '' --prefix -w json | sed -E 's/"(cluster_id|member_id|raft_term)":[0-9]+//g'
             tidemarkctl lease list
             tidemarkctl user list
             tidemarkctl role get app

@@ -87,7 +87,7 @@ final class SrvDiscoveryIT {
             .map(row -> row[2] + " " + row[3])
             .sorted()
             .toList());
-    String health = run(first().command("etcdctl", "-d", "example.test", "endpoint", "health"));
+    String health = run(first().command("tidemarkctl", "-d", "example.test", "endpoint", "health"));
     assertTrue(health.startsWith("http://localhost:2379 is healthy"), health);
   }
 

@@ -12,13 +12,12 @@ import java.util.regex.Pattern;
 /**
  * One case of {@code tools.txt}, whose header describes the syntax.
  *
- * @param outcome {@code same}, {@code post}, or the parts of the result that differ
+ * @param outcome {@code same}, or the parts of the result that differ
  * @param difference the bold name of the difference in compatibility.md, or empty
- * @param line the variables, the program and its arguments
+ * @param line the program and its arguments
  */
 record ToolCase(String outcome, String difference, String line) {
   private static final Pattern ALTERNATIVES = Pattern.compile("<([^<>]*;[^<>]*)>");
-  private static final Pattern WORD = Pattern.compile("(?:'[^']*'|[^ '])+");
 
   static List<ToolCase> readAll(List<String> formats) throws IOException {
     List<ToolCase> cases = new ArrayList<>();
@@ -51,13 +50,7 @@ record ToolCase(String outcome, String difference, String line) {
     return List.copyOf(lines);
   }
 
-  /** Returns the words of the line, without their single quotes. */
   List<String> words() {
-    return WORD.matcher(line).results().map(word -> word.group().replace("'", "")).toList();
-  }
-
-  /** Returns the words from the program's name on. */
-  List<String> command() {
-    return words().stream().dropWhile(word -> word.contains("=")).toList();
+    return List.of(line.strip().split(" +", -1));
   }
 }

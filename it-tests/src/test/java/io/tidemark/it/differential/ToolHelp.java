@@ -12,7 +12,7 @@ import java.util.TreeMap;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** Reads the commands, flags and output formats from the help of etcd's own tools. */
+/** Reads the commands, flags and output formats from the help of etcd's own etcdutl. */
 final class ToolHelp {
   private static final Pattern SUBCOMMAND = Pattern.compile("(?m)^  (?!etcd)([a-z][a-z-]+) ");
   private static final Pattern FLAG = Pattern.compile("(?m)^ +(?:(-\\w), )?(--[a-z-]+)");
@@ -21,20 +21,18 @@ final class ToolHelp {
   private ToolHelp() {}
 
   /**
-   * Returns the flags of each command, such as {@code etcdctl lease grant}. The global flags belong
-   * to the program.
+   * Returns the flags of each command, such as {@code etcdutl snapshot status}. The global flags
+   * belong to the program.
    */
   static Map<String, List<String>> flagsByCommand() {
     Map<String, List<String>> commands = new TreeMap<>();
-    collect("etcdctl", commands);
     collect("etcdutl", commands);
-    commands.put("etcdctl", flags(output("etcdctl options")));
     return commands;
   }
 
   static List<String> formats() {
     return FORMATS
-        .matcher(output("etcdctl options") + output("etcdutl --help"))
+        .matcher(output("etcdutl --help"))
         .results()
         .flatMap(list -> Pattern.compile(", ").splitAsStream(list.group(1)))
         .distinct()

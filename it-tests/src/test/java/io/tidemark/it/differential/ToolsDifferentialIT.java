@@ -1,19 +1,21 @@
 package io.tidemark.it.differential;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.RequiresEtcd37;
+import io.tidemark.tools.harness.ClusterSpec;
+import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.EtcdBinaries;
 import io.tidemark.tools.process.ExternalCommand.Result;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -29,9 +31,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs every case of {@code tools.txt} with etcd 3.7's {@code etcdctl} and {@code etcdutl} and with
- * Tidemark's, and compares the standard output, the error message and the exit status. The cases
- * run in order, because each sees the state that the earlier ones have left.
+ * Runs every case of {@code tools.txt} with etcd 3.7's {@code etcdutl} and with Tidemark's, and
+ * compares the standard output, the error message and the exit status. The cases run in order,
+ * because each sees the state that the earlier ones have left.
  */
 @Tag("long")
 @RequiresEtcd37
@@ -40,25 +42,25 @@ final class ToolsDifferentialIT {
 
   @TestFactory
   Stream<DynamicTest> resultsDifferOnlyAsListed(@TempDir Path directory) throws Exception {
-    Map<String, String> shared = new HashMap<>(SettingsRow.sharedPlaceholders(directory));
-    Path etcdDirectory = Files.createDirectory(directory.resolve("a"));
-    shared.put("$SNAPSHOT", etcdDirectory.resolve("simple.db").toString());
-    ToolRunner etcd = clusters.register(new ToolRunner(true, etcdDirectory, shared));
+    Path snapshot = directory.resolve("snapshot.db");
+    ProcessCluster source = clusters.start(ClusterSpec.of(1, Product.ETCD));
+    source.client(0).put("key", "old").orThrow();
+    source.client(0).put("key", "value").orThrow();
+    source.client(0).put("deleted", "value").orThrow();
+    source.client(0).delete("deleted").orThrow();
+    Result saved =
+        EtcdBinaries.etcdctl(
+                "--endpoints=" + source.endpoint(0), "snapshot", "save", snapshot.toString())
+            .run(Duration.ofSeconds(60));
+    assertEquals(0, saved.exitCode(), saved::describe);
+    ToolRunner etcd = new ToolRunner(true, Files.createDirectory(directory.resolve("a")), snapshot);
     ToolRunner tidemark =
-        clusters.register(
-            new ToolRunner(false, Files.createDirectory(directory.resolve("b")), shared));
+        new ToolRunner(false, Files.createDirectory(directory.resolve("b")), snapshot);
     return ToolCase.readAll(ToolHelp.formats()).stream()
         .map(toolCase -> dynamicTest(toolCase.line(), () -> compare(toolCase, etcd, tidemark)));
   }
 
-  private static void compare(ToolCase toolCase, ToolRunner etcd, ToolRunner tidemark)
-      throws Exception {
-    if (toolCase.outcome().equals("post")) {
-      etcd.post(toolCase.line());
-      tidemark.post(toolCase.line());
-      return;
-    }
-    assumeTrue(!toolCase.line().contains("[::1]") || ToolRunner.hasIpv6(), "needs IPv6");
+  private static void compare(ToolCase toolCase, ToolRunner etcd, ToolRunner tidemark) {
     Result expected = etcd.run(toolCase);
     Result actual = tidemark.run(toolCase);
     StringJoiner differing = new StringJoiner("+").setEmptyValue("same");
@@ -92,8 +94,8 @@ final class ToolsDifferentialIT {
             required.addAll(formats);
           }
           for (ToolCase toolCase : cases) {
-            if (Collections.indexOfSubList(toolCase.command(), path) == 0) {
-              toolCase.command().forEach(word -> required.removeAll(List.of(word.split("=", 2))));
+            if (Collections.indexOfSubList(toolCase.words(), path) == 0) {
+              toolCase.words().forEach(word -> required.removeAll(List.of(word.split("=", 2))));
             }
           }
           required.forEach(word -> missing.add(command + ": " + word));
@@ -114,7 +116,7 @@ final class ToolsDifferentialIT {
         .forEach(row -> listed.add(row.group(1)));
     Set<String> tested = new TreeSet<>();
     ToolCase.readAll(ToolHelp.formats()).stream()
-        .filter(toolCase -> !Set.of("same", "post").contains(toolCase.outcome()))
+        .filter(toolCase -> !toolCase.outcome().equals("same"))
         .forEach(toolCase -> tested.add(toolCase.difference()));
     assertEquals(listed, tested);
   }

@@ -1,15 +1,18 @@
 package io.tidemark.ctl.command.auth;
 
 import io.tidemark.ctl.cli.CommandException;
-import io.tidemark.ctl.client.GlobalOptions;
 import io.tidemark.ctl.command.CliContext;
+import java.io.BufferedReader;
 import java.io.Console;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
 import picocli.CommandLine.Option;
 
 /**
  * Reads a password: twice and without echo from a terminal, otherwise as one line of standard
- * input. etcdctl prompts even without a terminal, and with {@code --interactive=false} reads one
- * word. A picocli mixin.
+ * input. A picocli mixin.
  */
 final class PasswordPrompt {
   @Option(
@@ -19,33 +22,31 @@ final class PasswordPrompt {
   boolean interactive = true;
 
   String read(CliContext context, String user) {
-    boolean etcdctl = context.options().etcdTool;
-    if (etcdctl && !interactive) {
-      return GlobalOptions.readLine(context.in()).strip().split("\\s", 2)[0];
-    }
-    boolean prompts = interactive && (etcdctl || System.console() != null);
+    Console console = interactive ? System.console() : null;
     String first =
-        prompts
-            ? prompt(context, "Password of " + user + ": ")
-            : GlobalOptions.readLine(context.in());
+        console == null ? readLine(context.in()) : prompt(console, "Password of " + user + ": ");
     if (first.isEmpty()) {
       throw CommandException.badArguments("empty password");
     }
-    if (prompts
+    if (console != null
         && !first.equals(
-            prompt(context, "Type password of " + user + " again for confirmation: "))) {
+            prompt(console, "Type password of " + user + " again for confirmation: "))) {
       throw CommandException.badArguments("given passwords are different");
     }
     return first;
   }
 
-  private static String prompt(CliContext context, String prompt) {
-    Console console = System.console();
-    if (console == null) {
-      context.out().print(prompt + "\n");
-      context.out().flush();
-      return GlobalOptions.readLine(context.in());
+  private static String readLine(InputStream in) {
+    try {
+      String line =
+          new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8)).readLine();
+      return line == null ? "" : line;
+    } catch (IOException e) {
+      throw CommandException.failure("cannot read the password: " + e.getMessage());
     }
+  }
+
+  private static String prompt(Console console, String prompt) {
     char[] password = console.readPassword("%s", prompt);
     return password == null ? "" : new String(password);
   }

@@ -43,7 +43,7 @@ public final class RoleCommand extends CliCommand {
     var request = AuthRoleAddRequest.newBuilder().setName(args.get(0)).build();
     Printer printer = context().printer();
     var response = context().call(connection -> connection.auth().roleAdd(request));
-    printer.authChange(response, response.getHeader(), "Role " + args.get(0) + " created");
+    printer.authChange(response, "Role " + args.get(0) + " created");
   }
 
   @Command(customSynopsis = USAGE + "ROLE", description = "Delete a role.")
@@ -52,7 +52,7 @@ public final class RoleCommand extends CliCommand {
     var request = AuthRoleDeleteRequest.newBuilder().setRole(args.get(0)).build();
     Printer printer = context().printer();
     var response = context().call(connection -> connection.auth().roleDelete(request));
-    printer.authChange(response, response.getHeader(), "Role " + args.get(0) + " deleted");
+    printer.authChange(response, "Role " + args.get(0) + " deleted");
   }
 
   @Command(customSynopsis = USAGE + "ROLE", description = "Show the permissions of a role.")
@@ -69,7 +69,7 @@ public final class RoleCommand extends CliCommand {
     var request = AuthRoleListRequest.getDefaultInstance();
     Printer printer = context().printer();
     var response = context().call(connection -> connection.auth().roleList(request));
-    printer.nameList(response, response.getHeader(), "Roles", response.getRolesList());
+    printer.nameList(response, response.getRolesList());
   }
 
   @Command(
@@ -98,7 +98,7 @@ public final class RoleCommand extends CliCommand {
             .build();
     Printer printer = context().printer();
     var response = context().call(connection -> connection.auth().roleGrantPermission(request));
-    printer.authChange(response, response.getHeader(), "Role " + args.get(0) + " updated");
+    printer.authChange(response, "Role " + args.get(0) + " updated");
   }
 
   @Command(
@@ -120,9 +120,6 @@ public final class RoleCommand extends CliCommand {
             + KeyRangeArgument.format(ByteString.copyFromUtf8(args.get(1)), range.rangeEnd());
     Printer printer = context().printer();
     var response = context().call(connection -> connection.auth().roleRevokePermission(request));
-    printer.authChange(
-        response,
-        response.getHeader(),
-        "Permission of " + keys + " is revoked from role " + args.get(0));
+    printer.authChange(response, "Permission of " + keys + " is revoked from role " + args.get(0));
   }
 }

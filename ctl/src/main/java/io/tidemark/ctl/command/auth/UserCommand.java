@@ -51,7 +51,7 @@ public final class UserCommand extends CliCommand {
     }
     request.setName(name);
     var response = context().call(connection -> connection.auth().userAdd(request.build()));
-    printer.authChange(response, response.getHeader(), "User " + name + " created");
+    printer.authChange(response, "User " + name + " created");
   }
 
   @Command(customSynopsis = USAGE + "USER", description = "Delete a user.")
@@ -60,7 +60,7 @@ public final class UserCommand extends CliCommand {
     var request = AuthUserDeleteRequest.newBuilder().setName(args.get(0)).build();
     Printer printer = context().printer();
     var response = context().call(connection -> connection.auth().userDelete(request));
-    printer.authChange(response, response.getHeader(), "User " + args.get(0) + " deleted");
+    printer.authChange(response, "User " + args.get(0) + " deleted");
   }
 
   @Command(customSynopsis = USAGE + "USER", description = "Show the roles of a user.")
@@ -92,7 +92,7 @@ public final class UserCommand extends CliCommand {
     var request = AuthUserListRequest.getDefaultInstance();
     Printer printer = context().printer();
     var response = context().call(connection -> connection.auth().userList(request));
-    printer.nameList(response, response.getHeader(), "Users", response.getUsersList());
+    printer.nameList(response, response.getUsersList());
   }
 
   @Command(customSynopsis = USAGE + "USER", description = "Change the password of a user.")
@@ -103,7 +103,7 @@ public final class UserCommand extends CliCommand {
     request.setPassword(prompt.read(context(), args.get(0)));
     var response =
         context().call(connection -> connection.auth().userChangePassword(request.build()));
-    printer.authChange(response, response.getHeader(), "Password updated");
+    printer.authChange(response, "Password updated");
   }
 
   @Command(
@@ -116,10 +116,7 @@ public final class UserCommand extends CliCommand {
         AuthUserGrantRoleRequest.newBuilder().setUser(args.get(0)).setRole(args.get(1)).build();
     Printer printer = context().printer();
     var response = context().call(connection -> connection.auth().userGrantRole(request));
-    printer.authChange(
-        response,
-        response.getHeader(),
-        "Role " + args.get(1) + " is granted to user " + args.get(0));
+    printer.authChange(response, "Role " + args.get(1) + " is granted to user " + args.get(0));
   }
 
   @Command(
@@ -132,9 +129,6 @@ public final class UserCommand extends CliCommand {
         AuthUserRevokeRoleRequest.newBuilder().setName(args.get(0)).setRole(args.get(1)).build();
     Printer printer = context().printer();
     var response = context().call(connection -> connection.auth().userRevokeRole(request));
-    printer.authChange(
-        response,
-        response.getHeader(),
-        "Role " + args.get(1) + " is revoked from user " + args.get(0));
+    printer.authChange(response, "Role " + args.get(1) + " is revoked from user " + args.get(0));
   }
 }

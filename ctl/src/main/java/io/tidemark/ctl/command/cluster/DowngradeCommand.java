@@ -30,10 +30,6 @@ public final class DowngradeCommand extends CliCommand implements Runnable {
             .filter(name -> !word.isEmpty() && name.startsWith(word))
             .findFirst()
             .orElse("");
-    if (context().options().etcdTool && subcommand.isEmpty()) {
-      spec().commandLine().usage(out());
-      return;
-    }
     DowngradeAction action =
         switch (subcommand) {
           case "validate" -> DowngradeAction.VALIDATE;

@@ -41,8 +41,7 @@ public final class EndpointCommand extends CliCommand {
     for (ClientEndpoint endpoint : selection.resolve(context())) {
       try (ClusterConnection connection = context().connect(endpoint)) {
         StatusResponse status = connection.maintenance().status(StatusRequest.getDefaultInstance());
-        EndpointStatus.Lag lag =
-            context().options().etcdTool ? null : LagClient.fetchLag(context().options(), endpoint);
+        EndpointStatus.Lag lag = LagClient.fetchLag(context().options(), endpoint);
         results.add(new EndpointStatus(endpoint.text(), status, lag));
       } catch (StatusRuntimeException e) {
         String error = RpcErrorFormatter.message(e);

@@ -1,14 +1,11 @@
 package io.tidemark.ctl.command.kv;
 
-import com.google.common.util.concurrent.Uninterruptibles;
 import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.ctl.cli.CommandException;
-import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.cli.KeyRangeArgument;
 import io.tidemark.ctl.command.CliCommand;
 import io.tidemark.mvcc.model.KeyRange;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -26,25 +23,12 @@ public final class DeleteCommand extends CliCommand implements Runnable {
   @Option(names = "--from-key", description = "Delete all keys greater than or equal to KEY.")
   boolean fromKey;
 
-  @Option(
-      names = "--range",
-      description = "Skip etcdctl's delay before it deletes up to RANGE_END.")
-  boolean range;
-
   @Option(names = "--prev-kv", description = "Print the deleted key-value pairs.")
   boolean prevKv;
 
   @Override
   public void run() {
     DeleteRangeRequest request = buildRequest();
-    if (context().options().etcdTool && args.size() == 2 && !range) {
-      err()
-          .printf(
-              "Warning: Keys between %s and %s will be deleted. Please interrupt the command within next 2"
-                  + " seconds to cancel. You can provide `--range` flag to avoid the delay.%n",
-              GoFormat.quote(request.getKey()), GoFormat.quote(request.getRangeEnd()));
-      Uninterruptibles.sleepUninterruptibly(2, TimeUnit.SECONDS);
-    }
     context().printer().delete(context().call(connection -> connection.kv().deleteRange(request)));
   }
 

@@ -40,10 +40,7 @@ public final class TxnCommand extends CliCommand implements Callable<Integer> {
     try (BufferedReader reader =
         new BufferedReader(new InputStreamReader(context().in(), StandardCharsets.ISO_8859_1))) {
       List<String> lines = interactive ? prompt(reader) : reader.lines().toList();
-      request =
-          TxnScriptParser.parse(
-              lines.stream().map(ArgumentBytes::decodeLatin1).toList(),
-              context().options().etcdTool);
+      request = TxnScriptParser.parse(lines.stream().map(ArgumentBytes::decodeLatin1).toList());
     }
     context().printer().txn(context().call(connection -> connection.kv().txn(request)));
     return 0;

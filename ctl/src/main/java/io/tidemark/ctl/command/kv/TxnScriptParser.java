@@ -6,7 +6,6 @@ import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.ctl.cli.ArgumentBytes;
 import io.tidemark.ctl.cli.CommandException;
-import io.tidemark.ctl.cli.SurplusArguments;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,8 +33,7 @@ public final class TxnScriptParser {
 
   private TxnScriptParser() {}
 
-  /** Parses a script. With {@code lenient}, it ignores {@link SurplusArguments}. */
-  public static TxnRequest parse(List<String> lines, boolean lenient) {
+  public static TxnRequest parse(List<String> lines) {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     int section = 0;
     for (String line : lines) {
@@ -45,9 +43,9 @@ public final class TxnScriptParser {
       } else if (section == 0) {
         txn.addCompare(parseCompare(text));
       } else if (section == 1) {
-        txn.addSuccess(parseRequest(text, lenient));
+        txn.addSuccess(parseRequest(text));
       } else if (section == 2) {
-        txn.addFailure(parseRequest(text, lenient));
+        txn.addFailure(parseRequest(text));
       }
     }
     return txn.build();
@@ -93,7 +91,7 @@ public final class TxnScriptParser {
     }
   }
 
-  private static RequestOp parseRequest(String line, boolean lenient) {
+  private static RequestOp parseRequest(String line) {
     List<String> tokens = tokenize(line);
     if (tokens.size() < 2) {
       throw invalid("invalid txn compare request: " + line);
@@ -102,23 +100,17 @@ public final class TxnScriptParser {
     RequestOp.Builder op = RequestOp.newBuilder();
     switch (tokens.get(0)) {
       case "put" ->
-          op.setRequestPut(
-              parseArgs(new PutCommand(), args, lenient).buildRequest(ByteString.EMPTY));
-      case "get" -> op.setRequestRange(parseArgs(new GetCommand(), args, lenient).buildRequest());
-      case "del" ->
-          op.setRequestDeleteRange(parseArgs(new DeleteCommand(), args, lenient).buildRequest());
+          op.setRequestPut(parseArgs(new PutCommand(), args).buildRequest(ByteString.EMPTY));
+      case "get" -> op.setRequestRange(parseArgs(new GetCommand(), args).buildRequest());
+      case "del" -> op.setRequestDeleteRange(parseArgs(new DeleteCommand(), args).buildRequest());
       default -> throw invalid("invalid txn request: unknown command " + tokens.get(0));
     }
     return op.build();
   }
 
-  private static <C> C parseArgs(C command, String[] args, boolean lenient) {
+  private static <C> C parseArgs(C command, String[] args) {
     try {
-      CommandLine parser = new CommandLine(command).setExpandAtFiles(false);
-      parser.parseArgs(args);
-      if (lenient) {
-        SurplusArguments.drop(parser.getCommandName(), parser);
-      }
+      new CommandLine(command).setExpandAtFiles(false).parseArgs(args);
       return command;
     } catch (ParameterException e) {
       throw invalid("invalid txn request: " + e.getMessage());

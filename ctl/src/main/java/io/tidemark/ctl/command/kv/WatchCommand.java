@@ -18,7 +18,6 @@ import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.ctl.command.CliCommand;
 import io.tidemark.ctl.command.CliContext;
 import io.tidemark.ctl.output.Printer;
-import io.tidemark.ctl.output.SimplePrinter;
 import io.tidemark.mvcc.model.KeyRange;
 import java.io.IOException;
 import java.util.List;
@@ -94,18 +93,10 @@ public final class WatchCommand extends CliCommand implements Runnable {
       throw CommandException.badArguments(
           "bad number of arguments (found separator --, but no commands)");
     }
-    List<String> variables = rangeFromEnvironment();
     // Otherwise "--" precedes a key that starts with a dash.
-    if (afterDashes < args.size() || !variables.isEmpty()) {
+    if (afterDashes < args.size()) {
       program = args.subList(args.size() - afterDashes, args.size());
       args = args.subList(0, args.size() - afterDashes);
-    }
-    if (!variables.isEmpty()) {
-      if (!args.isEmpty()) {
-        throw CommandException.badArguments(
-            "bad number of arguments (found conflicting environment key)");
-      }
-      args = variables;
     }
     WatchCreateRequest create = buildRequest();
     Printer printer = context().printer();
@@ -116,16 +107,6 @@ public final class WatchCommand extends CliCommand implements Runnable {
           connection.callWithRetry(
               () -> created, () -> watchUntilCanceled(connection, create, printer)));
     }
-  }
-
-  private List<String> rangeFromEnvironment() {
-    String key = context().options().etcdctlEnv.getOrDefault("ETCDCTL_WATCH_KEY", "");
-    String end = context().options().etcdctlEnv.getOrDefault("ETCDCTL_WATCH_RANGE_END", "");
-    if (key.isEmpty() && !end.isEmpty()) {
-      throw CommandException.badArguments(
-          "ETCDCTL_WATCH_KEY is empty but got ETCDCTL_WATCH_RANGE_END=" + GoFormat.quote(end));
-    }
-    return key.isEmpty() ? List.of() : List.of(key, end);
   }
 
   /**
@@ -152,12 +133,6 @@ public final class WatchCommand extends CliCommand implements Runnable {
           created = true;
           nextRevision = nextRevision > 0 ? nextRevision : response.getHeader().getRevision() + 1;
         } else {
-          // etcdctl prints this line in every format.
-          if (response.getEventsCount() == 0
-              && context().options().etcdTool
-              && !(printer instanceof SimplePrinter)) {
-            out().print("progress notify: " + response.getHeader().getRevision() + "\n");
-          }
           printer.watch(response);
           if (!program.isEmpty()) {
             runProgram(response);
@@ -233,10 +208,10 @@ public final class WatchCommand extends CliCommand implements Runnable {
   }
 
   private WatchCreateRequest buildRequest() {
-    if (args.isEmpty() || (args.size() > 2 && !context().options().etcdTool)) {
+    if (args.isEmpty() || args.size() > 2) {
       throw CommandException.badArguments("bad number of arguments");
     }
-    String end = args.size() == 2 ? args.get(1) : ""; // with more, etcdctl watches only the key
+    String end = args.size() == 2 ? args.get(1) : "";
     KeyRange range = KeyRangeArgument.of(args.get(0), end, prefix, fromKey);
     return WatchCreateRequest.newBuilder()
         .setKey(range.key())

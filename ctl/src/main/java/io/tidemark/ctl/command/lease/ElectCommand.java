@@ -71,15 +71,7 @@ public final class ElectCommand extends CliCommand implements Callable<Integer> 
                 RangeRequest.newBuilder()
                     .setKey(ByteString.copyFromUtf8(args.get(0) + "/"))
                     .build());
-    Thread exitNormally = new Thread(() -> Runtime.getRuntime().halt(0), "exit");
-    if (context().options().etcdTool) {
-      Runtime.getRuntime().addShutdownHook(exitNormally);
-    }
-    try {
-      throw connection.callWithRetry(() -> true, () -> printLeaders(connection, printer));
-    } finally {
-      Runtime.getRuntime().removeShutdownHook(exitNormally);
-    }
+    throw connection.callWithRetry(() -> true, () -> printLeaders(connection, printer));
   }
 
   /**
@@ -116,9 +108,6 @@ public final class ElectCommand extends CliCommand implements Callable<Integer> 
                               .setLease(lease.id())
                               .setValue(ByteString.copyFromUtf8(args.get(1)))
                               .build()));
-      if (context().options().etcdTool) {
-        lease.exitNormallyOnSignal();
-      }
       printer.range(
           connection.callWithRetry(
               lease::isAlive,

@@ -56,7 +56,7 @@ public final class LeaseCommand extends CliCommand {
       return context().call(rpc);
     } catch (StatusRuntimeException e) {
       throw new CommandException(
-          context().exitCode(e),
+          RpcErrorFormatter.exitCode(e),
           "failed to " + verb + " lease (" + RpcErrorFormatter.message(e) + ")");
     }
   }

@@ -37,8 +37,6 @@ final class LeaseSession implements AutoCloseable {
   /** Whether the shutdown hook has started. Guarded by this. */
   private boolean shuttingDown;
 
-  private volatile boolean exitsNormally;
-
   private LeaseSession(ClusterConnection connection, long id, long ttlSeconds) {
     this.connection = connection;
     this.id = id;
@@ -58,11 +56,6 @@ final class LeaseSession implements AutoCloseable {
 
   long id() {
     return id;
-  }
-
-  /** As in etcdctl, a signal then ends the program with 0, or with the status of the child. */
-  void exitNormallyOnSignal() {
-    exitsNormally = true;
   }
 
   /** Starts the child process that runs under the lease. May be called at most once. */
@@ -143,9 +136,6 @@ final class LeaseSession implements AutoCloseable {
       running.onExit().join();
     }
     revoke();
-    if (exitsNormally) {
-      Runtime.getRuntime().halt(running == null ? 0 : running.exitValue());
-    }
   }
 
   private void revoke() {

@@ -65,9 +65,6 @@ public final class LockCommand extends CliCommand implements Callable<Integer> {
       if (key.getKvsCount() == 0) {
         throw CommandException.failure("lock lost on init");
       }
-      if (context().options().etcdTool) {
-        lease.exitNormallyOnSignal();
-      }
       if (args.size() > 1) {
         return runProgram(lease, lockResponse, key.getKvs(0).getCreateRevision());
       }

@@ -101,7 +101,7 @@ final class InitialClusterOptions {
     SnapshotRestore.RestoreResult result;
     try {
       checkDataDirectory(
-          context.options().etcdTool ? CommandException.ERROR : CommandException.BAD_ARGUMENTS);
+          context.options().etcdutl ? CommandException.ERROR : CommandException.BAD_ARGUMENTS);
       result =
           SnapshotRestore.restore(
               new SnapshotRestore.RestoreOptions(
@@ -112,7 +112,7 @@ final class InitialClusterOptions {
       throw SnapshotCommand.toCommandException(e);
     }
     // etcdutl only logs.
-    (context.options().etcdTool ? context.err() : context.out())
+    (context.options().etcdutl ? context.err() : context.out())
         .printf(
             "Restored %s into %s: revision %d%s, member %x of cluster %x%n",
             source,

@@ -1,12 +1,11 @@
 package io.tidemark.ctl.command.snapshot;
 
-import io.grpc.StatusRuntimeException;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.SnapshotRequest;
 import io.tidemark.api.etcdserverpb.SnapshotResponse;
+import io.tidemark.backup.SnapshotFileReader.FileStatus;
 import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.ctl.cli.CommandException;
-import io.tidemark.ctl.cli.RpcErrorFormatter;
 import io.tidemark.ctl.client.ClientEndpoint;
 import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.ctl.command.CliCommand;
@@ -23,6 +22,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +34,15 @@ import picocli.CommandLine.Parameters;
 /** The {@code snapshot save|status|restore} commands. */
 @Command(name = "snapshot", description = "Save, inspect and restore snapshots (backups).")
 public final class SnapshotCommand extends CliCommand {
-  private String serverVersion = "";
+  /** Runbooks parse this output of {@code etcdutl snapshot status -w fields}. */
+  private static final String ETCDUTL_FIELDS =
+      """
+      "Hash" : %d
+      "Revision" : %d
+      "Keys" : %d
+      "Size" : %d
+      "Version" : %s
+      """;
 
   @Command(
       description =
@@ -44,7 +52,20 @@ public final class SnapshotCommand extends CliCommand {
           @Nullable List<String> args) {
     String file = onlyArgument(args, "snapshot status requires exactly one argument");
     try {
-      context().printer().snapshotStatus(SnapshotRestore.status(Path.of(file)));
+      FileStatus status = SnapshotRestore.status(Path.of(file));
+      if (context().options().etcdutl && context().format().equals("fields")) {
+        out()
+            .printf(
+                Locale.ROOT,
+                ETCDUTL_FIELDS,
+                status.hash(),
+                status.revision(),
+                status.totalKeys(),
+                status.totalSize(),
+                status.version());
+      } else {
+        context().printer().snapshotStatus(status);
+      }
     } catch (IOException e) {
       throw toCommandException(e);
     }
@@ -80,10 +101,7 @@ public final class SnapshotCommand extends CliCommand {
     String name = onlyArgument(args, "snapshot save expects one argument <filename>");
     List<ClientEndpoint> endpoints = dataDir == null ? context().endpoints() : List.of();
     if (endpoints.size() > 1) {
-      throw new CommandException(
-          context().options().etcdTool
-              ? CommandException.INTERRUPTED
-              : CommandException.BAD_ARGUMENTS,
+      throw CommandException.badArguments(
           "snapshot must be requested to one selected node, not multiple "
               + ClientEndpoint.format(endpoints));
     }
@@ -94,22 +112,9 @@ public final class SnapshotCommand extends CliCommand {
       SnapshotRestore.verify(partFile);
       moveDurably(partFile, file);
     } catch (IOException e) {
-      throw saveFailure(toCommandException(e));
-    } catch (StatusRuntimeException e) {
-      throw saveFailure(new CommandException(context().exitCode(e), RpcErrorFormatter.message(e)));
-    } catch (CommandException e) {
-      throw e.exitCode() == CommandException.BAD_CONNECTION ? saveFailure(e) : e;
+      throw toCommandException(e);
     }
     out().print("Snapshot saved at " + name + "\n");
-    if (context().options().etcdTool && !serverVersion.isEmpty()) {
-      out().print("Server version " + serverVersion + "\n");
-    }
-  }
-
-  private CommandException saveFailure(CommandException failure) {
-    return context().options().etcdTool
-        ? new CommandException(CommandException.INTERRUPTED, String.valueOf(failure.getMessage()))
-        : failure;
   }
 
   /**
@@ -172,7 +177,6 @@ public final class SnapshotCommand extends CliCommand {
               .snapshot(SnapshotRequest.getDefaultInstance());
       while (chunks.hasNext()) {
         SnapshotResponse chunk = chunks.next();
-        serverVersion = chunk.getVersion().isEmpty() ? serverVersion : chunk.getVersion();
         ByteBuffer blob = chunk.getBlob().asReadOnlyByteBuffer();
         bar.advance(blob.remaining(), chunk.getRemainingBytes());
         while (blob.hasRemaining()) {

@@ -4,7 +4,6 @@ import com.google.gson.stream.JsonWriter;
 import io.tidemark.api.tidemarkpb.ClientUsage;
 import io.tidemark.common.io.JsonText;
 import io.tidemark.ctl.cli.GoFormat;
-import io.tidemark.ctl.output.GoJsonEncoder;
 import io.tidemark.ctl.output.TextTable;
 import java.io.IOException;
 import java.time.Duration;
@@ -119,7 +118,7 @@ final class TopFormatter {
 
   /** Returns one JSON object; unknown values are null. */
   static String toJson(List<TopRow> rows, List<TopClient> clients) {
-    return GoJsonEncoder.encode(
+    return JsonText.of(
         json -> {
           json.beginObject().name("members").beginArray();
           for (TopRow row : rows) {

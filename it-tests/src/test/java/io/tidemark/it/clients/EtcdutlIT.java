@@ -1,6 +1,5 @@
 package io.tidemark.it.clients;
 
-import static io.tidemark.ctl.ProgramName.ETCDCTL;
 import static io.tidemark.ctl.ProgramName.ETCDUTL;
 import static io.tidemark.ctl.ProgramName.TIDEMARKCTL;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -32,7 +31,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
@@ -42,9 +40,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the command-line client under the names {@code etcdctl} and {@code etcdutl}. */
+/** Tests the command-line client under the name {@code etcdutl}. */
 @Tag("kv")
-class EtcdToolNamesIT {
+class EtcdutlIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Pattern SUBCOMMAND = Pattern.compile("(?m)^  (?!etcd)([a-z][a-z-]+) ");
   private static final Pattern FLAG = Pattern.compile("(?m)^ +(?:(-\\w), )?(--[a-z-]+)( \\w+)?  ");
@@ -52,10 +50,9 @@ class EtcdToolNamesIT {
   /** What Tidemark does not support, and the alternative that the error must name. */
   private static final Map<String, String> UNSUPPORTED =
       Map.of(
-          "ETCDCTL check", "etcd's own etcdctl",
-          "ETCDCTL make-mirror", "etcd's own etcdctl",
-          "ETCDCTL completion fish", "--help",
-          "ETCDCTL watch --interactive", "one 'watch KEY' command",
+          "TIDEMARKCTL check", "etcd's own etcdctl",
+          "TIDEMARKCTL make-mirror", "etcd's own etcdctl",
+          "TIDEMARKCTL watch --interactive", "one 'watch KEY' command",
           "ETCDUTL completion fish", "--help",
           "ETCDUTL hashkv", "etcdctl endpoint hashkv",
           "ETCDUTL migrate", "etcdctl downgrade enable");
@@ -71,36 +68,30 @@ class EtcdToolNamesIT {
   void acceptsEveryCommandAndFlagOfEtcd() {
     Map<String, String> rejected = new TreeMap<>();
     List<String> lines = new ArrayList<>();
-    for (ProgramName program : List.of(ETCDCTL, ETCDUTL)) {
-      lines.clear();
-      collectCommandLines(program, "", lines);
-      assertTrue(lines.contains(" snapshot " + (program == ETCDCTL ? "save" : "restore --name=0")));
-      if (program == ETCDCTL) {
-        collectFlags(" version", reference(ETCDCTL, "options"), lines);
-        assertTrue(lines.contains(" version --insecure-transport=false"));
+    collectCommandLines("", lines);
+    assertTrue(lines.contains(" snapshot restore --name=0"));
+    for (String line : lines) {
+      Result result = run(ETCDUTL, line + " --help");
+      if (result.exitCode() != 0
+          || !result.err().isEmpty()
+          || !result.out().startsWith("Usage: etcdutl ")) {
+        rejected.put(line, result.err());
       }
-      for (String line : lines) {
-        Result result = run(program, line + " --help");
-        String usage = "Usage: " + program.name().toLowerCase(Locale.ROOT) + " ";
-        if (result.exitCode() != 0 || !result.err().isEmpty() || !result.out().startsWith(usage)) {
-          rejected.put(program + line, result.err());
-        }
-      }
-      // The comparison relies on --help not hiding an unknown flag or command.
-      assertEquals(1, run(program, "snapshot status --unknown --help").exitCode());
-      assertTrue(run(program, "snapshot unknown --help").err().contains("unknown command"));
     }
+    // The comparison relies on --help not hiding an unknown flag or command.
+    assertEquals(1, run(ETCDUTL, "snapshot status --unknown --help").exitCode());
+    assertTrue(run(ETCDUTL, "snapshot unknown --help").err().contains("unknown command"));
     assertEquals(Map.of(), rejected);
   }
 
-  private static void collectCommandLines(ProgramName program, String path, List<String> lines) {
-    if (UNSUPPORTED.containsKey(program + path)) {
+  private static void collectCommandLines(String path, List<String> lines) {
+    if (UNSUPPORTED.containsKey(ETCDUTL + path)) {
       return;
     }
-    String help = reference(program, path + " --help");
+    String help = reference(path + " --help");
     lines.add(path);
     List<String> subcommands = SUBCOMMAND.matcher(help).results().map(m -> m.group(1)).toList();
-    subcommands.forEach(name -> collectCommandLines(program, path + " " + name, lines));
+    subcommands.forEach(name -> collectCommandLines(path + " " + name, lines));
     if (subcommands.isEmpty()) { // The help of a command repeats the flags of its group.
       collectFlags(path, help, lines);
     }
@@ -132,25 +123,12 @@ class EtcdToolNamesIT {
   }
 
   @Test
-  void theNameSelectsTheVersionTheCommandsAndTheEnvironment() {
+  void theNameSelectsTheVersionAndTheCommands() {
     String version =
         " version: " + TidemarkVersion.reported(null).server() + "\nAPI version: 3.7\n";
-    assertEquals("etcdctl" + version, output(ETCDCTL, "version"));
     assertEquals("etcdutl" + version, output(ETCDUTL, "version"));
     assertTrue(run(ETCDUTL, "get a").err().endsWith("Run 'etcdutl --help' for usage.\n"));
     assertFalse(output(ETCDUTL, "snapshot status --help").contains("--endpoints"));
-
-    env.put("TIDEMARKCTL_ENDPOINTS", "ours");
-    assertTrue(run(ETCDCTL, "get a").err().contains("\"ours\""));
-    env.put("ETCDCTL_ENDPOINTS", "theirs");
-    assertTrue(run(ETCDCTL, "get a").err().contains("\"theirs\""));
-    assertTrue(run(TIDEMARKCTL, "get a").err().contains("\"ours\""));
-    assertEquals(
-        new Result(
-            1,
-            "",
-            "Error: conflicting environment variable ETCDCTL_ENDPOINTS; unset it or omit its flag\n"),
-        run(ETCDCTL, "--endpoints a:1 get a"));
   }
 
   /** As in Kubernetes' guide, the restore gets neither the member's name nor its peer URL. */
@@ -161,17 +139,13 @@ class EtcdToolNamesIT {
     ProcessCluster cluster =
         clustersExtension.startEmbedded(
             ClusterSpec.of(1).withPeerTls().flags("--peer-auto-tls", "--wal-dir=" + wal));
-    env.put("ETCDCTL_API", "3");
-    env.put("ETCDCTL_ENDPOINTS", cluster.endpoint(0));
+    env.put("TIDEMARKCTL_ENDPOINTS", cluster.endpoint(0));
     Path file = directory.resolve("snapshot.db");
-    output(ETCDCTL, "put key saved");
-    assertEquals(
-        "Snapshot saved at " + file + "\nServer version 3.7.0\n",
-        output(ETCDCTL, "snapshot save " + file));
-    output(ETCDCTL, "put key lost");
+    output(TIDEMARKCTL, "put key saved");
+    assertEquals("Snapshot saved at " + file + "\n", output(TIDEMARKCTL, "snapshot save " + file));
+    output(TIDEMARKCTL, "put key lost");
     String status = output(ETCDUTL, "--write-out=table snapshot status " + file);
     assertTrue(status.contains("│        2 │          1 │"), status);
-    assertEquals(status, output(ETCDCTL, "snapshot status " + file + " -w table"));
 
     cluster.kill(0);
     Path data = cluster.member(0).spec().dataDir();
@@ -192,54 +166,45 @@ class EtcdToolNamesIT {
     output(ETCDUTL, restore);
     cluster.restart(0);
 
-    assertEquals("key\nsaved\n", output(ETCDCTL, "get key"));
-    assertTrue(output(ETCDCTL, "endpoint health --cluster").contains(" is healthy"));
-    assertTrue(output(ETCDCTL, "endpoint --cluster health").contains(" is healthy"));
-    assertOtherEtcdctlFormsWork();
+    assertEquals("key\nsaved\n", output(TIDEMARKCTL, "get key"));
+    assertTrue(output(TIDEMARKCTL, "endpoint health --cluster").contains(" is healthy"));
+    assertTrue(output(TIDEMARKCTL, "endpoint --cluster health").contains(" is healthy"));
+    assertOtherCommandsWork();
   }
 
-  private void assertOtherEtcdctlFormsWork() throws IOException {
-    assertEquals("key\nsaved\n", output(ETCDCTL, "get k l surplus"));
-    Path etcdctl =
-        Files.createSymbolicLink(
-            directory.resolve("etcdctl"), Product.installation().resolve("bin/tidemarkctl"));
-    ExternalCommand binary =
-        ExternalCommand.of("sh", "-c", "k=$(printf '\\377'); \"$0\" put $k $k$k")
-            .withArgs(etcdctl.toString())
-            .env(env);
-    assertEquals(new Result(0, "OK\n", ""), binary.run(TIMEOUT));
-    assertEquals("\\xff\n\\xff\\xff\n", output(ETCDCTL, "get z --from-key --hex"));
-    assertEquals("key\nsaved\n", output(ETCDCTL, "get k --prefix --stream --keepalive-time=10s"));
-    assertTrue(run(ETCDCTL, "get key --max-recv-bytes=5").err().contains("exceeds maximum size 5"));
-    assertTrue(output(ETCDCTL, "endpoint hashkv -w table").contains("│ HASH REVISION │"));
+  private void assertOtherCommandsWork() throws IOException {
+    assertEquals(
+        "key\nsaved\n", output(TIDEMARKCTL, "get k --prefix --stream --keepalive-time=10s"));
     assertTrue(
-        output(ETCDCTL, "endpoint hashkv -w json")
+        run(TIDEMARKCTL, "get key --max-recv-bytes=5").err().contains("exceeds maximum size 5"));
+    assertTrue(output(TIDEMARKCTL, "endpoint hashkv -w table").contains("| HASH REVISION |"));
+    assertTrue(
+        output(TIDEMARKCTL, "endpoint hashkv -w json")
             .matches("\\[\\{\"Endpoint\":\".*\",\"HashKV\":\\{.*}}]\n"));
 
     Path script = directory.resolve("script");
     Files.writeString(script, "echo $1 $ETCD_WATCH_EVENT_TYPE $ETCD_WATCH_VALUE >$0.out; exit 3");
     assertEquals(
         new Result(1, "PUT\nkey\nsaved\n", "Error: sh: exit status 3\n"),
-        run(ETCDCTL, "watch key --rev 2 -- sh " + script + " -x"));
+        run(TIDEMARKCTL, "watch key --rev 2 -- sh " + script + " -x"));
     assertEquals("-x \"PUT\" \"saved\"\n", Files.readString(directory.resolve("script.out")));
-    assertEquals(3, run(ETCDCTL, "lock name --ttl 60 -- sh " + script + " -x").exitCode());
+    assertEquals(3, run(TIDEMARKCTL, "lock --ttl 60 name sh " + script + " -x").exitCode());
 
     input = "value(\"key\") = \"other\"\n\nput key a\n\nget key\n\n";
     assertEquals(
         "compares:\nsuccess requests (get, put, del):\nfailure requests (get, put, del):\nFAILURE\n\nkey\nsaved\n",
-        output(ETCDCTL, "txn -i"));
-    input = "secret ignored\n";
-    output(ETCDCTL, "user add --interactive=false root");
-    output(ETCDCTL, "user grant-role root root");
-    output(ETCDCTL, "auth enable");
-    assertEquals("key\nsaved\n", output(ETCDCTL, "--user root:secret get key"));
-    assertTrue(run(ETCDCTL, "--auth-jwt-token x get key").err().contains("invalid auth token"));
+        output(TIDEMARKCTL, "txn -i"));
+    input = "secret\n";
+    output(TIDEMARKCTL, "user add --interactive=false root");
+    output(TIDEMARKCTL, "user grant-role root root");
+    output(TIDEMARKCTL, "auth enable");
+    assertEquals("key\nsaved\n", output(TIDEMARKCTL, "--user root:secret get key"));
+    assertTrue(run(TIDEMARKCTL, "--auth-jwt-token x get key").err().contains("invalid auth token"));
   }
 
-  private static String reference(ProgramName program, String line) {
+  private static String reference(String line) {
     String[] args = line.strip().split(" +", -1);
-    Result result =
-        (program == ETCDCTL ? EtcdBinaries.etcdctl(args) : EtcdBinaries.etcdutl(args)).run(TIMEOUT);
+    Result result = EtcdBinaries.etcdutl(args).run(TIMEOUT);
     assertEquals(0, result.exitCode(), result.describe());
     return result.out() + result.err();
   }
