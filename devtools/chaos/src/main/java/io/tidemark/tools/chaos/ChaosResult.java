@@ -131,7 +131,7 @@ public record ChaosResult(RunRecording recording, List<Violation> violations) {
         """
 
         The run checked that:
-        - %,d operations were linearizable, and none of the %,d acknowledged writes was lost;
+        - %,d responses fit one linearizable history, and none of the %,d acknowledged writes was lost;
         - %,d watchers received each of their events once and in order;
         - a lock that was acquired %,d times never had two holders;
         - %,d leases expired neither early nor late;

@@ -72,10 +72,10 @@ final class TimelineSvg {
       rect("fault", x, y - 13, x(fault.healedNanos()), bottom - y + 13);
       // The labels of a long run would overlap.
       if (run.faults().size() <= 10) {
-        text("action", Math.min(x + 3, 850), y, fault.action());
+        text("action", Math.min(x + 3, 835), y, fault.action());
         text(
             "",
-            Math.min(x + 3, 850),
+            Math.min(x + 3, 835),
             y + 14,
             "no writes for " + seconds(ChaosResult.outageNanos(fault, writes)));
       }

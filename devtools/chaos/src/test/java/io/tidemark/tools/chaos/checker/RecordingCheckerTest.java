@@ -50,7 +50,7 @@ class RecordingCheckerTest {
         m0 restored a snapshot: 5 watchers became unsynced, and were synced again after 0.04 s.
 
         The run checked that:
-        - 6 operations were linearizable, and none of the 3 acknowledged writes was lost;
+        - 6 responses fit one linearizable history, and none of the 3 acknowledged writes was lost;
         - 3 watchers received each of their events once and in order;
         - a lock that was acquired 1 times never had two holders;
         - 1 leases expired neither early nor late;
