@@ -6,6 +6,7 @@ import io.tidemark.tools.harness.ProcessCluster;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -93,6 +94,8 @@ public final class ChaosMain {
     if (cause.contains("timed out") || cause.contains("DEADLINE_EXCEEDED")) {
       remedy =
           "on a busy machine, run it again with CHAOS_TIMEOUT_SCALE=5, and otherwise see " + log;
+    } else if (failure.getCause() instanceof FileSystemException) {
+      remedy = "set TMPDIR to a writable directory with free space";
     }
     System.out.println("FAILED: the run could not continue (" + cause + "); " + remedy + ".");
   }

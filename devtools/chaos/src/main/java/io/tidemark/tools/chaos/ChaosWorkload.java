@@ -88,7 +88,8 @@ final class ChaosWorkload implements AutoCloseable {
     this.backups = new BackupWorkload(members, cluster.directory().resolve("backup.db"), seed);
     this.metrics =
         new MetricsPoller(
-            cluster.all().stream().map(i -> cluster.member(i).spec().clientUrl()).toList());
+            cluster.all().stream().map(i -> cluster.member(i).spec().clientUrl()).toList(),
+            Duration.ofMillis(config.demonstration() ? 400 : 2_000));
   }
 
   /**

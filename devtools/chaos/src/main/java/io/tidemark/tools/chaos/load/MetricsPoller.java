@@ -10,11 +10,6 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Scrapes the metrics of every member, and records its role and the state of its watchers. */
 public final class MetricsPoller extends Workload<MetricsPoller.Sample> {
-  private static final Duration INTERVAL = Duration.ofMillis(400);
-
-  /** For a member that is behind, whose watchers may be unsynced for only a moment. */
-  private static final Duration SHORT_INTERVAL = Duration.ofMillis(20);
-
   /**
    * What a member reported at one time.
    *
@@ -27,8 +22,11 @@ public final class MetricsPoller extends Workload<MetricsPoller.Sample> {
 
   private final AtomicLong highestRevision = new AtomicLong();
 
+  private final Duration interval;
+
   /** Starts one polling thread per member. */
-  public MetricsPoller(List<URI> urls) {
+  public MetricsPoller(List<URI> urls, Duration interval) {
+    this.interval = interval;
     start("it-metrics-", urls.size(), 0, (member, random) -> poll(member, urls.get(member)));
   }
 
@@ -55,6 +53,7 @@ public final class MetricsPoller extends Workload<MetricsPoller.Sample> {
       // The member is down, or it is starting and lacks some metrics.
       records.add(new Sample(System.nanoTime(), member, "down", 0, 0, 0));
     }
-    sleep(behind ? SHORT_INTERVAL : INTERVAL);
+    // The watchers of a member that catches up may be unsynced for only a moment.
+    sleep(behind ? interval.dividedBy(20) : interval);
   }
 }
