@@ -420,9 +420,8 @@ class ConsoleIT {
     browserPage.awaitText(".status", "Watching: 0 events.");
     ByteString key = ByteString.copyFromUtf8("k8s/pod");
     for (String image : List.of("nginx:1.27", "nginx:1.28")) {
-      ByteString metadata =
-          field(1, field(1, "web"), field(11, field(1, "app"), field(2, "<b>\u202E")));
-      ByteString spec = field(2, field(2, field(1, "web"), field(2, image)), field(4, -1));
+      ByteString metadata = field(1, field(1, "web"), field(11, field(1, "app"), field(2, "shop")));
+      ByteString spec = field(2, field(2, field(1, "web"), field(2, image)), field(4, 30));
       fixture.putBytes(key, kubernetesValue("Pod", metadata.concat(spec)));
     }
     browserPage.awaitTexts(".feed td.text", "v1 Pod web", "v1 Pod web");
@@ -436,16 +435,20 @@ class ConsoleIT {
         name: "web"
         labels:
         key: "app"
-        value: "<b>\\u{202e}"
+        value: "shop"
         2:
         2:
         1: "web"
         2: "nginx:1.28"
-        4: -1\
+        4: 30\
         """);
     browserPage.awaitTexts(".diff .added", "+\n2: \"nginx:1.28\"");
+    browserPage.await("two marks", "document.querySelectorAll('.marks i').length === 2");
     screenshot("kubernetes");
 
+    assertEquals(
+        List.of("2: \"<b>\\u{202e}\\n\"", "3: -1"),
+        showObject("Odd", field(2, "<b>\u202E\n").concat(field(3, -1))).subList(2, 4));
     ByteString deep = field(2, 1);
     for (int i = 0; i < 5000; i++) {
       deep = field(2, deep);

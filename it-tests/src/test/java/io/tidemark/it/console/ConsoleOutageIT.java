@@ -49,7 +49,7 @@ class ConsoleOutageIT {
     cluster.kill(1);
     cluster.kill(2);
     page.awaitTexts("#summary .bad + b", "No writes through m0: no quorum");
-    page.awaitText("#advice", "Only 1 of 3 voters respond to m0. Start m1, m2,");
+    page.awaitText("#advice", "m0 reaches only 1 of 3 voters. Start m1, m2,");
     awaitStale(List.of("3", "4", "6", "7")); // the views of replicated data
     cluster.restartAll(Set.of(1, 2));
     awaitCurrent();

@@ -20,7 +20,7 @@ const OBJECT = {
 };
 
 // Returns the fields as [number, bytes or integer] pairs, or null if the bytes are not a message.
-// Kubernetes' own types have only varints and length-delimited fields; fixed-width ones stay bytes.
+// Fixed-width fields stay bytes, because their type is unknown.
 function parseMessage(bytes) {
   const fields = [];
   let offset = 0;

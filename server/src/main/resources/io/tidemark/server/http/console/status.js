@@ -7,7 +7,7 @@ export const ALARMS = {
 
 const names = (members) => members.map((member) => member.name).join(", ");
 
-/** Returns [level, headline, advice]. The level is "good" only if every response is recent and complete. */
+/** Returns [level, headline, advice]. Only recent and complete responses give the level "good". */
 export function clusterStatus(cluster) {
   const { memberPoller, healthPoller, health } = cluster;
   const self = cluster.self ? cluster.name(cluster.self) : "this member";
@@ -16,22 +16,23 @@ export function clusterStatus(cluster) {
   if (healthPoller.stale && memberPoller.stale) {
     return ["bad", `State unknown: ${self} does not respond`, "The member that serves this console is stopped, frozen or unreachable from this browser. The others may still accept writes. Check its process, or open another member's console."];
   }
-  if (healthPoller.stale || health.error) return ["bad", ...outage(cluster, self, members)];
+  const voters = members.filter((member) => !member.learner);
+  const down = voters.filter((member) => !member.reachable);
+  const quorumAdvice = down.length && 2 * down.length >= voters.length
+    ? `${self} reaches only ${voters.length - down.length} of ${voters.length} voters. Start ${names(down)}, or repair the peer network; if they are running, their consoles show whether they accept writes. If they are lost for good, see "Recover from quorum loss" in the documentation.`
+    : null;
+  // The health check makes a linearizable read, which needs a quorum as a write does.
+  if (healthPoller.stale || health.error) return ["bad", ...(quorumAdvice ? [`No writes through ${self}: no quorum`, quorumAdvice] : outage(cluster, self))];
   const alarms = health.alarms.toSorted();
   if (alarms.length) return ["bad", `Writes rejected: ${alarms.join(" and ")} alarm`, alarms.map((alarm) => ALARMS[alarm]).join(" ")];
   if (memberPoller.stale) return ["warn", "The state of the members is unknown", memberPoller.failure?.message];
+  if (quorumAdvice) return ["warn", "The quorum is in doubt", quorumAdvice];
   const missing = members.filter((member) => !member.reachable || member.leader === "0");
   if (missing.length) return ["warn", "Accepts writes", `Unreachable or without a leader: ${names(missing)}. Check the process and the peer network of each before another member fails.`];
   return ["good", "Accepts writes"];
 }
 
-// Explains why the serving member cannot complete a linearizable read, which needs a quorum as a write does.
-function outage(cluster, self, members) {
-  const voters = members.filter((member) => !member.learner);
-  const missing = voters.filter((member) => !member.reachable);
-  if (missing.length && 2 * missing.length >= voters.length) {
-    return [`No writes through ${self}: no quorum`, `Only ${voters.length - missing.length} of ${voters.length} voters respond to ${self}. Start ${names(missing)}, or repair the peer network; if they are running, their consoles show whether they accept writes. If they are lost for good, see "Recover from quorum loss" in the documentation.`];
-  }
+function outage(cluster, self) {
   if (!cluster.healthPoller.stale && cluster.health.error === "RAFT NO LEADER") {
     return [`No writes through ${self}: no leader`, "An election takes a few seconds. If this lasts, check that a majority of the members is running, and read their logs."];
   }

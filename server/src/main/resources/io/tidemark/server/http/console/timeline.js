@@ -92,7 +92,7 @@ export class Timeline {
     this.element.classList.toggle("past", !this.follows);
     this.statusLine.textContent = this.follows ? "Showing the current revision" : `Showing revision ${count(selected)} (${count(this.newest - selected)} behind current)`;
     const width = Math.max(1, this.newest - this.oldest);
-    const visible = this.marks.filter((mark) => mark >= this.oldest).slice(0, 400);
+    const visible = this.marks.filter((mark) => mark >= this.oldest && mark <= this.newest).slice(0, 400);
     show(
       this.track,
       visible.map((mark) => h("i", { class: mark === selected ? "here" : "", style: { left: `${((mark - this.oldest) / width) * 100}%` } })),
