@@ -1,6 +1,6 @@
 /**
- * The entry point of {@code tidemarkctl}, a command-line client with the commands and output
- * formats of etcdctl. It assembles the command tree; commands run on the main thread.
+ * The entry point of {@code tidemarkctl}, a command-line client with most commands of etcdctl and
+ * etcdutl. It assembles the command tree; commands run on the main thread.
  */
 @NullMarked
 package io.tidemark.ctl;

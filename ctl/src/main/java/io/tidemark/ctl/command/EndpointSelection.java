@@ -1,7 +1,6 @@
 package io.tidemark.ctl.command;
 
 import io.tidemark.api.etcdserverpb.MemberListRequest;
-import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.client.ClientEndpoint;
 import java.util.List;
 import picocli.CommandLine.Option;
@@ -17,19 +16,12 @@ public final class EndpointSelection {
       return context.endpoints();
     }
     var request = MemberListRequest.newBuilder().setLinearizable(true).build();
-    try {
-      return context
-          .call(connection -> connection.cluster().memberList(request))
-          .getMembersList()
-          .stream()
-          .flatMap(member -> member.getClientURLsList().stream())
-          .map(ClientEndpoint::parse)
-          .toList();
-    } catch (CommandException e) {
-      // Here etcdctl does not report a failed authentication as a failed connection.
-      throw e.exitCode() == CommandException.BAD_CONNECTION
-          ? CommandException.failure(String.valueOf(e.getMessage()))
-          : e;
-    }
+    return context
+        .call(connection -> connection.cluster().memberList(request))
+        .getMembersList()
+        .stream()
+        .flatMap(member -> member.getClientURLsList().stream())
+        .map(ClientEndpoint::parse)
+        .toList();
   }
 }

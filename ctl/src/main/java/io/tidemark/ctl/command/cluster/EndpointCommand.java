@@ -103,14 +103,6 @@ public final class EndpointCommand extends CliCommand {
       String error = responded ? "" : RpcErrorFormatter.message(e);
       return new EndpointHealth(
           endpoint.text(), Duration.ofNanos(System.nanoTime() - startNanos), error);
-    } catch (CommandException e) {
-      if (e.exitCode() != CommandException.BAD_CONNECTION) {
-        throw e;
-      }
-      return new EndpointHealth(
-          endpoint.text(),
-          Duration.ofNanos(System.nanoTime() - startNanos),
-          String.valueOf(e.getMessage()));
     }
   }
 
