@@ -113,8 +113,8 @@ final class ConsoleFixture {
         number, Field.newBuilder().addLengthDelimited(ByteString.copyFrom(List.of(parts))));
   }
 
-  static ByteString field(int number, long value) {
-    return encode(number, Field.newBuilder().addVarint(value));
+  static ByteString field(int number, long varint) {
+    return encode(number, Field.newBuilder().addVarint(varint));
   }
 
   private static ByteString encode(int number, Field.Builder field) {
