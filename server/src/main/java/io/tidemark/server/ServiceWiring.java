@@ -66,7 +66,6 @@ record ServiceWiring(
         new ResponseHeaders(
             raftConfig.clusterId(), raftConfig.memberId(), raft.statusReporter()::term);
 
-    raft.statusReporter().setQuotaBytes(limits.quotaBackendBytes());
     BackendQuota quota =
         new BackendQuota(
             store,
@@ -75,6 +74,7 @@ record ServiceWiring(
             raft.prober()::memory,
             raft.statusReporter()::isReadReplica,
             raftConfig.memberId());
+    raft.statusReporter().setQuota(limits.quotaBackendBytes(), quota::rejectedCost);
     ReadHandler readHandler =
         new ReadHandler(
             store,

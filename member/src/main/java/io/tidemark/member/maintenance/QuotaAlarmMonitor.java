@@ -3,6 +3,7 @@ package io.tidemark.member.maintenance;
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmRequest;
 import io.tidemark.api.etcdserverpb.AlarmType;
+import io.tidemark.api.tidemarkpb.MemberStatus;
 import io.tidemark.api.tidemarkpb.MemberView;
 import io.tidemark.statemachine.cluster.ActiveAlarms;
 import io.tidemark.statemachine.command.Command;
@@ -74,7 +75,9 @@ final class QuotaAlarmMonitor {
       }
     }
     long quota = quotas.values().stream().filter(q -> q >= 0).reduce(Long.MAX_VALUE, Math::min);
-    if (size < 0 || size > quota * MAX_USED_FRACTION) {
+    if (size < 0
+        || size > quota * MAX_USED_FRACTION
+        || members.stream().anyMatch(this::wouldRaiseAgain)) {
       return CompletableFuture.completedFuture(null);
     }
     LOG.atInfo()
@@ -83,6 +86,14 @@ final class QuotaAlarmMonitor {
         .log("all members are below their quota again; disarming alarm");
     return CompletableFuture.allOf(
         raised().stream().map(this::disarm).toArray(CompletableFuture<?>[]::new));
+  }
+
+  /** A large write can exceed the quota of a store that is well below it. */
+  private boolean wouldRaiseAgain(MemberView member) {
+    MemberStatus status = member.getStatus();
+    return status.getRejectedWriteBytes() > 0
+        && status.getDbSizeInUse() + status.getRejectedWriteBytes() >= status.getQuotaBytes()
+        && raised().stream().anyMatch(alarm -> alarm.getMemberID() == member.getMember().getID());
   }
 
   private CompletableFuture<?> disarm(AlarmMember alarm) {

@@ -33,6 +33,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -59,6 +60,7 @@ public final class StatusReporter {
   private volatile Supplier<List<ClientUsage>> clientUsage = List::of;
   private volatile Supplier<Optional<BackupStatus>> backupStatus = Optional::empty;
   private volatile long quotaBytes = -1;
+  private volatile LongSupplier rejectedCost = () -> 0;
   private volatile OptionalLong servingSinceNanos = OptionalLong.empty();
 
   public StatusReporter(
@@ -102,8 +104,9 @@ public final class StatusReporter {
     backupStatus = source;
   }
 
-  /** Sets the storage quota in this member's status; negative for none. */
-  public void setQuotaBytes(long bytes) {
+  /** Sets the storage quota, and the source of the cost of the write that last exceeded it. */
+  public void setQuota(long bytes, LongSupplier rejectedCost) {
+    this.rejectedCost = rejectedCost;
     quotaBytes = bytes;
   }
 
@@ -276,6 +279,7 @@ public final class StatusReporter {
         .setDbSize(status.dbSize())
         .setDbSizeInUse(status.dbSizeInUse())
         .setQuotaBytes(quotaBytes)
+        .setRejectedWriteBytes(rejectedCost.getAsLong())
         .setIsLearner(status.isLearner())
         .setWatchers(watcherStats(status))
         .addAllClients(clientUsage.get())

@@ -77,4 +77,16 @@ final class QuotaAlarmMonitorTest {
     MemberView replica = up(2, 50, 10).toBuilder().setIsReadReplica(true).build();
     assertEquals(List.of(1L), check(up(1, 50, 100), replica));
   }
+
+  @Test
+  void waitsUntilTheWriteThatRaisedTheAlarmWouldFit() {
+    assertEquals(List.of(), check(rejecting(up(1, 60, 100), 40)));
+    assertEquals(List.of(1L), check(rejecting(up(1, 59, 100), 40), rejecting(up(2, 59, 100), 90)));
+  }
+
+  private static MemberView rejecting(MemberView member, long bytes) {
+    return member.toBuilder()
+        .setStatus(member.getStatus().toBuilder().setRejectedWriteBytes(bytes))
+        .build();
+  }
 }

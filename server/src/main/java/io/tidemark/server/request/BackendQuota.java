@@ -65,6 +65,7 @@ public final class BackendQuota implements Proposals {
   private final BooleanSupplier readReplica;
   private final AlarmMember alarm;
   private final AtomicBoolean raisingAlarm = new AtomicBoolean();
+  private volatile long rejectedCost;
   private final Supplier<ClusterMemory> memory;
   private final AtomicLong nextWarningNanos = new AtomicLong(System.nanoTime());
 
@@ -111,6 +112,7 @@ public final class BackendQuota implements Proposals {
       onRejected.accept(EtcdError.NO_SPACE);
       return false;
     }
+    rejectedCost = cost;
     LOG.atWarn()
         .addKeyValue("quota-size-bytes", quotaBytes)
         .addKeyValue("db-size-bytes", store.logicalBytes())
@@ -122,6 +124,11 @@ public final class BackendQuota implements Proposals {
           onRejected.accept(EtcdError.NO_SPACE);
         });
     return false;
+  }
+
+  /** Returns the cost in bytes of the request that last raised the alarm, or 0 if none has. */
+  public long rejectedCost() {
+    return rejectedCost;
   }
 
   @Override
