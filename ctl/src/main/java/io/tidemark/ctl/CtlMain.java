@@ -26,6 +26,7 @@ import io.tidemark.ctl.command.history.HistoryCommand;
 import io.tidemark.ctl.command.history.RevertCommand;
 import io.tidemark.ctl.command.kv.CompactionCommand;
 import io.tidemark.ctl.command.kv.DeleteCommand;
+import io.tidemark.ctl.command.kv.DiskUsageCommand;
 import io.tidemark.ctl.command.kv.GetCommand;
 import io.tidemark.ctl.command.kv.PutCommand;
 import io.tidemark.ctl.command.kv.TxnCommand;
@@ -279,6 +280,7 @@ public final class CtlMain {
     commands.put("defrag", DefragCommand::new);
     commands.put("move-leader", MoveLeaderCommand::new);
     commands.put("downgrade", DowngradeCommand::new);
+    commands.put("du", DiskUsageCommand::new);
     commands.put("top", TopCommand::new);
     commands.put("watchers", WatchersCommand::new);
     commands.put("patch-configmap", PatchConfigMapCommand::new);

@@ -10,6 +10,7 @@ import io.tidemark.mvcc.history.HistoryCursor;
 import io.tidemark.mvcc.history.KeyVersionScanner;
 import io.tidemark.mvcc.history.KvHash;
 import io.tidemark.mvcc.history.KvHashCursor;
+import io.tidemark.mvcc.history.UsageScanner;
 import io.tidemark.mvcc.model.CompactedException;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.KeyVersion;
@@ -249,6 +250,11 @@ public final class ReadView implements AutoCloseable {
   public void forEachVersion(ByteString key, long before, Predicate<KeyVersion> visitor) {
     long bound = before <= 0 ? revision() + 1 : Math.min(before, revision() + 1);
     KeyVersionScanner.visit(checkedReader(), key, bound, visitor);
+  }
+
+  /** Visits the sizes of the readable versions of a range; see {@link UsageScanner#scan}. */
+  public boolean scanUsage(KeyRange range, long before, UsageScanner.Visitor visitor) {
+    return UsageScanner.scan(checkedReader(), range, before, visitor);
   }
 
   /** Returns the number of keys in {@code range} at {@code revision}. */

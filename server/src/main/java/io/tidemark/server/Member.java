@@ -311,10 +311,10 @@ public final class Member implements AutoCloseable {
   }
 
   private void addTransportMetrics(Scrape scrape, @Nullable TransportServer metricsTransport) {
-    String metric = "tidemark_connections_rejected_total";
-    long onMetricsPort = metricsTransport == null ? 0 : metricsTransport.rejectedConnections();
-    scrape.add(metric, (double) transport.rejectedConnections(), "listener", "client");
-    scrape.add(metric, (double) onMetricsPort, "listener", "metrics");
+    scrape.addConnections(transport.connectionQuota());
+    if (metricsTransport != null) {
+      scrape.addConnections(metricsTransport.connectionQuota());
+    }
     MemoryPool pool = transport.pool();
     scrape.add("tidemark_pool_used_bytes", (double) pool.usedBytes(), "kind", "heap");
     scrape.add("tidemark_pool_used_bytes", (double) pool.usedBufferBytes(), "kind", "buffers");

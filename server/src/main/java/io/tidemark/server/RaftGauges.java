@@ -94,11 +94,7 @@ record RaftGauges(
 
   private void addPeers(Scrape scrape) {
     PeerMetrics traffic = log.peerMetrics();
-    scrape.add(
-        "tidemark_connections_rejected_total",
-        (double) traffic.connectionQuota().rejections(),
-        "listener",
-        "peer");
+    scrape.addConnections(traffic.connectionQuota());
     String self = MemberIds.hex(config.memberId());
     Map<String, Integer> known = new TreeMap<>(Map.of(self, 0));
     traffic.peerIds().forEach(id -> known.put(id, 0));

@@ -88,6 +88,7 @@ final class UnimplementedRpcsTest {
           "tidemarkpb.Console/Members",
           "tidemarkpb.Console/Children",
           "tidemarkpb.Console/History",
+          "tidemarkpb.Console/Usage",
           "tidemarkpb.Console/RevisionTime",
           "grpc.health.v1.Health/Check",
           "grpc.health.v1.Health/Watch");

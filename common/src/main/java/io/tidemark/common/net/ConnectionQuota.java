@@ -1,5 +1,6 @@
 package io.tidemark.common.net;
 
+import io.tidemark.common.metrics.BucketHistogram;
 import java.net.SocketAddress;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.LongAdder;
@@ -19,11 +20,12 @@ public final class ConnectionQuota {
   private final int limit;
   private final Semaphore free;
   private final LongAdder rejected = new LongAdder();
+  private final BucketHistogram durationSeconds = BucketHistogram.exponential(0.1, 4, 12);
 
   /**
    * Creates a quota of {@code limit} connections.
    *
-   * @param listener the listener's name in log messages
+   * @param listener the listener's name in log messages and metrics
    */
   public ConnectionQuota(String listener, int limit) {
     this.listener = listener;
@@ -39,9 +41,31 @@ public final class ConnectionQuota {
     return free.tryAcquire();
   }
 
-  /** Stops counting a closed connection against the limit. */
-  public void release() {
+  /**
+   * Stops counting a closed connection against the limit.
+   *
+   * @param acceptedNanos the {@link System#nanoTime} at which it was accepted
+   */
+  public void release(long acceptedNanos) {
+    durationSeconds.observe((System.nanoTime() - acceptedNanos) / 1e9);
     free.release();
+  }
+
+  public int openConnections() {
+    return limit - free.availablePermits();
+  }
+
+  public String listener() {
+    return listener;
+  }
+
+  public int limit() {
+    return limit;
+  }
+
+  /** Returns the lifetimes of the connections that have closed. */
+  public BucketHistogram durationSeconds() {
+    return durationSeconds;
   }
 
   /** Logs and counts a connection that was closed because of this quota. */

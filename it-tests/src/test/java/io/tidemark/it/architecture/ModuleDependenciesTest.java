@@ -161,7 +161,8 @@ final class ModuleDependenciesTest {
           .that(
               not(
                   resideInAnyPackage(
-                      "io.tidemark.[raftcore|member|server]..", "io.tidemark.common.metrics")))
+                      "io.tidemark.[raftcore|member|server]..",
+                      "io.tidemark.common.[metrics|net]")))
           .should()
           .dependOnClassesThat(resideInAnyPackage("com.codahale..", "io.tidemark.common.metrics"))
           .because("lower-level modules must expose metrics through plain counters or listeners")

@@ -12,6 +12,7 @@ import com.google.gson.JsonParser;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.RequiresEtcd37;
 import io.tidemark.it.support.TidemarkctlRunner;
+import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.client.WatchProbe;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
@@ -184,6 +185,24 @@ class TidemarkctlIT {
       awaitWatchers(ctl(2, "watchers", "who", "who/b", "-w", "table"), 0, single, prefix);
       awaitWatchers(ctl(2, "watchers", "who"), 0);
     }
+  }
+
+  @Test
+  void duListsTheLargestPrefixesFirst() {
+    MemberClient client = cluster.client(0);
+    client.put("du/a/1", "x".repeat(40)).orThrow();
+    client.put("du/b/1", "x".repeat(940)).orThrow();
+    client.put("du/b/1", "").orThrow();
+    client.put("du/c", "").orThrow();
+    Result result = ctl(0, "du", "du/", "--limit=2").run();
+    assertEquals(
+        List.of(
+            "PREFIX   KEYS  CURRENT  HISTORY  RECENT WRITES",
+            "\"du/b/\"  1     60 B     1.0 kB   2",
+            "\"du/a/\"  1     100 B    0 B      1",
+            "total    3     216 B    1.0 kB   4"),
+        result.out().lines().limit(4).toList(),
+        result::describe);
   }
 
   @Test

@@ -182,6 +182,22 @@ class ConsoleIT {
     browserPage.awaitText("pre.code", "{\"retries\":5,\"timeoutMs\":380");
     browserPage.press("j");
     checkKeyHistory();
+    checkUsage();
+  }
+
+  private void checkUsage() {
+    String names = ".usage button .bytes";
+    var unused =
+        browserPage.evaluate(
+            "document.querySelector('.prefix').value = '/'; document.querySelector('.by-size').click()");
+    browserPage.awaitTexts(names, "registry/", "config/", "services/");
+    browserPage.awaitTexts(".usage td:nth-child(2)", "928", "900", "10", "18");
+    unused = browserPage.evaluate("document.querySelector('.usage button').click()");
+    browserPage.awaitTexts(names, "registry/", "pods/", "config/", "services/");
+    screenshot("usage");
+    unused =
+        browserPage.evaluate(
+            "document.querySelector('.prefix').value = ''; document.querySelector('.by-size').click()");
   }
 
   /**

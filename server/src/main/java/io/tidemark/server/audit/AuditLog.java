@@ -50,6 +50,7 @@ public final class AuditLog implements CallAuditor {
           "tidemarkpb.Console/Members",
           "tidemarkpb.Console/Children",
           "tidemarkpb.Console/History",
+          "tidemarkpb.Console/Usage",
           "tidemarkpb.Console/RevisionTime",
           "grpc.health.v1.Health/Check",
           "grpc.health.v1.Health/Watch");

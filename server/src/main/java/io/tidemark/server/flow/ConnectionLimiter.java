@@ -76,7 +76,8 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
   public void channelRead(ChannelHandlerContext ctx, Object accepted) {
     Channel connection = (Channel) accepted;
     if (quota.tryAcquire()) {
-      var unused = connection.closeFuture().addListener(closed -> quota.release());
+      long acceptedNanos = System.nanoTime();
+      var unused = connection.closeFuture().addListener(closed -> quota.release(acceptedNanos));
       ctx.fireChannelRead(connection);
     } else if (overflowPermits.tryAcquire()) {
       acceptOverflow(ctx, connection);

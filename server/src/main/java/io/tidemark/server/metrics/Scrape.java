@@ -23,6 +23,7 @@ import io.prometheus.metrics.model.snapshots.SummarySnapshot;
 import io.prometheus.metrics.model.snapshots.SummarySnapshot.SummaryDataPointSnapshot;
 import io.tidemark.common.metrics.BucketHistogram;
 import io.tidemark.common.metrics.LabeledMetric;
+import io.tidemark.common.net.ConnectionQuota;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -67,6 +68,15 @@ public final class Scrape {
   /** Adds a sample of a counter or a gauge, with alternating label names and values. */
   public void add(String name, double value, String... labels) {
     addValue(name, value, Labels.of(labels));
+  }
+
+  /** Adds the metrics of one listener's connections. */
+  public void addConnections(ConnectionQuota quota) {
+    Labels labels = Labels.of("listener", quota.listener());
+    addValue("tidemark_connections_open", quota.openConnections(), labels);
+    addValue("tidemark_connections_limit", quota.limit(), labels);
+    addValue("tidemark_connections_rejected_total", (double) quota.rejections(), labels);
+    addMetric("tidemark_connection_duration_seconds", quota.durationSeconds(), labels);
   }
 
   /** Adds every metric of a registry. */

@@ -24,6 +24,7 @@ public record LearnerCallFilter(BooleanSupplier isLearner) implements CallFilter
           MaintenanceGrpc.getSnapshotMethod().getFullMethodName(),
           ConsoleGrpc.getMembersMethod().getFullMethodName(),
           ConsoleGrpc.getChildrenMethod().getFullMethodName(),
+          ConsoleGrpc.getUsageMethod().getFullMethodName(),
           ConsoleGrpc.getHistoryMethod().getFullMethodName(),
           ConsoleGrpc.getRevisionTimeMethod().getFullMethodName());
 

@@ -1,6 +1,7 @@
 package io.tidemark.server.service;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.tidemarkpb.ChildrenRequest;
@@ -14,6 +15,8 @@ import io.tidemark.api.tidemarkpb.MembersRequest;
 import io.tidemark.api.tidemarkpb.MembersResponse;
 import io.tidemark.api.tidemarkpb.RevisionTimeRequest;
 import io.tidemark.api.tidemarkpb.RevisionTimeResponse;
+import io.tidemark.api.tidemarkpb.UsageCursor;
+import io.tidemark.api.tidemarkpb.UsageRequest;
 import io.tidemark.api.tidemarkpb.WatcherQuery;
 import io.tidemark.common.concurrent.StepoutClock;
 import io.tidemark.member.monitor.StatusReporter;
@@ -27,6 +30,7 @@ import io.tidemark.statemachine.stamp.RevisionSearch;
 import io.tidemark.statemachine.stamp.RevisionStamp;
 import io.tidemark.statemachine.stamp.StampTable;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -52,6 +56,7 @@ public record ConsoleService(
             ConsoleGrpc.getMembersMethod(),
             context.requiring(RequiredPermission.AUTHENTICATED, this::members))
         .add(ConsoleGrpc.getChildrenMethod(), this::children)
+        .add(ConsoleGrpc.getUsageMethod(), this::usage)
         .add(ConsoleGrpc.getHistoryMethod(), this::history)
         .add(ConsoleGrpc.getRevisionTimeMethod(), this::revisionTime);
   }
@@ -104,27 +109,53 @@ public record ConsoleService(
   }
 
   private void children(ChildrenRequest request, Responder responder) {
-    if (request.getSeparator().isEmpty()) {
+    scanPrefix(
+        request.getPrefix(),
+        request.getSeparator(),
+        request.getAfter().isEmpty() ? request.getPrefix() : request.getAfter(),
+        responder,
+        view -> KeyTreeLister.list(view, request).setHeader(context.header(view.revision())));
+  }
+
+  private void usage(UsageRequest request, Responder responder) {
+    UsageCursor cursor = request.getCursor();
+    if (request.hasCursor() && (cursor.getKey().isEmpty() || cursor.getRevision() <= 0)) {
+      responder.fail(Status.INVALID_ARGUMENT.withDescription("console: cursor is incomplete"));
+      return;
+    }
+    scanPrefix(
+        request.getPrefix(),
+        request.getSeparator(),
+        request.hasCursor() ? cursor.getKey() : request.getPrefix(),
+        responder,
+        view ->
+            UsageCounter.count(view, request, StepoutClock.nowMillis())
+                .setHeader(context.header(view.revision())));
+  }
+
+  private void scanPrefix(
+      ByteString prefix,
+      ByteString separator,
+      ByteString start,
+      Responder responder,
+      Function<ReadView, Message.Builder> reader) {
+    if (separator.isEmpty()) {
       responder.fail(Status.INVALID_ARGUMENT.withDescription("console: separator is not provided"));
       return;
     }
-    if (!request.getAfter().isEmpty() && !request.getAfter().startsWith(request.getPrefix())) {
+    if (!start.startsWith(prefix)) {
       // Otherwise the scan would start outside the range for which the permission is checked.
       responder.fail(
           Status.INVALID_ARGUMENT.withDescription("console: after does not start with prefix"));
       return;
     }
-    KeyRange range = KeyRange.prefix(request.getPrefix());
+    KeyRange range = KeyRange.prefix(prefix);
     ByteString first = range.key().isEmpty() ? FIRST_KEY : range.key();
     context.scan(
         false,
         permissionChecker -> permissionChecker.checkRead(first, range.rangeEnd()),
         responder,
-        view ->
-            KeyTreeLister.list(view, request)
-                .setHeader(context.header(view.revision()))
-                .build()
-                .toByteString());
+        view -> reader.apply(view).build().toByteString());
   }
 
   private void history(HistoryRequest request, Responder responder) {

@@ -19,7 +19,7 @@ final class KeyTreeLister {
   private static final int DEFAULT_CHILDREN = 200;
 
   /** A soft limit on the keys of one response, because they may be long. */
-  private static final int MAX_KEY_BYTES = 1 << 20;
+  static final int MAX_KEY_BYTES = 1 << 20;
 
   private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
@@ -38,10 +38,9 @@ final class KeyTreeLister {
     this.view = view;
     this.request = request;
     this.prefixRange = KeyRange.prefix(request.getPrefix());
-    this.limit = ConsoleService.clampLimit(request.getLimit(), DEFAULT_CHILDREN, MAX_CHILDREN);
+    this.limit = limit(request.getLimit());
     ByteString after = request.getAfter();
-    this.nextKey =
-        after.isEmpty() ? prefixRange.key() : keyAfter(after, indexOfSeparator(after) >= 0);
+    this.nextKey = after.isEmpty() ? prefixRange.key() : keyAfter(after, endOfFolder(after) >= 0);
   }
 
   /**
@@ -78,8 +77,8 @@ final class KeyTreeLister {
     ByteString key = kv.getKey();
     keyBytes += key.size();
     view.reserveResponseBytes(2L * key.size()); // as read and as sent
-    int separator = indexOfSeparator(key);
-    if (separator < 0) {
+    int folderEnd = endOfFolder(key);
+    if (folderEnd < 0) {
       response.addChildren(
           Child.newBuilder()
               .setKey(key)
@@ -89,7 +88,7 @@ final class KeyTreeLister {
               .setValueSize(kv.getValue().size()));
       return true;
     }
-    ByteString folder = key.substring(0, separator + request.getSeparator().size());
+    ByteString folder = key.substring(0, folderEnd);
     Child.Builder child = Child.newBuilder().setKey(folder).setFolder(true);
     if (request.getCount()) {
       child.setCount(view.count(KeyRange.prefix(folder), request.getRevision()));
@@ -108,14 +107,21 @@ final class KeyTreeLister {
     return inside.isUnbounded() ? null : inside.rangeEnd();
   }
 
-  /** Returns the index of the first separator after the prefix, or -1. */
-  private int indexOfSeparator(ByteString key) {
-    ByteString separator = request.getSeparator();
-    for (int i = request.getPrefix().size(); i + separator.size() <= key.size(); i++) {
-      if (key.substring(i, i + separator.size()).equals(separator)) {
-        return i;
+  private int endOfFolder(ByteString key) {
+    return endOfSeparator(key, request.getPrefix().size(), request.getSeparator());
+  }
+
+  /** Returns the index after the first separator that starts at or after {@code from}, or -1. */
+  static int endOfSeparator(ByteString key, int from, ByteString separator) {
+    for (int i = from; i + separator.size() <= key.size(); i++) {
+      if (key.byteAt(i) == separator.byteAt(0) && key.substring(i).startsWith(separator)) {
+        return i + separator.size();
       }
     }
     return -1;
+  }
+
+  static int limit(int requestedChildren) {
+    return ConsoleService.clampLimit(requestedChildren, DEFAULT_CHILDREN, MAX_CHILDREN);
   }
 }

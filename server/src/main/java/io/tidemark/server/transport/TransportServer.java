@@ -176,9 +176,8 @@ public final class TransportServer implements AutoCloseable {
     return connections.size();
   }
 
-  /** Returns the number of connections rejected by the connection limit. */
-  public long rejectedConnections() {
-    return quota.rejections();
+  public ConnectionQuota connectionQuota() {
+    return quota;
   }
 
   public MemoryPool pool() {

@@ -48,6 +48,7 @@ final class LearnerCallFilterTest {
           "tidemarkpb.Console/Members",
           "tidemarkpb.Console/Children",
           "tidemarkpb.Console/History",
+          "tidemarkpb.Console/Usage",
           "tidemarkpb.Console/RevisionTime");
 
   private static final PutRequest PUT =

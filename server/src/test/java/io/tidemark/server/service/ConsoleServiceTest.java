@@ -1,7 +1,9 @@
 package io.tidemark.server.service;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -12,6 +14,7 @@ import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.tidemarkpb.Child;
 import io.tidemark.api.tidemarkpb.ChildrenRequest;
 import io.tidemark.api.tidemarkpb.ChildrenResponse;
@@ -23,6 +26,9 @@ import io.tidemark.api.tidemarkpb.MemberStatus;
 import io.tidemark.api.tidemarkpb.MemberView;
 import io.tidemark.api.tidemarkpb.MembersRequest;
 import io.tidemark.api.tidemarkpb.MembersResponse;
+import io.tidemark.api.tidemarkpb.Usage;
+import io.tidemark.api.tidemarkpb.UsageRequest;
+import io.tidemark.api.tidemarkpb.UsageResponse;
 import io.tidemark.server.testing.SingleMemberCluster;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -31,7 +37,12 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeEach;
@@ -299,5 +310,88 @@ class ConsoleServiceTest {
     ChildrenResponse.Builder parsed = ChildrenResponse.newBuilder();
     JsonFormat.parser().merge(response.body(), parsed);
     assertEquals(List.of("a/ holds 1"), describe(parsed.build()));
+  }
+
+  /** Pages end inside a folder, inside the versions of one key, and between long keys. */
+  @Test
+  void usageAddsUpToTheSizeOfTheStore() {
+    Map<String, long[]> expected = new TreeMap<>();
+    Map<String, Integer> current = new HashMap<>();
+    Random random = new Random(1);
+    String longKey = "long" + "k".repeat(900);
+    for (int txn = 0; txn < 1_500; txn++) {
+      TxnRequest.Builder writes = TxnRequest.newBuilder();
+      for (String key :
+          List.of(
+              longKey, "a", "a/", "a/\0" + txn % 7, "b/" + txn, "c/" + longKey + txn, "\u00ff/x")) {
+        long[] sums =
+            expected.computeIfAbsent(key.replaceAll("(?s)/.*", "/"), folder -> new long[4]);
+        Integer old = current.remove(key);
+        if (old != null) {
+          sums[0]--;
+          sums[1] -= old;
+          sums[2] += old;
+        }
+        sums[3]++;
+        if (old != null && random.nextBoolean()) {
+          writes.addSuccessBuilder().getRequestDeleteRangeBuilder().setKey(bytes(key));
+          sums[2] += 48 + 2 * key.length();
+        } else {
+          String value = "v".repeat(random.nextInt(1_000));
+          writes
+              .addSuccessBuilder()
+              .getRequestPutBuilder()
+              .setKey(bytes(key))
+              .setValue(bytes(value));
+          current.put(key, 48 + 2 * key.length() + value.length());
+          sums[0]++;
+          sums[1] += current.get(key);
+        }
+      }
+      kv.txn(writes.build());
+    }
+    assertUsage(expected, "");
+
+    kv.compact(CompactionRequest.newBuilder().setRevision(1_501).build());
+    expected.values().removeIf(sums -> sums[0] == 0);
+    expected.values().forEach(sums -> Arrays.fill(sums, 2, 4, 0));
+    assertUsage(expected, "");
+    put("a/b/c", "12");
+    delete("a/b/c");
+    assertUsage(Map.of("a/b/c", new long[] {0, 0, 60 + 58, 2}), "a/b/");
+  }
+
+  private void assertUsage(Map<String, long[]> expected, String prefix) {
+    UsageRequest.Builder request =
+        UsageRequest.newBuilder().setPrefix(bytes(prefix)).setSeparator(bytes("/"));
+    Map<String, long[]> actual = new TreeMap<>();
+    UsageResponse page;
+    do {
+      page = console.usage(request.build());
+      for (Usage child : page.getChildrenList()) {
+        long[] sums =
+            actual.computeIfAbsent(
+                child.getKey().toString(StandardCharsets.ISO_8859_1), key -> new long[4]);
+        sums[0] += child.getKeys();
+        sums[1] += child.getCurrentBytes();
+        sums[2] += child.getHistoryBytes();
+        sums[3] += child.getRecentWrites();
+      }
+      request.setCursor(page.getCursor());
+    } while (page.hasCursor());
+    assertEquals(expected.keySet(), actual.keySet());
+    expected.forEach((key, sums) -> assertArrayEquals(sums, actual.get(key), key));
+  }
+
+  @Test
+  void usageRejectsACursorOutsideThePrefix() {
+    UsageRequest.Builder request =
+        UsageRequest.newBuilder().setPrefix(bytes("b/")).setSeparator(bytes("/"));
+    request.getCursorBuilder().setKey(bytes("a")).setRevision(1);
+    assertEquals(
+        Status.Code.INVALID_ARGUMENT,
+        assertThrows(StatusRuntimeException.class, () -> console.usage(request.build()))
+            .getStatus()
+            .getCode());
   }
 }

@@ -260,7 +260,7 @@ final class CallAndConnectionLimitsTest {
         send(fourth, "POST /hello HTTP/1.1\r\nHost: a\r\n\r\n");
         assertEquals("HTTP/1.1 429 Too Many Requests", firstAndLast(fourth).get(0));
       }
-      while (server.transport.rejectedConnections() < 2) {
+      while (server.transport.connectionQuota().rejections() < 2) {
         Thread.onSpinWait();
       }
       first.close();

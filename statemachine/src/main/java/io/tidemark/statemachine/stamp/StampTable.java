@@ -57,7 +57,7 @@ public final class StampTable {
    * Finds the last revision with at most the given time by binary search, or else returns {@code
    * from}, from which on the times must not decrease.
    */
-  static long skipTo(ReadView view, long from, long timeMillis) {
+  public static long skipTo(ReadView view, long from, long timeMillis) {
     long low = from;
     long high = view.revision();
     while (low < high) {

@@ -12,6 +12,7 @@ import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.cli.TimeArgument;
 import io.tidemark.ctl.command.CliCommand;
+import io.tidemark.ctl.output.ProgressBar;
 import io.tidemark.ctl.output.TextTable;
 import io.tidemark.mvcc.model.MvccLimits;
 import java.io.IOException;
@@ -77,7 +78,7 @@ public final class BackupCommand {
 
     ProgressBar bar() {
       if (bar == null) {
-        bar = ProgressBar.create(err());
+        bar = ProgressBar.create(err(), GoFormat::formatSize);
       }
       return bar;
     }

@@ -6,9 +6,11 @@ import io.tidemark.api.etcdserverpb.SnapshotResponse;
 import io.tidemark.backup.SnapshotFileReader.FileStatus;
 import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.ctl.cli.CommandException;
+import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.client.ClientEndpoint;
 import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.ctl.command.CliCommand;
+import io.tidemark.ctl.output.ProgressBar;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
@@ -171,7 +173,7 @@ public final class SnapshotCommand extends CliCommand {
    */
   private void receive(FileChannel out) throws IOException {
     try (ClusterConnection connection = context().connect()) {
-      ProgressBar bar = ProgressBar.create(err());
+      ProgressBar bar = ProgressBar.create(err(), GoFormat::formatSize);
       Iterator<SnapshotResponse> chunks =
           MaintenanceGrpc.newBlockingStub(connection.channel())
               .snapshot(SnapshotRequest.getDefaultInstance());

@@ -28,6 +28,7 @@ import io.tidemark.api.tidemarkpb.ConsoleGrpc;
 import io.tidemark.api.tidemarkpb.HistoryRequest;
 import io.tidemark.api.tidemarkpb.MembersRequest;
 import io.tidemark.api.tidemarkpb.RevisionTimeRequest;
+import io.tidemark.api.tidemarkpb.UsageRequest;
 import io.tidemark.api.tidemarkpb.WatcherQuery;
 import io.tidemark.it.security.rpc.RpcCases.RequiredAccess;
 import io.tidemark.it.security.rpc.RpcCases.RpcCase;
@@ -165,6 +166,18 @@ final class ClusterRpcCases {
             ConsoleGrpc.getChildrenMethod(),
             ChildrenRequest.newBuilder().setPrefix(bytes("k")).setSeparator(bytes("/")).build(),
             RequiredAccess.KEYS,
+            OK),
+        new RpcCase(
+            "Usage",
+            ConsoleGrpc.getUsageMethod(),
+            UsageRequest.newBuilder().setPrefix(bytes("k")).setSeparator(bytes("/")).build(),
+            RequiredAccess.KEYS,
+            OK),
+        new RpcCase(
+            "Usage of the whole keyspace",
+            ConsoleGrpc.getUsageMethod(),
+            UsageRequest.newBuilder().setSeparator(bytes("/")).build(),
+            RequiredAccess.ROOT,
             OK),
         new RpcCase(
             "History",

@@ -108,6 +108,7 @@ record FuzzSeed(
       Console/Children /console/api/children
       Console/History /console/api/history
       Console/RevisionTime /console/api/revision-time
+      Console/Usage /console/api/usage
       """;
 
   String name() {

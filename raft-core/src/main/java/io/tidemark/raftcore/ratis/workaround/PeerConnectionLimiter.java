@@ -269,7 +269,7 @@ public final class PeerConnectionLimiter {
 
     void release() {
       if (unidentified.remove(this) || identified.remove(this)) {
-        quota.release();
+        quota.release(acceptedNanos);
       }
     }
   }

@@ -53,6 +53,7 @@ public final class ConsoleAssetHandler implements HttpHandler {
           "rates.js",
           "timeline.js",
           "tree.js",
+          "usage.js",
           "value.js",
           "watchers.js");
 

@@ -74,6 +74,7 @@ final class GatewayRoutes {
       Map.ofEntries(
           route("members", ConsoleGrpc.getMembersMethod()),
           route("children", ConsoleGrpc.getChildrenMethod()),
+          route("usage", ConsoleGrpc.getUsageMethod()),
           route("history", ConsoleGrpc.getHistoryMethod()),
           route("revision-time", ConsoleGrpc.getRevisionTimeMethod()));
 

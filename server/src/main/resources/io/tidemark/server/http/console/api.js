@@ -67,9 +67,9 @@ async function send(path, { headers, ...options }, read) {
   }
 }
 
-function post(path, body, signal, read) {
+function post(path, body, signal, read, extraHeaders) {
   const sentToken = token();
-  const headers = { "content-type": "application/json" };
+  const headers = { "content-type": "application/json", ...extraHeaders };
   if (sentToken && path !== LOGIN_PATH) headers.authorization = sentToken;
   return send(path, { method: "POST", headers, body: JSON.stringify(body), signal }, async (response) => {
     if (!response.ok) throw toApiError(await response.json().catch(() => null), `${response.status} ${response.statusText}`, sentToken);
@@ -78,8 +78,8 @@ function post(path, body, signal, read) {
 }
 
 /** Makes a unary call and returns the parsed response. Throws ApiError if the call fails. */
-export function call(path, body = {}, signal = undefined) {
-  return post(path, body, signal, (response) => response.json());
+export function call(path, body = {}, signal = undefined, headers = {}) {
+  return post(path, body, signal, (response) => response.json(), headers);
 }
 
 /**

@@ -3,10 +3,11 @@
 
 import { call, isAbort, UNAVAILABLE } from "./api.js";
 import { fromBase64, toBase64, formatInput, parseInput } from "./bytes.js";
-import { h, heading } from "./dom.js";
+import { button, h, heading } from "./dom.js";
 import { HistoryView } from "./history.js";
 import { Timeline } from "./timeline.js";
 import { KeyTree, separatorOf } from "./tree.js";
+import { UsageTree } from "./usage.js";
 import { ValueView } from "./value.js";
 
 // Debounces the slider, which fires many events while it is dragged.
@@ -20,14 +21,16 @@ const FOLLOW_FACTOR = 20;
 export function create({ cluster, showError }) {
   const timeline = new Timeline(() => onRevisionChange());
   const tree = new KeyTree({ onSelect: (key) => selectKey(key), onFailure });
+  const usage = new UsageTree((key) => selectKey(key));
   const value = new ValueView();
   const history = new HistoryView({ onVersion: (revision) => timeline.go(revision), onVersions: (revisions) => timeline.mark(revisions), onFailure });
   const prefix = h("input", { type: "search", class: "prefix", placeholder: "Key or prefix", "aria-label": "Prefix", spellcheck: "false", autocomplete: "off" });
   const separator = h("input", { type: "text", class: "separator", value: "/", "aria-label": "Path separator", title: "Path separator", spellcheck: "false" });
   // A form with two inputs needs a submit button for Enter to submit it.
   const enter = h("button", { type: "submit", hidden: true }, "Go");
-  const form = h("form", { class: "toolbar", onsubmit: submit }, prefix, separator, enter);
-  const left = h("div", { class: "pane left" }, form, tree.element);
+  const bySize = button("By size", "Show what fills the store now, largest first", () => showUsage(usage.element.hidden), { class: "by-size", "aria-pressed": "false" });
+  const form = h("form", { class: "toolbar", onsubmit: submit }, prefix, separator, bySize, enter);
+  const left = h("div", { class: "pane left" }, form, tree.element, usage.element);
   const right = h("div", { class: "pane right" }, value.element, history.element);
   const element = h("div", { class: "keys" }, heading("Keys", "Move the slider to browse earlier revisions."), timeline.element, h("div", { class: "panes" }, left, right));
 
@@ -73,8 +76,17 @@ export function create({ cluster, showError }) {
     track(tree.setRevision(timeline.revision), open(), timeline.loadTime());
   }
 
+  function showUsage(shown) {
+    usage.element.hidden = !shown;
+    tree.element.hidden = shown;
+    bySize.setAttribute("aria-pressed", String(shown));
+    if (shown) usage.start(parseInput(prefix.value), separatorOf(separator.value));
+    else usage.aborter.abort();
+  }
+
   async function submit(event) {
     event?.preventDefault();
+    showUsage(!usage.element.hidden);
     const bytes = parseInput(prefix.value);
     await reload(tree.start(bytes, separatorOf(separator.value)));
     if (event && active && bytes.length > 0 && (await exists(bytes))) await selectKey(bytes);
@@ -154,6 +166,7 @@ export function create({ cluster, showError }) {
     stop() {
       active = false;
       loading = null;
+      showUsage(false);
       clearTimeout(debounceTimer);
       for (const aborter of [valueAborter, tree.aborter, history.aborter, timeline.aborter]) aborter?.abort();
     },

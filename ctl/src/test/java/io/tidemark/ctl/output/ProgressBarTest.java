@@ -1,7 +1,8 @@
-package io.tidemark.ctl.command.snapshot;
+package io.tidemark.ctl.output;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.ctl.cli.GoFormat;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -12,7 +13,8 @@ class ProgressBarTest {
   private final ByteArrayOutputStream output = new ByteArrayOutputStream();
 
   private ProgressBar bar(boolean visible) {
-    return new ProgressBar(new PrintStream(output, true, StandardCharsets.UTF_8), visible);
+    return new ProgressBar(
+        new PrintStream(output, true, StandardCharsets.UTF_8), visible, GoFormat::formatSize);
   }
 
   private String output() {

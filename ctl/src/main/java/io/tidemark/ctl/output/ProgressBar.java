@@ -1,31 +1,35 @@
-package io.tidemark.ctl.command.snapshot;
+package io.tidemark.ctl.output;
 
-import io.tidemark.ctl.cli.GoFormat;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.function.LongFunction;
 
 /**
- * A single-line progress bar for a download. Prints nothing unless standard error is a terminal.
+ * A single-line progress bar for a download or a scan. Prints nothing unless standard error is a
+ * terminal.
  */
-final class ProgressBar {
+public final class ProgressBar {
   private static final int WIDTH = 30;
   private static final Path STANDARD_ERROR = Path.of("/proc/self/fd/2");
 
   private final PrintStream out;
   private final boolean visible;
-  private long transferredBytes;
+  private final LongFunction<String> format;
+  private long done;
   private int shownPercent = -1;
 
-  ProgressBar(PrintStream out, boolean visible) {
+  ProgressBar(PrintStream out, boolean visible, LongFunction<String> format) {
+    this.format = format;
     this.out = out;
     this.visible = visible;
   }
 
-  static ProgressBar create(PrintStream out) {
-    return new ProgressBar(out, isTerminal());
+  /** Creates a bar that shows its amounts with {@code format}. */
+  public static ProgressBar create(PrintStream out, LongFunction<String> format) {
+    return new ProgressBar(out, isTerminal(), format);
   }
 
   private static boolean isTerminal() {
@@ -37,13 +41,11 @@ final class ProgressBar {
     }
   }
 
-  /**
-   * Records that {@code bytes} more bytes have arrived and {@code remaining} bytes are outstanding.
-   */
-  void advance(long bytes, long remaining) {
-    transferredBytes += bytes;
-    long total = transferredBytes + remaining;
-    int percent = total == 0 ? 100 : (int) (transferredBytes * 100.0 / total);
+  /** Records that a further {@code amount} is done, and that {@code remaining} is left. */
+  public void advance(long amount, long remaining) {
+    done += amount;
+    long total = done + remaining;
+    int percent = total == 0 ? 100 : (int) (done * 100.0 / total);
     if (!visible || percent == shownPercent) {
       return;
     }
@@ -54,13 +56,13 @@ final class ProgressBar {
         "#".repeat(filled),
         "-".repeat(WIDTH - filled),
         percent,
-        GoFormat.formatSize(transferredBytes),
-        GoFormat.formatSize(total));
+        format.apply(done),
+        format.apply(total));
     out.flush();
   }
 
   /** Ends the progress line with a newline. */
-  void finish() {
+  public void finish() {
     if (visible) {
       out.println();
     }
