@@ -34,7 +34,7 @@ public record ChaosResult(RunRecording recording, List<Violation> violations) {
       return unsynced == 0
           ? "its watchers were synced at the next scrape"
           : format(
-              "%d watchers became unsynced, and were synced again after %s",
+              "%d or more watchers became unsynced, and were synced again after %s",
               unsynced, seconds(syncedNanos - nanos));
     }
   }

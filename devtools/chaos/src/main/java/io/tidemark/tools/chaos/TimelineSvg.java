@@ -135,7 +135,7 @@ final class TimelineSvg {
           Math.max(LEFT + 340, Math.min(x - 180, 570)),
           y,
           format(
-              "snapshot restored: %d watchers unsynced, all synced in %s",
+              "snapshot restored: %d or more watchers unsynced, all synced in %s",
               restore.unsynced(), seconds(restore.syncedNanos() - restore.nanos())));
     }
   }

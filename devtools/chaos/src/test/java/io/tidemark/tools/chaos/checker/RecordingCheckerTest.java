@@ -47,7 +47,7 @@ class RecordingCheckerTest {
     assertEquals(
         """
         Writes stopped for 3.00 s when leader m1 was killed.
-        m0 restored a snapshot: 5 watchers became unsynced, and were synced again after 0.04 s.
+        m0 restored a snapshot: 5 or more watchers became unsynced, and were synced again after 0.04 s.
 
         The run checked that:
         - 6 responses fit one linearizable history, and none of the 3 acknowledged writes was lost;
@@ -72,6 +72,8 @@ class RecordingCheckerTest {
             .getDocumentElement()
             .getTextContent();
     assertTrue(text.contains("leader m1 was killed\nno writes for 3.00 s"), text);
-    assertTrue(text.contains("snapshot restored: 5 watchers unsynced, all synced in 0.04 s"), text);
+    assertTrue(
+        text.contains("snapshot restored: 5 or more watchers unsynced, all synced in 0.04 s"),
+        text);
   }
 }
