@@ -35,15 +35,25 @@ public final class StoreInspector {
     return rows;
   }
 
-  /** Deletes the compacted changes, and returns the logical size of those that remain. */
+  /**
+   * Deletes the compacted changes, and returns the logical size of those that remain, without those
+   * that only a watch from the compact revision reads.
+   */
   public static long accountedBytes(MvccStore store) {
     store.defragment().join();
     long[] sum = {0};
     forEachRow(
         store,
         ColumnFamily.EVENTS,
-        (key, row) ->
-            sum[0] += 48 + 2L * RevisionRow.key(row).size() + RevisionRow.value(row).size());
+        (key, bytes) -> {
+          RevisionRow row = RevisionRow.decode(key, bytes);
+          long overhead = 48 + 2L * row.key().size();
+          sum[0] += overhead + row.version().valueBytes();
+          if (row.version().modRevision() == store.compactRevision()) {
+            sum[0] -= row.version().tombstone() ? overhead : 0;
+            sum[0] -= row.replaced() == null ? 0 : overhead + row.replaced().valueBytes();
+          }
+        });
     return sum[0];
   }
 

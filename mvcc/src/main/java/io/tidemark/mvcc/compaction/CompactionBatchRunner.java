@@ -84,6 +84,7 @@ public final class CompactionBatchRunner {
     List<Garbage> garbage = new ArrayList<>();
     NavigableMap<Long, Long> removedByRevision = new TreeMap<>();
     long versions = 0;
+    long removedBytes = 0;
     long keyBytes = 0;
     byte[] resumeKey = null;
     byte[] end = KeyCodec.eventKey(state.targetRevision() + 1, 0);
@@ -97,7 +98,16 @@ public final class CompactionBatchRunner {
         RevisionRow row = eventReader.withoutValue(iterator);
         VersionedValue change = row.version();
         keyBytes += row.key().size();
+        List<Garbage> obsolete =
+            Stream.of(row.replaced(), change.tombstone() ? Ref.to(change) : null)
+                .filter(Objects::nonNull)
+                .map(ref -> Garbage.of(row.key(), ref))
+                .toList();
         if (change.modRevision() > state.finishedRevision()) {
+          // Those of the target revision stay, but leave the quota. A full store takes no writes,
+          // so
+          // it could never be compacted past the deletion that should free it.
+          removedBytes += obsolete.stream().mapToLong(Garbage::bytes).sum();
           // Count the versions removed: the one that this change replaced, and the change itself if
           // it is a tombstone. A later put does not count that tombstone again.
           versions += (row.prevKv() == null ? 0 : 1) + (change.tombstone() ? 1 : 0);
@@ -105,20 +115,18 @@ public final class CompactionBatchRunner {
           if (previous != null && row.supersedes()) {
             superseded.computeIfAbsent(row.key(), first -> new ArrayList<>(1)).add(previous.main());
             garbage.add(Garbage.of(row.key(), previous));
+            removedBytes += RevisionRow.accountedBytes(row.key(), previous.valueBytes());
             long bytes = historyRowBytes(row.key(), previous);
             removedByRevision.merge(previous.main(), bytes, Long::sum);
             freedBytes += bytes;
           }
         }
         if (change.modRevision() < state.targetRevision()) {
-          Stream.of(row.replaced(), change.tombstone() ? Ref.to(change) : null)
-              .filter(Objects::nonNull)
-              .forEach(obsolete -> garbage.add(Garbage.of(row.key(), obsolete)));
+          garbage.addAll(obsolete);
         }
       }
     }
-    CompactionState next =
-        nextState(state, resumeKey, garbage.stream().mapToLong(Garbage::bytes).sum());
+    CompactionState next = nextState(state, resumeKey, removedBytes);
     if (!garbage.isEmpty()) {
       EventGarbageCollector.list(batch, garbage);
     }

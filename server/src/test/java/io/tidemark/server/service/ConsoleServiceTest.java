@@ -352,10 +352,17 @@ class ConsoleServiceTest {
     }
     assertUsage(expected, "");
 
-    kv.compact(CompactionRequest.newBuilder().setRevision(1_501).build());
+    kv.compact(CompactionRequest.newBuilder().setRevision(1_501).setPhysical(true).build());
     expected.values().removeIf(sums -> sums[0] == 0);
     expected.values().forEach(sums -> Arrays.fill(sums, 2, 4, 0));
     assertUsage(expected, "");
+    assertEquals(
+        16 * 1024 + expected.values().stream().mapToLong(sums -> sums[1]).sum(),
+        console
+            .members(MembersRequest.getDefaultInstance())
+            .getMembers(0)
+            .getStatus()
+            .getDbSizeInUse());
     put("a/b/c", "12");
     delete("a/b/c");
     assertUsage(Map.of("a/b/c", new long[] {0, 0, 60 + 58, 2}), "a/b/");
