@@ -95,7 +95,9 @@ final class EtcdConfigRefresher implements SmartLifecycle {
     } catch (RuntimeException e) {
       // The causes of a BindException quote the rejected value, which may be a secret.
       Throwable reason = e.getCause() instanceof BindException bind ? bind : e;
-      LOG.error("cannot refresh the beans; correct the keys: {}", reason.toString());
+      LOG.error(
+          "cannot refresh the beans; correct the keys, or use @RefreshScope for a bean that rejects changes while it runs: {}",
+          reason.toString());
     }
     context.getBeanProvider(RefreshScope.class).ifAvailable(RefreshScope::refreshAll);
   }
