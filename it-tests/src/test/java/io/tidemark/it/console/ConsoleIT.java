@@ -186,14 +186,15 @@ class ConsoleIT {
   }
 
   private void checkUsage() {
-    String names = ".usage button .bytes";
+    String names = ".usage td button .bytes";
     var unused =
         browserPage.evaluate(
             "document.querySelector('.prefix').value = '/'; document.querySelector('.by-size').click()");
     browserPage.awaitTexts(names, "registry/", "config/", "services/");
     browserPage.awaitTexts(".usage td:nth-child(2)", "928", "900", "10", "18");
-    unused = browserPage.evaluate("document.querySelector('.usage button').click()");
+    unused = browserPage.evaluate("document.querySelector('.usage td button').click()");
     browserPage.awaitTexts(names, "registry/", "pods/", "config/", "services/");
+    browserPage.awaitText(".usage .toolbar", "Sizes from");
     screenshot("usage");
     unused =
         browserPage.evaluate(

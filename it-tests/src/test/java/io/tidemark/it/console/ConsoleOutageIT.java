@@ -60,6 +60,20 @@ class ConsoleOutageIT {
     assertEquals(List.of(), page.consoleErrors());
   }
 
+  @Test
+  void viewsForgetTheEventsOfAnotherHistory() {
+    ProcessCluster cluster = clusters.start(ClusterSpec.of(1));
+    cluster.client(0).put("old", "").orThrow();
+    cluster.client(0).put("old", "").orThrow();
+    page.navigate(cluster.member(0).spec().clientUrl() + "/console/#/keys");
+    page.await("the revision", "document.querySelector('.slider input')?.max === '3'");
+    cluster.kill(0);
+    cluster.eraseData(0);
+    cluster.restart(0);
+    cluster.client(0).put("new", "").orThrow();
+    page.await("the new revision", "document.querySelector('.slider input')?.max === '2'");
+  }
+
   private void awaitCurrent() {
     page.awaitTexts("#summary .good + b", "Accepts writes");
     for (String view : ALL_VIEWS) {

@@ -80,7 +80,7 @@ public record ConsoleService(
     MembersResponse.Builder response =
         MembersResponse.newBuilder().setHeader(context.header(context.store().revision()));
     views.forEach(view -> response.addMembers(isRoot ? view : redact(view)));
-    return response.setLeaderRevision(leaderRevision(views)).build();
+    return response.setLeaderRevision(leaderRevision(views)).setTimeline(timeline.get()).build();
   }
 
   private void watchers(WatcherQuery query, Responder responder) {

@@ -52,6 +52,9 @@ export class Cluster {
   }
 
   applyResponse(response) {
+    // After a restore, the revisions and events that the views hold are those of another history.
+    this.timeline ??= response.timeline;
+    if (response.timeline && response.timeline !== this.timeline) location.reload();
     this.self = response.header.member_id;
     this.id = response.header.cluster_id;
     this.members = parseMembers(response);

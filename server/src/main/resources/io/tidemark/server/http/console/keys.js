@@ -140,6 +140,7 @@ export function create({ cluster, showError }) {
   }
 
   function update() {
+    usage.update();
     const localMember = cluster.localMember();
     if (!localMember) return;
     timeline.bounds(localMember.compacted, localMember.revision);

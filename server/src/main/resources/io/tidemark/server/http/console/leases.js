@@ -10,7 +10,7 @@ const MAX_IN_FLIGHT = 4;
 const REFRESH_MS = 3000;
 const MAX_KEYS = 8;
 
-export function create() {
+export function create({ cluster }) {
   const body = h("div", {});
   const note = h("p", { class: "muted subtitle" });
   const element = h("div", {}, heading("Leases", "When a lease expires or is revoked, its attached keys are deleted."), note, body);
@@ -75,5 +75,5 @@ export function create() {
     );
   }
 
-  return { element, start: () => poller.start(), stop: () => poller.stop(), freshness: () => poller };
+  return { element, start: () => poller.start(), stop: () => poller.stop(), freshness: () => (poller.stale ? poller : cluster.localFreshness(Date.now(), null)) };
 }

@@ -34,7 +34,7 @@ export function clusterStatus(cluster) {
 
 function outage(cluster, self) {
   if (!cluster.healthPoller.stale && cluster.health.error === "RAFT NO LEADER") {
-    return [`No writes through ${self}: no leader`, "An election takes a few seconds. If this lasts, check that a majority of the members is running, and read their logs."];
+    return [`No writes through ${self}: it has no leader`, "An election takes a few seconds. If this lasts, check that a majority of the members is running, and read their logs."];
   }
   return [`No writes through ${self}: requests stall`, `The health check failed (${cluster.healthPoller.failure?.message ?? cluster.health.error}). Check the disks, the load and the peer network of ${self} and the leader.`];
 }

@@ -2,7 +2,7 @@
 
 import { call, isAbort } from "./api.js";
 import { fromBase64, renderBytes, toBase64 } from "./bytes.js";
-import { button, count, formatTime, h, show, size } from "./dom.js";
+import { age, button, count, h, show, size } from "./dom.js";
 
 const LIMIT = 50;
 const FIELDS = ["keys", "current_bytes", "history_bytes", "recent_writes"];
@@ -17,7 +17,15 @@ export class UsageTree {
   constructor(onSelect) {
     this.onSelect = onSelect;
     this.aborter = new AbortController();
-    this.element = h("div", { class: "usage", hidden: true });
+    this.status = h("span", {});
+    this.table = h("table", {});
+    const again = button("Measure again", null, () => this.start(this.root.key, this.separator));
+    this.element = h("div", { class: "usage", hidden: true }, h("div", { class: "toolbar" }, this.status, again), this.table);
+  }
+
+  /** Shows the age of the sizes, which do not follow the store. */
+  update() {
+    if (this.root) this.status.textContent = `Sizes from ${age(this.startedAt)} ago`;
   }
 
   /** Measures the keys under a prefix. */
@@ -26,6 +34,8 @@ export class UsageTree {
     this.aborter = new AbortController();
     this.separator = separator;
     this.root = { key: prefix };
+    this.startedAt = Date.now();
+    this.update();
     this.expand(this.root, this.aborter.signal);
   }
 
@@ -54,7 +64,7 @@ export class UsageTree {
     const bytes = (child) => child.current_bytes + child.history_bytes;
     node.children = [...sums.values()].sort((a, b) => bytes(b) - bytes(a)).slice(0, LIMIT);
     node.total = total;
-    node.note = `${sums.size > LIMIT ? `The ${LIMIT} largest. ` : ""}Measured at ${formatTime()}, with the writes of the last ${Math.ceil((first.recent_millis ?? 0) / 1000)} s.`;
+    node.note = `${sums.size > LIMIT ? `The ${LIMIT} largest. ` : ""}Revision ${count(first.header.revision)}, with the writes of the ${Math.ceil((first.recent_millis ?? 0) / 1000)} s before.`;
     this.draw();
   }
 
@@ -79,7 +89,7 @@ export class UsageTree {
   draw() {
     const headings = h("tr", {}, ["Prefix", "Keys", "Current", "History", "Recent writes"].map((name) => h("th", {}, name)));
     const total = this.root.total && row(h("td", {}, "Total"), this.root.total);
-    show(this.element, h("table", {}, h("thead", {}, headings), h("tbody", {}, total, this.rows(this.root, 0))));
+    show(this.table, h("thead", {}, headings), h("tbody", {}, total, this.rows(this.root, 0)));
   }
 }
 
