@@ -2,10 +2,13 @@ package io.tidemark.server.metrics;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.common.metrics.BucketHistogram;
 import io.tidemark.common.metrics.LabeledMetric;
+import io.tidemark.common.net.ConnectionQuota;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -95,5 +98,25 @@ class ScrapeTest {
     scrape.add("unknown", 1);
     assertEquals("# TYPE unknown gauge\nunknown 1\n", scrape.toText());
     assertThrows(AssertionError.class, () -> PrometheusTextParser.read(scrape.toText()));
+  }
+
+  @Test
+  void connectionsAreCountedWhileOpenAndTimedWhenClosed() {
+    ConnectionQuota quota = new ConnectionQuota("client", 5);
+    assertTrue(quota.tryAcquire() && quota.tryAcquire() && quota.tryAcquire());
+    quota.release(System.nanoTime());
+    Scrape connections = new Scrape();
+    connections.addConnections(quota);
+    assertEquals(
+        List.of(
+            "tidemark_connection_duration_seconds_count{listener=\"client\"} 1",
+            "tidemark_connections_limit{listener=\"client\"} 5",
+            "tidemark_connections_open{listener=\"client\"} 2"),
+        connections
+            .toText()
+            .lines()
+            .filter(line -> line.matches("\\w+_(count|limit|open)\\{.*"))
+            .sorted()
+            .toList());
   }
 }
