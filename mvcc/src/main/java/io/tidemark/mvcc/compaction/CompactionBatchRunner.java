@@ -105,8 +105,7 @@ public final class CompactionBatchRunner {
                 .toList();
         if (change.modRevision() > state.finishedRevision()) {
           // Those of the target revision stay, but leave the quota. A full store takes no writes,
-          // so
-          // it could never be compacted past the deletion that should free it.
+          // so it could never be compacted past the deletion that should free it.
           removedBytes += obsolete.stream().mapToLong(Garbage::bytes).sum();
           // Count the versions removed: the one that this change replaced, and the change itself if
           // it is a tombstone. A later put does not count that tombstone again.

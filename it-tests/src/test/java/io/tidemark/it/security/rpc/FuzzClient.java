@@ -5,6 +5,8 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
+import com.google.gson.stream.JsonReader;
+import com.google.gson.stream.JsonToken;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -14,6 +16,8 @@ import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.it.support.ByteArrayMarshaller;
+import java.io.IOException;
+import java.io.StringReader;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -174,8 +178,11 @@ final class FuzzClient implements AutoCloseable {
 
   private static @Nullable JsonObject parseObject(String json) {
     try {
-      return JsonParser.parseString(json).getAsJsonObject();
-    } catch (JsonParseException | IllegalStateException e) {
+      JsonReader reader = new JsonReader(new StringReader(json));
+      reader.setNestingLimit(1_000); // each nested transaction takes three levels
+      JsonObject object = JsonParser.parseReader(reader).getAsJsonObject();
+      return reader.peek() == JsonToken.END_DOCUMENT ? object : null;
+    } catch (JsonParseException | IllegalStateException | IOException e) {
       return null;
     }
   }
