@@ -1,6 +1,8 @@
 package io.tidemark.ctl.command;
 
 import com.google.protobuf.Message;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.client.ClientEndpoint;
 import io.tidemark.ctl.client.ClusterConnection;
@@ -39,6 +41,18 @@ public record CliContext(GlobalOptions options, InputStream in, PrintStream out,
   public <T> T call(Function<ClusterConnection, T> calls) {
     try (ClusterConnection connection = connect()) {
       return calls.apply(connection);
+    }
+  }
+
+  /** Like {@link #call}, for RPCs that etcd lacks. Its error then names {@code feature}. */
+  public <T> T callTidemark(String feature, Function<ClusterConnection, T> calls) {
+    try {
+      return call(calls);
+    } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
+        throw CommandException.badFeature(feature + " needs a Tidemark server");
+      }
+      throw e;
     }
   }
 

@@ -1,8 +1,6 @@
 package io.tidemark.ctl.command.cluster;
 
 import com.google.gson.stream.JsonWriter;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.tidemark.api.tidemarkpb.MemberView;
 import io.tidemark.api.tidemarkpb.MembersRequest;
 import io.tidemark.api.tidemarkpb.MembersResponse;
@@ -12,7 +10,6 @@ import io.tidemark.common.io.JsonText;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.cli.KeyRangeArgument;
-import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.ctl.command.CliCommand;
 import io.tidemark.ctl.output.TextTable;
 import io.tidemark.mvcc.model.KeyRange;
@@ -71,14 +68,9 @@ public final class WatchersCommand extends CliCommand implements Runnable {
             : KeyRangeArgument.of(key, rangeEnd, prefix, fromKey);
     MembersRequest.Builder request = MembersRequest.newBuilder();
     request.getWatchersBuilder().setKey(range.key()).setRangeEnd(range.rangeEnd());
-    try (ClusterConnection connection = context().connect()) {
-      return connection.console().members(request.build());
-    } catch (StatusRuntimeException e) {
-      if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
-        throw CommandException.badFeature("listing watchers needs a Tidemark server");
-      }
-      throw e;
-    }
+    return context()
+        .callTidemark(
+            "listing watchers", connection -> connection.console().members(request.build()));
   }
 
   private void reportOmissions(MembersResponse response) {

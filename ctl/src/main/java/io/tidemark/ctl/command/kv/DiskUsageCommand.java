@@ -2,8 +2,6 @@ package io.tidemark.ctl.command.kv;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
 import io.tidemark.api.tidemarkpb.Usage;
 import io.tidemark.api.tidemarkpb.UsageRequest;
@@ -53,15 +51,7 @@ public final class DiskUsageCommand extends CliCommand implements Runnable {
     if (limit < 1 || limit > MAX_LIMIT || (depth != null && depth < 1)) {
       throw CommandException.badArguments("--limit must be from 1 to 1000, and --depth at least 1");
     }
-    UsageResponse sum;
-    try {
-      sum = context().call(this::scan);
-    } catch (StatusRuntimeException e) {
-      if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
-        throw CommandException.badFeature("du needs a Tidemark server");
-      }
-      throw e;
-    }
+    UsageResponse sum = context().callTidemark("du", this::scan);
     Duration recent = Duration.ofSeconds((sum.getRecentMillis() + 999) / 1000);
     List<String> headings = List.of("prefix", "keys", "current", "history", "recent writes");
     List<List<String>> rows = new ArrayList<>();
