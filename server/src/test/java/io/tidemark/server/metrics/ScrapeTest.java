@@ -103,7 +103,9 @@ class ScrapeTest {
   @Test
   void connectionsAreCountedWhileOpenAndTimedWhenClosed() {
     ConnectionQuota quota = new ConnectionQuota("client", 5);
-    assertTrue(quota.tryAcquire() && quota.tryAcquire() && quota.tryAcquire());
+    for (int i = 0; i < 3; i++) {
+      assertTrue(quota.tryAcquire());
+    }
     quota.release(System.nanoTime());
     Scrape connections = new Scrape();
     connections.addConnections(quota);
