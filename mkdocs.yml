@@ -110,25 +110,15 @@ nav:
           - internals/known-bugs-tests.md
       - Design decisions:
           - adr/index.md
-          - 1. Java 17 and visitors: adr/0001-visitors.md
+          - 1. Java 17 and the launcher: adr/0001-java-and-the-launcher.md
           - 2. Dependencies: adr/0002-dependencies.md
           - 3. gRPC and HTTP on one port: adr/0003-grpc-and-http-on-one-port.md
           - 4. Storage layout: adr/0004-storage-layout.md
-          - 5. Watch delivery: adr/0005-watch-ring-dispatcher-cursors.md
-          - 6. Flags and the launcher: adr/0006-flags-and-launcher.md
-          - 7. Proposal retries: adr/0007-proposal-retry-and-deduplication.md
-          - 8. The watch checker: adr/0008-watch-checker-module.md
-          - 9. The console: adr/0009-console-through-one-member.md
-          - 10. Batching under congestion: adr/0010-fewer-entries-under-congestion.md
-          - 11. Inline replication: adr/0011-inline-log-replication.md
-          - 12. Deferred deletion: adr/0012-deferred-deletion.md
-          - 13. Feature levels: adr/0013-feature-levels.md
-          - 14. Autopilot: adr/0014-autopilot.md
-          - 15. Fairness and watch options: adr/0015-fairness-and-watch-options.md
-          - 16. Continuous backup: adr/0016-continuous-backup.md
-          - 17. Libraries for the JVM: adr/0017-jvm-libraries.md
-          - 18. Timelines: adr/0018-timelines.md
-          - 19. Elections: adr/0019-elections.md
-          - 20. Cursors and one pool: adr/0020-one-pool-and-backpressure.md
-          - 21. Membership changes: adr/0021-one-entry-membership-changes.md
-          - 22. Leases and disk space: adr/0022-leases-and-disk-space.md
+          - 5. Watch delivery: adr/0005-watch-delivery.md
+          - 6. Flow control: adr/0006-flow-control.md
+          - 7. Proposals and replication: adr/0007-proposals-and-replication.md
+          - 8. Elections and membership: adr/0008-elections-and-membership.md
+          - 9. Timelines and autopilot: adr/0009-timelines-and-autopilot.md
+          - 10. Feature levels: adr/0010-feature-levels.md
+          - 11. Continuous backup: adr/0011-continuous-backup.md
+          - 12. Leases and disk space: adr/0012-leases-and-disk-space.md

@@ -65,7 +65,7 @@
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
     <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
     <!-- Flags for test JVMs. They are too short-lived to benefit from C2, so disabling it saves CPU time.
-         For huge pages, see ADR 6. Override the property with -D. -->
+         For huge pages, see ADR 1. Override the property with -D. -->
     <test.jvm.args>-Xmx${test.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+UseTransparentHugePages -Djava.awt.headless=true</test.jvm.args>
     <test.heap>768m</test.heap>
     <tests.directory>${project.basedir}/src/test/java</tests.directory>

@@ -8,7 +8,7 @@ import java.util.function.LongPredicate;
 /**
  * Decides whether a voter has fenced the local timeline with {@code --force-new-cluster}. The
  * forced member knows whether it voted, because the others may have missed its promotion. The
- * others know whether it was removed, because it may have missed that. See ADR 18.
+ * others know whether it was removed, because it may have missed that. See ADR 9.
  *
  * @param directory the identity of the local data directory
  * @param isRemoved tests whether the local member knows a member ID as removed

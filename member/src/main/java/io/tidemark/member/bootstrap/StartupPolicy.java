@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides from the metadata record, the flags and the peers' responses whether a member bootstraps
  * a cluster, joins one, resumes, forces a new one, waits or refuses to run. {@link #decide} is a
- * pure function: randomness and name resolution are passed in. See ADR 14 and ADR 18.
+ * pure function: randomness and name resolution are passed in. See ADR 9.
  *
  * <p>Compare etcd's {@code bootstrapCluster} and {@code isMemberBootstrapped}.
  *

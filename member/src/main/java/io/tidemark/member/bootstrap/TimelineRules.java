@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 
 /**
  * Decides, from what its peers report, which timeline a member is on and whether it may run.
- * Immutable; performs no I/O. See ADR 18.
+ * Immutable; performs no I/O. See ADR 9.
  *
  * @param clusterId the cluster ID of the local member
  * @param memberId the ID of the local member

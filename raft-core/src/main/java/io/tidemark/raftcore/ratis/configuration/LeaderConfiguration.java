@@ -26,7 +26,7 @@ import org.apache.ratis.util.ProtoUtils;
  * <p>A leader begins with the configuration that elected it. It changes one voter at a time, and
  * only once every earlier configuration entry is applied, including the first of its own term. As
  * in etcd, it switches when it applies the change. Any majority before a change overlaps any
- * majority after it, so the members may switch at different times; see ADR 21.
+ * majority after it, so the members may switch at different times; see ADR 8.
  *
  * <p>Thread-safe. The state is guarded by Ratis's server lock.
  */

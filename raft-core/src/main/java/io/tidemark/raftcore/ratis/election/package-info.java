@@ -4,7 +4,7 @@
  *
  * <p>Ratis keeps the term, the vote and the role. This package decides when they change, by the
  * rules of etcd-raft's {@code campaign}, {@code MsgVote}, {@code MsgPreVote} and {@code isUpToDate}
- * (ADR 19).
+ * (ADR 8).
  */
 @NullMarked
 package io.tidemark.raftcore.ratis.election;

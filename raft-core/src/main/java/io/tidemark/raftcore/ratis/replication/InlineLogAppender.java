@@ -40,7 +40,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replicates the log to one follower, using Ratis's gRPC protocol (ADR 11).
+ * Replicates the log to one follower, using Ratis's gRPC protocol (ADR 7).
  *
  * <p>Ratis's own appender wakes its thread for every append, reply and commit, and the wake-up
  * costs more than sending the request. While the follower keeps up, this class therefore sends
