@@ -47,6 +47,7 @@ nav:
       - concepts/data-model.md
       - concepts/guarantees.md
       - concepts/watch.md
+      - concepts/watch-compared.md
       - concepts/leases.md
       - concepts/flow-control.md
       - concepts/glossary.md
