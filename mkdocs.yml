@@ -98,9 +98,7 @@ nav:
       - internals/index.md
       - Architecture: ARCHITECTURE.md
       - internals/format.md
-      - internals/request-cost.md
       - internals/ratis.md
-      - internals/ratis-bug-reports.md
       - internals/library-internals.md
       - Contributing: CONTRIBUTING.md
       - Testing:

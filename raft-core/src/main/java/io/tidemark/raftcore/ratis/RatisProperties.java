@@ -17,8 +17,8 @@ import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * Builds the Ratis properties of a member. {@code docs/internals/ratis.md} gives the reason for
- * each.
+ * Builds the Ratis properties of a member. {@code docs/internals/ratis.md} lists those on which
+ * safety depends.
  */
 final class RatisProperties {
   private static final long MIB = 1 << 20;
