@@ -1,8 +1,7 @@
 package io.tidemark.common.concurrent;
 
 /**
- * The sizes of a member's thread pools for a number of processors. The table in {@code
- * docs/operations/sizing.md} lists them for users.
+ * The sizes of a member's thread pools for a number of processors.
  *
  * @param processors the processors that the member may use
  */
