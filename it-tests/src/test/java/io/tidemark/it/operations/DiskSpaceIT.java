@@ -179,9 +179,12 @@ class DiskSpaceIT {
   void longKeysFitWithoutCompaction() throws IOException {
     ProcessCluster cluster = clusters.start(ClusterSpec.of(1).smallDisks(Set.of(0)));
     TmpfsDisk.resize(cluster.member(0).spec().dataDir(), 588);
+    // The size of the store's files follows that of the volume at the start.
+    cluster.kill(0);
+    cluster.restart(0);
     MemberClient client = cluster.client(0);
     byte[] key = new byte[200];
-    for (int txn = 0; txn < 5_500; txn++) {
+    for (int txn = 0; txn < 10_000; txn++) {
       TxnRequest.Builder puts = TxnRequest.newBuilder();
       for (int i = 0; i < 100; i++) {
         random.nextBytes(key);
@@ -191,7 +194,7 @@ class DiskSpaceIT {
     }
     ByteString zero = ByteString.copyFrom(new byte[1]);
     var count = RangeRequest.newBuilder().setKey(zero).setRangeEnd(zero).setCountOnly(true);
-    for (int txns : new int[] {10, 2_000, 5_490}) {
+    for (int txns : new int[] {10, 2_000, 9_990}) {
       assertEquals(
           100 * txns, client.range(count.setRevision(1 + txns).build()).orThrow().getCount());
     }

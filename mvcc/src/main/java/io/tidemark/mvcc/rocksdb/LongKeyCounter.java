@@ -24,9 +24,9 @@ public final class LongKeyCounter {
   /** Written together with the row, under the lock of this object. */
   private volatile long totalWeight;
 
-  LongKeyCounter(RocksDbBackend backend, MvccLimits limits) {
+  LongKeyCounter(RocksDbBackend backend, long fileBytes) {
     this.backend = backend;
-    this.fileBytes = RocksDbOptions.fileBytes(ColumnFamily.KEYS, limits);
+    this.fileBytes = fileBytes;
   }
 
   /**

@@ -90,7 +90,6 @@ public final class RocksDbBackend {
 
   private RocksDbBackend(
       RocksDbOptions options,
-      MvccLimits limits,
       CountIndexConfig indexConfig,
       RocksDB db,
       Map<ColumnFamily, ColumnFamilyHandle> handles) {
@@ -99,7 +98,7 @@ public final class RocksDbBackend {
     this.db = db;
     this.handles = handles;
     this.fileBoundaries = new FileBoundaries(this);
-    this.longKeys = new LongKeyCounter(this, limits);
+    this.longKeys = new LongKeyCounter(this, options.fileBytes(ColumnFamily.KEYS));
     this.writeOptions = new WriteOptions().setDisableWAL(true);
     this.readOptions = new ReadOptions();
     this.flushOptions = new FlushOptions().setWaitForFlush(true);
@@ -114,7 +113,7 @@ public final class RocksDbBackend {
    */
   public static RocksDbBackend open(
       Path directory, MvccLimits limits, CountIndexConfig indexConfig, boolean autoCompaction) {
-    RocksDbOptions options = RocksDbOptions.create(limits, autoCompaction);
+    RocksDbOptions options = RocksDbOptions.create(limits, volumeBytes(directory), autoCompaction);
     RocksDbBackend backend;
     boolean isNew;
     try {
@@ -134,7 +133,7 @@ public final class RocksDbBackend {
       for (ColumnFamily family : ColumnFamily.values()) {
         handles.put(family, opened.get(handles.size()));
       }
-      backend = new RocksDbBackend(options, limits, indexConfig, db, handles);
+      backend = new RocksDbBackend(options, indexConfig, db, handles);
     } catch (RocksDBException | IOException e) {
       options.close();
       throw new StorageException(
@@ -147,6 +146,17 @@ public final class RocksDbBackend {
       backend.writeFormatVersion();
     }
     return backend;
+  }
+
+  /** Returns the size of the file system that holds or will hold a directory, or the maximum. */
+  private static long volumeBytes(Path directory) {
+    for (Path path = directory.toAbsolutePath(); path != null; path = path.getParent()) {
+      if (Files.exists(path)) {
+        long bytes = path.toFile().getTotalSpace();
+        return bytes == 0 ? Long.MAX_VALUE : bytes;
+      }
+    }
+    return Long.MAX_VALUE;
   }
 
   private void writeFormatVersion() {

@@ -1,6 +1,7 @@
 package io.tidemark.mvcc.rocksdb;
 
 import com.google.common.math.LongMath;
+import com.google.common.primitives.Longs;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.common.concurrent.ThreadCounts;
 import io.tidemark.mvcc.model.MvccLimits;
@@ -63,6 +64,10 @@ final class RocksDbOptions implements AutoCloseable {
   // A filter is read whole, so a file with one is at most this fraction of the cache, or is small.
   private static final int FILTERED_FILES_PER_CACHE = 10;
   private static final long SMALL_FILE_BYTES = 4L << 20;
+  // A compaction rewrites about ten files or memtables, and needs as much free space until it ends.
+  // On a small volume, both are therefore limited to this fraction of it.
+  private static final int MIN_FILES_PER_VOLUME = 256;
+  private static final long MIN_FILE_BYTES = 1L << 20;
   // Neighboring index entries share their common prefix.
   private static final int INDEX_RESTART_INTERVAL = 16;
 
@@ -89,11 +94,16 @@ final class RocksDbOptions implements AutoCloseable {
   private final RateLimiter rateLimiter;
   private final Cache cache;
   private final Statistics statistics;
+  private final MvccLimits limits;
+  private final long maxFileBytes;
 
   @GuardedBy("this")
   private boolean rateLimitDisabled;
 
-  private RocksDbOptions(MvccLimits limits, boolean autoCompaction) {
+  private RocksDbOptions(MvccLimits limits, long volumeBytes, boolean autoCompaction) {
+    this.limits = limits;
+    maxFileBytes =
+        Longs.constrainToRange(volumeBytes / MIN_FILES_PER_VOLUME, MIN_FILE_BYTES, MAX_FILE_BYTES);
     cache = register(newBlockCache(limits.blockCacheBytes()));
     // Ignore all histograms, which read the clock around each operation; tickers only count.
     statistics = register(new Statistics(EnumSet.allOf(HistogramType.class)));
@@ -109,7 +119,7 @@ final class RocksDbOptions implements AutoCloseable {
     for (ColumnFamily family : ColumnFamily.values()) {
       BlockBasedTableConfig tableConfig = newTableConfig(family, cache, bloom);
       ColumnFamilyOptions options =
-          register(newColumnFamilyOptions(family, limits, autoCompaction, tableConfig));
+          register(newColumnFamilyOptions(family, autoCompaction, tableConfig));
       boolean paged = family == ColumnFamily.KEYS || family == ColumnFamily.HISTORY;
       columnFamilyOptions.put(family, paged ? register(compactingTombstones(options)) : options);
     }
@@ -141,12 +151,13 @@ final class RocksDbOptions implements AutoCloseable {
   /**
    * Creates the options.
    *
+   * @param volumeBytes the size of the store's file system
    * @param autoCompaction whether auto-compaction is enabled from the start
    */
-  static RocksDbOptions create(MvccLimits limits, boolean autoCompaction) {
+  static RocksDbOptions create(MvccLimits limits, long volumeBytes, boolean autoCompaction) {
     // Load the native library first, because the constructors of the option objects call into it.
     RocksDB.loadLibrary();
-    return new RocksDbOptions(limits, autoCompaction);
+    return new RocksDbOptions(limits, volumeBytes, autoCompaction);
   }
 
   DBOptions db() {
@@ -221,9 +232,9 @@ final class RocksDbOptions implements AutoCloseable {
         || family == ColumnFamily.SYSTEM;
   }
 
-  static long fileBytes(ColumnFamily family, MvccLimits limits) {
+  long fileBytes(ColumnFamily family) {
     long cache = limits.blockCacheBytes();
-    long bytes = Math.min(MAX_FILE_BYTES, cache / INDEX_COPIES);
+    long bytes = Math.min(maxFileBytes, cache / INDEX_COPIES);
     return hasFilter(family)
         ? Math.min(bytes, Math.max(SMALL_FILE_BYTES, cache / FILTERED_FILES_PER_CACHE))
         : bytes;
@@ -258,11 +269,8 @@ final class RocksDbOptions implements AutoCloseable {
     return tableConfig;
   }
 
-  private static ColumnFamilyOptions newColumnFamilyOptions(
-      ColumnFamily family,
-      MvccLimits limits,
-      boolean autoCompaction,
-      BlockBasedTableConfig tableConfig) {
+  private ColumnFamilyOptions newColumnFamilyOptions(
+      ColumnFamily family, boolean autoCompaction, BlockBasedTableConfig tableConfig) {
     // RocksJava has no setters for these options.
     Properties properties = new Properties();
     // Evict the blocks of deleted files at once. Otherwise they fill a cache of any size, however
@@ -289,17 +297,18 @@ final class RocksDbOptions implements AutoCloseable {
     if (family == ColumnFamily.EVENTS) {
       options.setMaxCompactionBytes(RocksDbBackend.MAX_EVENTS_COMPACTION_BYTES);
     }
+    long memtableBytes = Math.min(limits.memtableBytes(), maxFileBytes);
     return options
         .setTableFormatConfig(tableConfig)
-        .setTargetFileSizeBase(fileBytes(family, limits))
-        .setWriteBufferSize(limits.memtableBytes())
+        .setTargetFileSizeBase(fileBytes(family))
+        .setWriteBufferSize(memtableBytes)
         .setMaxWriteBufferNumber(MAX_WRITE_BUFFERS)
         .setCompressionType(CompressionType.LZ4_COMPRESSION)
         // events is exempt, because its files are only moved.
         .setDisableAutoCompactions(!autoCompaction && family != ColumnFamily.EVENTS)
         .setLevelCompactionDynamicLevelBytes(true)
         // As large as L0. A compaction of L0 rewrites this level at once, and needs as much space.
-        .setMaxBytesForLevelBase(L0_COMPACTION_TRIGGER * limits.memtableBytes())
+        .setMaxBytesForLevelBase(L0_COMPACTION_TRIGGER * memtableBytes)
         .setLevel0FileNumCompactionTrigger(
             family == ColumnFamily.HISTORY ? L0_COMPACTION_TRIGGER_HISTORY : L0_COMPACTION_TRIGGER)
         .setLevel0SlowdownWritesTrigger(L0_FILES_UNLIMITED)

@@ -27,7 +27,8 @@ final class NativeMemoryTest {
   private static final int CACHE_BYTES = 4 << 20;
 
   private final RocksDbOptions store =
-      RocksDbOptions.create(MvccLimits.defaults().withMemoryBytes(CACHE_BYTES, 16 << 20), false);
+      RocksDbOptions.create(
+          MvccLimits.defaults().withMemoryBytes(CACHE_BYTES, 16 << 20), Long.MAX_VALUE, false);
   private final Options options = new Options(store.db(), store.forColumnFamily(ColumnFamily.KEYS));
   private final WriteOptions write = new WriteOptions().setDisableWAL(true);
 
