@@ -123,7 +123,7 @@ func (w *window) do(client *clientv3.Client, op clientv3.Op, due time.Time) {
 
 func (w *window) print(name string) {
 	if len(w.latencies) == 0 {
-		log.Fatalf("no put succeeded in %q", name)
+		w.latencies, w.longestGap = []time.Duration{requestTimeout}, time.Since(w.lastPut)
 	}
 	p50, p99 := percentileMillis(w.latencies, 50), percentileMillis(w.latencies, 99)
 	fmt.Printf("%s: %.1f %.1f %d %d\n", name, p50, p99, w.failures, w.longestGap.Milliseconds())

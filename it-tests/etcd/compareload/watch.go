@@ -32,6 +32,7 @@ var (
 	valueBytes = watchFlags.Int("value-bytes", 256, "size of a value, half of which is random")
 	puts       = watchFlags.Int("puts", 0, "number of puts")
 	rate       = watchFlags.Int("rate", 0, "puts per second; with 0, the puts come first and the watchers catch up")
+	slow       = watchFlags.Int("slow", 0, "further connections, whose watchers read two responses per second and are not measured")
 	churnFor   = watchFlags.Duration("churn", 0, "instead, create and cancel watchers for this long")
 
 	watchPrefix = "/watch/" + rand.Text()[:20] + "/"
@@ -69,6 +70,18 @@ func watch() {
 	for i := range streams {
 		streams[i] = openStream()
 	}
+	create := &pb.WatchCreateRequest{
+		Key: []byte(watchPrefix), RangeEnd: []byte(clientv3.GetPrefixRangeEnd(watchPrefix)), StartRevision: first, PrevKv: *prevKV}
+	for range *slow {
+		// A growing window would let the client's transport take all the events.
+		s := openStream(grpc.WithStaticStreamWindowSize(64 << 10))
+		s.create(create)
+		go func() {
+			for range time.Tick(time.Second / 2) {
+				s.next()
+			}
+		}()
+	}
 
 	var running, created sync.WaitGroup
 	memberCPU, ownCPU := cpuMicros(*pid), cpuMicros(os.Getpid())
@@ -80,9 +93,8 @@ func watch() {
 		created.Add(*perStream)
 		running.Go(func() { s.receive(first, &created) })
 		running.Go(func() {
-			key, end := []byte(watchPrefix), []byte(clientv3.GetPrefixRangeEnd(watchPrefix))
 			for range *perStream {
-				s.create(&pb.WatchCreateRequest{Key: key, RangeEnd: end, StartRevision: first, PrevKv: *prevKV})
+				s.create(create)
 			}
 		})
 	}
@@ -135,8 +147,8 @@ type watchStream struct {
 	latencies []time.Duration
 }
 
-func openStream() *watchStream {
-	conn := must(grpc.NewClient(*member, grpc.WithTransportCredentials(insecure.NewCredentials())))
+func openStream(options ...grpc.DialOption) *watchStream {
+	conn := must(grpc.NewClient(*member, append(options, grpc.WithTransportCredentials(insecure.NewCredentials()))...))
 	stream, err := pb.NewWatchClient(conn).Watch(context.Background(), grpc.ForceCodec(rawCodec{}), grpc.MaxCallRecvMsgSize(1<<30))
 	return &watchStream{ClientStream: must(stream, err)}
 }

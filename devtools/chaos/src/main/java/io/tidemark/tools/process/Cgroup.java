@@ -56,6 +56,26 @@ public final class Cgroup implements AutoCloseable {
     return cgroup;
   }
 
+  /**
+   * Creates an empty cgroup whose processes are throttled above this many thousandths of a core,
+   * with Kubernetes' period of 100 ms.
+   *
+   * @throws IOException if this machine or user cannot create one
+   */
+  public static Cgroup withCpuLimit(int millicores) throws IOException {
+    Cgroup cgroup = withDefaultCpuWeight();
+    try {
+      Files.writeString(
+          cgroup.directory.resolve(cgroup.v1 ? "cpu.cfs_quota_us" : "cpu.max"),
+          Integer.toString(millicores * 100),
+          StandardOpenOption.WRITE);
+    } catch (IOException e) {
+      cgroup.close();
+      throw e;
+    }
+    return cgroup;
+  }
+
   private static Cgroup create(String controller) throws IOException {
     String own = Files.readString(Path.of("/proc/self/cgroup"));
     Matcher v1 = Pattern.compile("(?m)^\\d+:" + controller + "(?:,\\w+)*:/(.*)$").matcher(own);

@@ -33,20 +33,6 @@ record BenchCase(
     Routing routing,
     BiFunction<BenchCluster, Integer, BenchWorkload> workload,
     BiFunction<BenchCluster, Integer, BenchWorkload> warmupWorkload) {
-  /** The rows of docs/performance/index.md, in the syntax of {@code --rows}. */
-  static final List<String> DEFAULTS =
-      List.of(
-          "cold-steady@spread",
-          "steady@spread",
-          "kubernetes-4k@spread",
-          "kubernetes-32k@spread",
-          "put-1mb-16@spread",
-          "cold-put-256@spread",
-          "cold-put-1@leader",
-          "benchmark-put-256@spread",
-          "benchmark-put-1@leader",
-          "benchmark-range-lin-256@spread");
-
   private static final String GET_DESCRIPTION = "linearizable gets of %s";
   private static final String TXN_DESCRIPTION = "read-modify-write transactions of %s";
   private static final int HIGH_CONCURRENCY = 256;

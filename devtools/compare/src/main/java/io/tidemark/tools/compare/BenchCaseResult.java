@@ -107,7 +107,11 @@ record BenchCaseResult(
 
   /** Returns the description with any error counts, because errors distort the results. */
   String label() {
-    return description + (errors(etcd) + errors(tidemark) == 0 ? "" : " (" + errorCounts() + ")");
+    return description + errorRemark();
+  }
+
+  String errorRemark() {
+    return errors(etcd) + errors(tidemark) == 0 ? "" : " (" + errorCounts() + ")";
   }
 
   /** Returns this case's rows of the table of the steady load. */

@@ -38,8 +38,9 @@ import picocli.CommandLine.Spec;
     description = "Benchmark an etcd cluster and a Tidemark cluster in interleaved pairs of runs.")
 final class CompareCommand implements Callable<Integer> {
   private static final int MAX_MEMBERS = 9;
+  private static final int MIN_MILLICORES = 10; // The kernel takes no smaller quota.
 
-  private static final int DEFAULT_PAIRS = 3;
+  private static final List<Integer> DEFAULT_CPU_LIMITS = List.of(250, 500);
   private static final long QUOTA_BYTES = 8L << 30;
 
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -109,15 +110,18 @@ final class CompareCommand implements Callable<Integer> {
       names = "--rows",
       split = ",",
       description =
-          "Rows to measure (default: those of docs/performance/index.md). A suffix, as in"
+          "Rows to measure instead of the tables of docs/performance/index.md. A suffix, as in"
               + " put-1@follower, overrides --routing.")
   private List<String> caseNames = List.of();
 
   @Option(
-      names = "--summary",
+      names = "--cpu-limits",
+      split = ",",
+      paramLabel = "MILLICORES",
       description =
-          "Instead of the rows, measure the table of README.md, in about 22 minutes on two cores. --pairs applies to all its rows.")
-  private boolean summary;
+          "Instead of the rows, measure the first three minutes of a cluster whose members each have this CPU"
+              + " limit. Needs permission to create cgroups.")
+  private List<Integer> cpuLimits = List.of();
 
   @Option(
       names = "--api",
@@ -154,12 +158,11 @@ final class CompareCommand implements Callable<Integer> {
   @Option(
       names = "--recovery-pairs",
       description =
-          "Pairs of runs with a rolling restart and a killed leader that returns (default: 3,"
-              + " or 0 with --rows, --watch-pairs or fewer than 3 members). Turns off the default rows.")
-  private @Nullable Integer requestedRecoveryPairs;
+          "Measure this many pairs of runs with a light load, a killed leader and a rolling restart.")
+  private int recoveryPairs;
 
-  @Option(names = "--watch-pairs", description = "Like --recovery-pairs, for the watch table.")
-  private @Nullable Integer requestedWatchPairs;
+  @Option(names = "--watch-pairs", description = "Like --recovery-pairs, for the watch tables.")
+  private int watchPairs;
 
   @Option(
       names = "--go-client",
@@ -242,7 +245,7 @@ final class CompareCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     List<BenchCase> cases = selectCases();
     long largeDataBytes = largeDataBytes();
-    checkApiFlags();
+    checkSelection();
     PrintWriter stdout = spec.commandLine().getOut();
     if (list) {
       cases.forEach(benchCase -> stdout.println(benchCase.title()));
@@ -258,10 +261,12 @@ final class CompareCommand implements Callable<Integer> {
       requireDisk(directory);
       if (largeDataBytes > 0) {
         measureLargeData(largeDataBytes, directory, stdout);
-      } else if (summary) {
-        measureSummary(directory, stdout);
       } else if (api) {
         measureApi(directory, stdout);
+      } else if (!cpuLimits.isEmpty()) {
+        measureCpuLimits(directory, stdout);
+      } else if (measuresEverything()) {
+        measureEverything(directory, stdout);
       } else {
         measure(cases, directory, stdout);
       }
@@ -279,11 +284,8 @@ final class CompareCommand implements Callable<Integer> {
 
   private List<BenchCase> selectCases() {
     List<String> names = caseNames;
-    if (measuresDefaults()) {
-      names =
-          list
-              ? BenchCase.all(Routing.LEADER, rate).stream().map(BenchCase::name).toList()
-              : BenchCase.DEFAULTS;
+    if (list && names.isEmpty()) {
+      names = BenchCase.all(Routing.LEADER, rate).stream().map(BenchCase::name).toList();
     }
     List<BenchCase> cases = new ArrayList<>();
     for (String name : names) {
@@ -310,16 +312,11 @@ final class CompareCommand implements Callable<Integer> {
       throw new ParameterException(
           spec.commandLine(), "--etcd-only and --tidemark-only are mutually exclusive");
     }
-    if (summary && (!measuresDefaults() || largeData != null || members < 3)) {
-      throw new ParameterException(
-          spec.commandLine(),
-          "--summary needs at least 3 members, and no other flag that selects rows");
-    }
-    boolean needsFollowers = pairsOf(requestedRecoveryPairs) + pairsOf(requestedWatchPairs) > 0;
+    boolean needsFollowers = measuresEverything() || recoveryPairs + watchPairs > 0;
     if (members < 1 || members > MAX_MEMBERS || (needsFollowers && members < 3)) {
       throw new ParameterException(
           spec.commandLine(),
-          "--members must be 1 to 9, and at least 3 with --recovery-pairs or --watch-pairs");
+          "--members must be 1 to 9, and at least 3 unless only --rows or --cpu-limits are measured");
     }
     return cases;
   }
@@ -329,19 +326,24 @@ final class CompareCommand implements Callable<Integer> {
     if (largeData == null) {
       return 0;
     }
-    if (!largeData.matches("[1-9][0-9]{0,2}[MG]B") || members < 3 || !caseNames.isEmpty()) {
+    if (!largeData.matches("[1-9][0-9]{0,2}[MG]B") || members < 3) {
       throw new ParameterException(
           spec.commandLine(),
-          "--large-data needs a size from 1MB to 999GB, at least 3 members and no --rows");
+          "--large-data needs a size from 1MB to 999GB, and at least 3 members");
     }
     return Long.parseLong(largeData.substring(0, largeData.length() - 2))
         * (largeData.endsWith("GB") ? 1_000_000_000 : 1_000_000);
   }
 
-  private void checkApiFlags() {
-    if (api && (!measuresDefaults() || summary || largeData != null)) {
+  private void checkSelection() {
+    if (selections() > 1) {
       throw new ParameterException(
-          spec.commandLine(), "--api cannot be combined with another flag that selects rows");
+          spec.commandLine(),
+          "--api, --cpu-limits and --large-data cannot be combined with another flag that selects rows");
+    }
+    if (cpuLimits.stream().anyMatch(millicores -> millicores < MIN_MILLICORES)) {
+      throw new ParameterException(
+          spec.commandLine(), "--cpu-limits must be at least " + MIN_MILLICORES);
     }
     if (objects < 1 || objects % 1000 != 0) {
       throw new ParameterException(
@@ -349,13 +351,15 @@ final class CompareCommand implements Callable<Integer> {
     }
   }
 
-  private boolean measuresDefaults() {
-    return caseNames.isEmpty() && requestedRecoveryPairs == null && requestedWatchPairs == null;
+  private long selections() {
+    boolean rows = !caseNames.isEmpty() || recoveryPairs + watchPairs > 0;
+    return Stream.of(rows, api, !cpuLimits.isEmpty(), largeData != null)
+        .filter(each -> each)
+        .count();
   }
 
-  private int pairsOf(@Nullable Integer requested) {
-    int byDefault = measuresDefaults() && members >= 3 ? DEFAULT_PAIRS : 0;
-    return requested == null ? byDefault : requested;
+  private boolean measuresEverything() {
+    return selections() == 0;
   }
 
   private static void requireDisk(Path directory) throws IOException {
@@ -388,7 +392,7 @@ final class CompareCommand implements Callable<Integer> {
     String conditions = describeSetup() + (cases.isEmpty() ? "" : describeMethod());
     BenchClusterConfig config = clusterConfig(QUOTA_BYTES);
     PrintWriter progress = spec.commandLine().getErr();
-    try (ComparisonRunner runner = newRunner(directory)) {
+    try (ComparisonRunner runner = newRunner(directory, config)) {
       List<BenchCaseResult> results = new ArrayList<>();
       List<BenchCase> warmCases = new ArrayList<>();
       // Fresh clusters run first, so that they have the machine to themselves.
@@ -406,11 +410,10 @@ final class CompareCommand implements Callable<Integer> {
         save(new ComparisonReport(conditions, results, List.of(), List.of()));
       }
       List<RecoveryResult> recoveries =
-          new RecoveryRunner(goClient, directory, config, true, progress)
-              .run(systems(), pairsOf(requestedRecoveryPairs));
+          new RecoveryRunner(goClient, directory, config, progress).run(systems(), recoveryPairs);
       List<WatchBenchResult> watches =
-          new WatchBenchRunner(goClient, directory, config, WatchBenchRunner.ROWS, progress)
-              .run(systems(), pairsOf(requestedWatchPairs), jitWarmup);
+          new WatchBenchRunner(goClient, directory, config, progress)
+              .run(systems(), watchPairs, jitWarmup);
       if (!warmCases.isEmpty()) {
         runner.startClusters();
       }
@@ -426,38 +429,67 @@ final class CompareCommand implements Callable<Integer> {
     }
   }
 
-  private ComparisonRunner newRunner(Path directory) {
+  private ComparisonRunner newRunner(Path directory, BenchClusterConfig config) {
     return new ComparisonRunner(
         systems(),
         directory,
-        clusterConfig(QUOTA_BYTES),
+        config,
         new BenchKeySpace("bench/", keySpace, valueBytes, 1),
         BenchPhases.of(warmup, duration),
         new EtcdBenchmarkRunner(benchmark, directory),
         spec.commandLine().getErr());
   }
 
-  private void measureSummary(Path directory, PrintWriter stdout)
+  private void measureEverything(Path directory, PrintWriter stdout)
       throws IOException, InterruptedException {
     BenchClusterConfig config = clusterConfig(QUOTA_BYTES);
     PrintWriter progress = spec.commandLine().getErr();
-    String conditions =
-        describeSetup() + "Each row is %d interleaved pairs of runs.".formatted(pairs);
-    List<BenchCaseResult> cases;
-    try (ComparisonRunner runner = newRunner(directory)) {
-      cases = Summary.measureThroughput(runner, pairs, jitWarmup);
+    List<CpuLimitRunner.Result> limited = List.of();
+    try {
+      limited =
+          new CpuLimitRunner(goClient, directory, config, progress)
+              .run(systems(), DEFAULT_CPU_LIMITS);
+    } catch (IOException e) {
+      progress.println("the tables of CPU limits are left out: " + e);
     }
-    save(new ComparisonReport(conditions, cases, List.of(), List.of()));
-    List<WatchBenchResult> watches =
-        new WatchBenchRunner(goClient, directory, config, Summary.WATCH_ROWS, progress)
-            .run(systems(), pairs, jitWarmup);
-    save(new ComparisonReport(conditions, cases, List.of(), watches));
-    List<RecoveryResult> recoveries =
-        new RecoveryRunner(goClient, directory, config, false, progress).run(systems(), pairs);
-    ComparisonReport report = new ComparisonReport(conditions, cases, recoveries, watches);
-    save(report);
-    stdout.print(Summary.toMarkdown(report));
-    stdout.flush();
+    FullComparison results =
+        new FullComparison(
+            describeSetup() + "Each row is %d interleaved pairs of runs.".formatted(pairs),
+            measureThroughput(directory, config),
+            measureThroughput(directory, new BenchClusterConfig(1, config.flags())),
+            new WatchBenchRunner(goClient, directory, config, progress)
+                .run(systems(), pairs, jitWarmup),
+            new RecoveryRunner(goClient, directory, config, progress).run(systems(), pairs),
+            runApi(directory),
+            limited);
+    publish(stdout, results.toMarkdown(), results.toJson(memberFlags));
+  }
+
+  private Map<String, BenchCaseResult> measureThroughput(Path directory, BenchClusterConfig config)
+      throws IOException, InterruptedException {
+    try (ComparisonRunner runner = newRunner(directory, config)) {
+      return FullComparison.measureThroughput(runner, pairs, jitWarmup);
+    }
+  }
+
+  private void measureCpuLimits(Path directory, PrintWriter stdout)
+      throws IOException, InterruptedException {
+    List<CpuLimitRunner.Result> runs =
+        new CpuLimitRunner(
+                goClient, directory, clusterConfig(QUOTA_BYTES), spec.commandLine().getErr())
+            .run(systems(), cpuLimits);
+    List<Map<String, Object>> rows = runs.stream().map(CpuLimitRunner.Result::toJson).toList();
+    publish(
+        stdout,
+        describeSetup() + "\n" + CpuLimitRunner.toTables(runs),
+        Map.of("conditions", describeSetup(), "member_flags", memberFlags, "cpu_limits", rows));
+  }
+
+  private List<ApiBenchResult> runApi(Path directory) throws IOException, InterruptedException {
+    List<String> flags = clusterConfig(QUOTA_BYTES).flags();
+    return new ApiBenchRunner(
+            goClient, directory, flags, objects, duration, spec.commandLine().getErr())
+        .run(systems(), pairs);
   }
 
   private void measureApi(Path directory, PrintWriter stdout)
@@ -466,31 +498,24 @@ final class CompareCommand implements Callable<Integer> {
         String.format(
             Locale.ROOT,
             "%s: one member each, with %,d objects of 2 KiB. Tidemark has a memory budget of 1 GiB."
-                + " Members and client share %d cores and one disk.%nCells show the medians for"
-                + " etcd / Tidemark, over %d interleaved pairs of runs.",
+                + " Members and client share %d cores and one disk.%nEach row is %d interleaved pairs of runs.",
             describeVersions(),
             objects,
             Runtime.getRuntime().availableProcessors(),
             pairs);
-    List<String> flags = clusterConfig(QUOTA_BYTES).flags();
-    List<ApiBenchResult> runs =
-        new ApiBenchRunner(
-                goClient, directory, flags, objects, duration, spec.commandLine().getErr())
-            .run(systems(), pairs);
-    String report = conditions + "\n\n" + ApiBenchResult.toTable(runs);
-    stdout.print(report);
+    List<ApiBenchResult> runs = runApi(directory);
+    List<Map<String, Object>> rows = runs.stream().map(ApiBenchResult::toJson).toList();
+    publish(
+        stdout,
+        conditions + "\n\n" + ApiBenchResult.toTable(runs),
+        Map.of("conditions", conditions, "member_flags", memberFlags, "api", rows));
+  }
+
+  private void publish(PrintWriter stdout, String tables, Map<String, Object> json)
+      throws IOException {
+    stdout.print(tables);
     stdout.flush();
-    if (markdown != null) {
-      write(
-          markdown,
-          "# Lists and bulk operations\n\nGenerated by `scripts/compare --api`.\n\n" + report);
-    }
-    if (out != null) {
-      List<Map<String, Object>> rows = runs.stream().map(ApiBenchResult::toJson).toList();
-      Map<String, Object> json =
-          Map.of("conditions", conditions, "member_flags", memberFlags, "api", rows);
-      write(out, ReportJson.encode(json) + "\n");
-    }
+    save(tables, json);
   }
 
   private BenchPhases freshPhases(BenchPhases defaults) {
@@ -553,11 +578,15 @@ final class CompareCommand implements Callable<Integer> {
   }
 
   private void save(ComparisonReport results) throws IOException {
+    save(results.toText(), results.toJson(memberFlags));
+  }
+
+  private void save(String tables, Map<String, Object> json) throws IOException {
     if (markdown != null) {
-      write(markdown, results.toText());
+      write(markdown, tables);
     }
     if (out != null) {
-      write(out, ReportJson.encode(results.toJson(memberFlags)) + "\n");
+      write(out, ReportJson.encode(json) + "\n");
     }
   }
 

@@ -50,7 +50,7 @@ record ComparisonReport(
     watches = List.copyOf(watches);
   }
 
-  /** Returns the summary tables, as published in docs/performance/index.md. */
+  /** Returns the summary tables. */
   String summary() {
     List<String> lines = new ArrayList<>(List.of(conditions, LEGEND));
     addTable(
@@ -63,9 +63,11 @@ record ComparisonReport(
         lines,
         FOOTPRINT_HEADER,
         where(each -> each.freshPhases() != null).map(BenchCaseResult::toFootprint));
-    addTable(lines, WatchBenchResult.HEADER, WatchBenchResult.toRows(watches));
+    if (!watches.isEmpty()) {
+      lines.addAll(List.of("", WatchBenchResult.toTables(watches).strip()));
+    }
     if (!recoveries.isEmpty()) {
-      lines.addAll(List.of("", RecoveryResult.toTable(recoveries)));
+      lines.addAll(List.of("", RecoveryResult.toTables(recoveries).strip()));
     }
     return String.join("\n", lines) + "\n";
   }

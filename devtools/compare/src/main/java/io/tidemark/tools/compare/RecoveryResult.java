@@ -1,31 +1,19 @@
 package io.tidemark.tools.compare;
 
-import io.tidemark.tools.chaos.MinMedianMax;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
-import java.util.function.Function;
-import java.util.function.ToDoubleFunction;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What a client saw in one run of the {@link RecoveryRunner}.
  *
- * @param restart null if the run had no rolling restart
  * @param rejoinMillis the time from the start of the killed leader until it served a read
  */
 record RecoveryResult(
-    SystemUnderTest system,
-    Steady steady,
-    @Nullable Restart restart,
-    Window failover,
-    double rejoinMillis) {
+    SystemUnderTest system, Steady steady, Restart restart, Window failover, double rejoinMillis)
+    implements ResultTable.Run {
   /**
-   * The period before the first restart. CPU usage and memory are the mean of the members.
+   * The period before the leader is killed. CPU usage and memory are the mean of the members.
    *
    * @param idleRssBytes the resident memory before the load
    */
@@ -66,51 +54,58 @@ record RecoveryResult(
     json.put("steady_millicores", steady.millicores);
     json.put("idle_rss_bytes", steady.idleRssBytes);
     json.put("steady_rss_bytes", steady.rssBytes);
-    if (restart != null) {
-      json.put("restart", restart.window.toJson());
-      json.put("restart_seconds", restart.seconds);
-    }
+    json.put("restart", restart.window.toJson());
+    json.put("restart_seconds", restart.seconds);
     json.put("failover", failover.toJson());
     json.put("rejoin_ms", rejoinMillis);
     return json;
   }
 
-  /** Returns a Markdown table with the median and the range of each system's runs. */
-  static String toTable(List<RecoveryResult> runs) {
-    List<SystemUnderTest> systems = runs.stream().map(RecoveryResult::system).distinct().toList();
-    List<String> lines = new ArrayList<>();
-    lines.add(
-        systems.stream()
-            .map(SystemUnderTest::productName)
-            .collect(Collectors.joining(" | ", "| Recovery | ", " |")));
-    lines.add("|---".repeat(1 + systems.size()) + "|");
-    lines.add(row(runs, "SIGKILL of the leader: no put succeeds for, ms", r -> r.failover.millis));
-    lines.add(row(runs, "The same: failed requests", r -> r.failover.failures));
-    lines.add(row(runs, "The same: start of that member until it serves, ms", r -> r.rejoinMillis));
-    if (runs.get(0).restart != null) {
-      Function<RecoveryResult, Restart> restart = r -> Objects.requireNonNull(r.restart);
-      lines.add(row(runs, "Rolling restart: put p50, ms", r -> restart.apply(r).window.p50Millis));
-      lines.add(row(runs, "The same: put p99, ms", r -> restart.apply(r).window.p99Millis));
-      lines.add(row(runs, "The same: failed requests", r -> restart.apply(r).window.failures));
-      lines.add(
-          row(runs, "The same: stop and start of one member, s", r -> restart.apply(r).seconds));
-    }
-    return String.join("\n", lines);
+  @Override
+  public boolean isEtcd() {
+    return system.isEtcd();
   }
 
-  private static String row(
-      List<RecoveryResult> runs, String title, ToDoubleFunction<RecoveryResult> value) {
-    return runs.stream()
-        .map(RecoveryResult::system)
-        .distinct()
-        .map(
-            system ->
-                MinMedianMax.of(
-                    runs.stream()
-                        .filter(run -> run.system.equals(system))
-                        .map(value::applyAsDouble)
-                        .toList()))
-        .map(v -> String.format(Locale.ROOT, "%,.0f (%,.0f-%,.0f)", v.median(), v.min(), v.max()))
-        .collect(Collectors.joining(" | ", "| " + title + " | ", " |"));
+  /** Returns the tables of the steady load, and of the crash and the restarts. */
+  static String toTables(List<RecoveryResult> runs) {
+    ResultTable steady =
+        new ResultTable("Light load")
+            .addCost("Latency of a put, p50", "ms", runs, run -> run.steady.window.p50Millis)
+            .addCost("Latency of a put, p99", "ms", runs, run -> run.steady.window.p99Millis)
+            .addCost("Failed requests", "", runs, run -> run.steady.window.failures)
+            .addCost("CPU usage of a member", "millicores", runs, run -> run.steady.millicores)
+            .addCost("Memory of a member", "MiB", runs, run -> run.steady.rssBytes >> 20)
+            .addCost(
+                "Memory of a member before the load",
+                "MiB",
+                runs,
+                run -> run.steady.idleRssBytes >> 20);
+    ResultTable recovery =
+        new ResultTable("Crash and restart")
+            .addCost("Writes pause when the leader crashes", "ms", runs, run -> run.failover.millis)
+            .addCost(
+                "Requests that fail when the leader crashes",
+                "",
+                runs,
+                run -> run.failover.failures)
+            .addCost(
+                "A crashed member serves again after", "s", runs, run -> run.rejoinMillis / 1000)
+            .addCost("Time to stop and start one member", "s", runs, run -> run.restart.seconds)
+            .addCost(
+                "Latency of a put during a rolling restart, p50",
+                "ms",
+                runs,
+                run -> run.restart.window.p50Millis)
+            .addCost(
+                "Latency of a put during a rolling restart, p99",
+                "ms",
+                runs,
+                run -> run.restart.window.p99Millis)
+            .addCost(
+                "Requests that fail during a rolling restart",
+                "",
+                runs,
+                run -> run.restart.window.failures);
+    return steady.toMarkdownWithRatios() + "\n" + recovery.toMarkdownWithRatios();
   }
 }

@@ -4,11 +4,8 @@ import io.tidemark.tools.compare.RecoveryResult.Restart;
 import io.tidemark.tools.compare.RecoveryResult.Steady;
 import io.tidemark.tools.compare.RecoveryResult.Window;
 import io.tidemark.tools.process.Cgroup;
-import io.tidemark.tools.process.ExternalCommand;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.PrintWriter;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,19 +13,13 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Measures a steady load on a new cluster, and under that load a rolling restart, the death of the
- * leader and its return. Blocks.
+ * Measures a steady load on a new cluster, and under that load the death of the leader, its return
+ * and a rolling restart. Blocks.
  *
  * @param program the client, built from {@code it-tests/etcd/compareload}
- * @param rollingRestart whether to restart each member before the leader is killed
  */
 record RecoveryRunner(
-    String program,
-    Path directory,
-    BenchClusterConfig config,
-    boolean rollingRestart,
-    PrintWriter progress) {
-  private static final Duration TIMEOUT = Duration.ofMinutes(5);
+    String program, Path directory, BenchClusterConfig config, PrintWriter progress) {
   private static final Duration WARMUP = Duration.ofSeconds(50);
   private static final Duration STEADY_WINDOW = Duration.ofSeconds(10);
 
@@ -71,46 +62,42 @@ record RecoveryRunner(
   }
 
   private RecoveryResult measure(BenchCluster cluster) throws IOException, InterruptedException {
-    String[] endpoints =
-        cluster.endpoints().stream().map(e -> e.host() + ":" + e.port()).toArray(String[]::new);
     cluster.awaitIdle();
     long idleRssBytes = cluster.memberRssBytes();
-    try (ExternalCommand.Running load =
-        ExternalCommand.of(program, "steady")
-            .withArgs(endpoints)
-            .start(directory.resolve("compareload.log"))) {
+    try (LightLoad load = new LightLoad(program, cluster, directory)) {
       LockSupport.parkNanos(WARMUP.toNanos());
-      var unused = endWindow(load, "warm-up");
+      var unused = load.endWindow("warm-up");
       Steady steady = measureSteady(cluster, load, idleRssBytes);
-      Restart restart = rollingRestart ? measureRollingRestart(cluster, load) : null;
 
       int leader = cluster.leaderIndex();
       cluster.kill(leader);
       LockSupport.parkNanos(PAUSE.toNanos());
-      Window failover = endWindow(load, "failover");
+      Window failover = load.endWindow("failover");
 
       long startNanos = System.nanoTime();
       cluster.startMember(leader);
-      return new RecoveryResult(
-          cluster.system(), steady, restart, failover, (System.nanoTime() - startNanos) / 1e6);
+      double rejoinMillis = (System.nanoTime() - startNanos) / 1e6;
+      unused = load.endWindow("rejoin");
+      Restart restart = measureRollingRestart(cluster, load);
+      return new RecoveryResult(cluster.system(), steady, restart, failover, rejoinMillis);
     }
   }
 
-  private Steady measureSteady(
-      BenchCluster cluster, ExternalCommand.Running load, long idleRssBytes) throws IOException {
+  private Steady measureSteady(BenchCluster cluster, LightLoad load, long idleRssBytes)
+      throws IOException {
     long startNanos = System.nanoTime();
     double cpuSecondsBefore = cluster.usage().cpuSeconds();
     LockSupport.parkNanos(STEADY_WINDOW.toNanos());
     double cores =
         (cluster.usage().cpuSeconds() - cpuSecondsBefore) * 1e9 / (System.nanoTime() - startNanos);
     return new Steady(
-        endWindow(load, "steady"),
+        load.endWindow("steady"),
         1000 * cores / config.members(),
         idleRssBytes,
         cluster.memberRssBytes());
   }
 
-  private Restart measureRollingRestart(BenchCluster cluster, ExternalCommand.Running load)
+  private Restart measureRollingRestart(BenchCluster cluster, LightLoad load)
       throws IOException, InterruptedException {
     long restartNanos = 0;
     for (int member = 0; member < config.members(); member++) {
@@ -119,14 +106,6 @@ record RecoveryRunner(
       restartNanos += System.nanoTime() - startNanos;
       LockSupport.parkNanos(PAUSE.toNanos());
     }
-    return new Restart(endWindow(load, "restart"), restartNanos / 1e9 / config.members());
-  }
-
-  private static Window endWindow(ExternalCommand.Running load, String name) throws IOException {
-    OutputStream input = load.process().getOutputStream();
-    input.write((name + "\n").getBytes(StandardCharsets.UTF_8));
-    input.flush();
-    return Window.parse(
-        load.output().awaitLine("the results", line -> line.startsWith(name + ": "), TIMEOUT));
+    return new Restart(load.endWindow("restart"), restartNanos / 1e9 / config.members());
   }
 }

@@ -1,11 +1,8 @@
 package io.tidemark.tools.compare;
 
-import io.tidemark.tools.chaos.MinMedianMax;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -21,12 +18,8 @@ record WatchBenchResult(
     double cost,
     double p99Millis,
     double eventsPerResponse,
-    double clientMicros) {
-  static final String HEADER =
-      """
-      | Watchers on a follower | Cost | etcd's cost over Tidemark's | p99 latency, ms | Events per response | Client CPU, µs |
-      |---|---|---|---|---|---|""";
-
+    double clientMicros)
+    implements ResultTable.Run {
   /** Parses a line that {@code compareload} has printed. */
   static WatchBenchResult parse(String row, String system, String line) {
     double[] numbers =
@@ -50,39 +43,35 @@ record WatchBenchResult(
         clientMicros);
   }
 
-  /** Returns the Markdown rows that follow {@link #HEADER}. */
-  static Stream<String> toRows(List<WatchBenchResult> runs) {
-    return runs.stream()
-        .map(WatchBenchResult::row)
-        .distinct()
-        .map(title -> toRow(runs.stream().filter(run -> run.row.equals(title)).toList()));
+  @Override
+  public boolean isEtcd() {
+    return system.equals(SystemUnderTest.ETCD);
   }
 
-  private static String toRow(List<WatchBenchResult> runs) {
-    MinMedianMax ratio =
-        MinMedianMax.ofRatios(
-            values(runs, SystemUnderTest.ETCD, WatchBenchResult::cost),
-            values(runs, SystemUnderTest.TIDEMARK, WatchBenchResult::cost));
-    return "| %s | %s | %s | %s | %s | %s |"
-        .formatted(
-            runs.get(0).row,
-            medians(runs, WatchBenchResult::cost),
-            ratio.max() == 0 ? "-" : ratio.toText(),
-            medians(runs, WatchBenchResult::p99Millis),
-            medians(runs, WatchBenchResult::eventsPerResponse),
-            medians(runs, WatchBenchResult::clientMicros));
+  static List<WatchBenchResult> ofRow(List<WatchBenchResult> runs, String title) {
+    return runs.stream().filter(run -> run.row.equals(title)).toList();
   }
 
-  private static String medians(
-      List<WatchBenchResult> runs, Function<WatchBenchResult, Double> value) {
-    return Stream.of(SystemUnderTest.ETCD, SystemUnderTest.TIDEMARK)
-        .map(name -> MinMedianMax.of(values(runs, name, value)).median())
-        .map(median -> median == 0 ? "-" : String.format(Locale.ROOT, "%,.1f", median))
-        .collect(Collectors.joining(" / "));
-  }
-
-  static List<Double> values(
-      List<WatchBenchResult> runs, String name, Function<WatchBenchResult, Double> value) {
-    return runs.stream().filter(run -> run.system.equals(name)).map(value).toList();
+  /** Returns the tables of the latency, the CPU time and the reconnect storm. */
+  static String toTables(List<WatchBenchResult> runs) {
+    ResultTable latency = new ResultTable("Time from a put to its event, p99");
+    ResultTable cpu = new ResultTable("CPU time of the follower, per event or watcher");
+    ResultTable storm = new ResultTable("Reconnect storm");
+    for (String title : runs.stream().map(WatchBenchResult::row).distinct().toList()) {
+      List<WatchBenchResult> row = ofRow(runs, title);
+      if (title.equals(WatchBenchRunner.STORM)) {
+        storm.addCost(title, "s", row, WatchBenchResult::cost);
+        storm.addCost(
+            "Latency of another client's puts, p99", "ms", row, WatchBenchResult::p99Millis);
+        continue;
+      }
+      cpu.addCost(title, "µs", row, WatchBenchResult::cost);
+      if (row.get(0).p99Millis > 0) {
+        latency.addCost(title, "ms", row, WatchBenchResult::p99Millis);
+      }
+    }
+    return Stream.of(latency, cpu, storm)
+        .map(ResultTable::toMarkdownWithRatios)
+        .collect(Collectors.joining("\n"));
   }
 }

@@ -14,38 +14,35 @@ import java.util.List;
  * on warm ones. Blocks.
  *
  * @param program the client, built from {@code it-tests/etcd/compareload}
- * @param rows what to measure after the storm
  */
 record WatchBenchRunner(
-    String program,
-    Path directory,
-    BenchClusterConfig config,
-    List<Row> rows,
-    PrintWriter progress) {
+    String program, Path directory, BenchClusterConfig config, PrintWriter progress) {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
-  static final String STORM = "Storm: 100,000 watchers resume on a new cluster, s";
+  static final String STORM = "100,000 watchers resume on a new cluster";
 
   record Row(String title, String flags) {}
 
-  static final Row BUSY_BROADCAST =
-      new Row(
-          "Busy broadcast: 1,000 connections, 100 puts/s, µs", "-conns=1000 -puts=300 -rate=100");
   static final Row MULTIPLEXED =
       new Row(
-          "Multiplexed: 20 streams of 500 watchers, 10 puts/s, µs",
+          "10,000 watchers on 20 streams, 10 puts per second",
           "-conns=20 -watchers=500 -puts=50 -rate=10");
-  static final List<Row> ROWS =
+
+  private static final String LARGE_PUTS = "-value-bytes=32768 -puts=500 -rate=100";
+
+  private static final List<Row> ROWS =
       List.of(
-          new Row("Broadcast: 1,000 connections, 10 puts/s, µs", "-conns=1000 -puts=50 -rate=10"),
-          BUSY_BROADCAST,
           MULTIPLEXED,
+          new Row("1,000 connections, 10 puts per second", "-conns=1000 -puts=50 -rate=10"),
+          new Row("1,000 connections, 100 puts per second", "-conns=1000 -puts=300 -rate=100"),
           new Row(
-              "Informers: 50 watchers with `prev_kv`, 200 puts/s of 4 KiB, µs",
+              "50 watchers with `prev_kv`, 200 puts of 4 KiB per second",
               "-conns=50 -prev-kv -value-bytes=4096 -puts=1000 -rate=200"),
+          new Row("One watcher, 100 puts of 32 KiB per second", LARGE_PUTS),
+          new Row("The same watcher beside 20 slow ones", LARGE_PUTS + " -slow=20"),
           new Row(
-              "Catch-up: 1 watcher with `prev_kv`, 20,000 revisions, µs", "-prev-kv -puts=20000"),
-          new Row("Catch-up: 200 watchers, 5,000 revisions, µs", "-conns=200 -puts=5000"),
-          new Row("Churn: 50 streams create and cancel watchers, µs", "-conns=50 -churn=4s"));
+              "One watcher with `prev_kv` catches up on 20,000 revisions", "-prev-kv -puts=20000"),
+          new Row("200 watchers catch up on 5,000 revisions", "-conns=200 -puts=5000"),
+          new Row("50 streams create and cancel watchers", "-conns=50 -churn=4s"));
 
   /** Runs each row on each system in turn, {@code pairs} times. */
   List<WatchBenchResult> run(List<SystemUnderTest> systems, int pairs, Duration jitWarmup)
@@ -66,7 +63,7 @@ record WatchBenchRunner(
           warmUp(cluster, jitWarmup);
         }
       }
-      for (Row row : rows) {
+      for (Row row : ROWS) {
         for (int run = 0; run < pairs * clusters.size(); run++) {
           for (BenchCluster cluster : clusters) {
             cluster.awaitIdle();
@@ -83,7 +80,7 @@ record WatchBenchRunner(
 
   private void warmUp(BenchCluster cluster, Duration atLeast) {
     for (long start = System.nanoTime(); System.nanoTime() - start < atLeast.toNanos(); ) {
-      for (Row row : rows) {
+      for (Row row : ROWS) {
         var unused = measure(cluster, new Row("(warm-up) " + row.title, row.flags));
       }
     }

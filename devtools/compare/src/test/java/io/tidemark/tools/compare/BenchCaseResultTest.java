@@ -51,12 +51,17 @@ final class BenchCaseResultTest {
             WatchBenchResult.parse("live", "tidemark", "30 5 2 10\n"),
             WatchBenchResult.parse("live", "etcd", "40 7 1 20\n"),
             WatchBenchResult.parse("live", "tidemark", "10 3 1 10\n"),
-            WatchBenchResult.parse("storm", "etcd", "6.2 50 0 0\n"));
+            WatchBenchResult.parse(WatchBenchRunner.STORM, "etcd", "6.2 50 0 0\n"));
     assertEquals(
         List.of(
-            "| live | 50.0 / 20.0 | 3.00 (2.00-4.00) | 8.0 / 4.0 | 1.0 / 1.5 | 20.0 / 10.0 |",
-            "| storm | 6.2 / - | - | 50.0 / - | - / - | - / - |"),
-        WatchBenchResult.toRows(runs).toList());
+            "| live | 8 ms | **4 ms** | 0.49 | 0.43 to 0.56 |",
+            "| live | 50 µs | **20 µs** | 0.38 | 0.25 to 0.50 |",
+            "| 100,000 watchers resume on a new cluster | 6.2 s | - | - | - |",
+            "| Latency of another client's puts, p99 | 50 ms | - | - | - |"),
+        WatchBenchResult.toTables(runs)
+            .lines()
+            .filter(line -> line.startsWith("| ") && !line.contains("etcd"))
+            .toList());
   }
 
   @Test
@@ -70,8 +75,8 @@ final class BenchCaseResultTest {
             ApiBenchResult.parse("count", "etcd", "6.2 5 0000002a\n"));
     assertEquals(
         List.of(
-            "| list | 2,500.0 / 1,000.0 | 3.00 (2.00-4.00) | 80.0 / 40.0 |",
-            "| count | 6.2 / - | - | 5.0 / - |"),
+            "| list | 2,500 ms | **1,000 ms** | 0.38 | 0.25 to 0.50 |",
+            "| count | 6.2 ms | - | - | - |"),
         ApiBenchResult.toTable(runs).lines().skip(2).toList());
   }
 
@@ -126,10 +131,12 @@ final class BenchCaseResultTest {
         List.of(
             "| puts | `tidemark-bench` | 750 / 875 | 1.00 (0.50-1.50) | 1.0 / 1.0 | 150.0 / 416.7 | 3 / 3 |",
             "",
-            "| Recovery | etcd |",
-            "|---|---|",
-            "| SIGKILL of the leader: no put succeeds for, ms | 1,200 (1,000-2,000) |"),
+            "| Light load | etcd | Tidemark | Tidemark ÷ etcd | Range |",
+            "|---|---|---|---|---|",
+            "| Latency of a put, p50 | 4 ms | - | - | - |"),
         summary.subList(5, 10));
+    assertEquals(
+        "| Writes pause when the leader crashes | 1,200 ms | - | - | - |", summary.get(18));
     List<String> lines = report.toText().lines().toList();
     assertEquals(summary, lines.subList(4, 4 + summary.size()));
     assertEquals(

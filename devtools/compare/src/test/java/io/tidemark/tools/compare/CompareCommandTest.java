@@ -33,13 +33,6 @@ final class CompareCommandTest {
   }
 
   @Test
-  void defaultCasesExist() {
-    assertEquals(
-        0, commandLine.execute("--list", "--rows=" + String.join(",", BenchCase.DEFAULTS)));
-    assertEquals(BenchCase.DEFAULTS.size(), out.toString().lines().count());
-  }
-
-  @Test
   void invalidArgumentsAreUsageErrors() {
     assertEquals(2, commandLine.execute("--list", "--rows=put-1@nobody"));
     assertEquals(2, commandLine.execute("--list", "--rows=put-2"));
@@ -49,8 +42,9 @@ final class CompareCommandTest {
     assertEquals(2, commandLine.execute("--list", "--large-data=15"));
     assertEquals(2, commandLine.execute("--list", "--large-data=15GB", "--members=1"));
     assertEquals(2, commandLine.execute("--list", "--members=1", "--recovery-pairs=1"));
-    assertEquals(2, commandLine.execute("--list", "--summary", "--rows=put-1"));
-    assertEquals(2, commandLine.execute("--list", "--api", "--summary"));
+    assertEquals(2, commandLine.execute("--list", "--cpu-limits=500", "--rows=put-1"));
+    assertEquals(2, commandLine.execute("--list", "--api", "--cpu-limits=500"));
+    assertEquals(2, commandLine.execute("--list", "--cpu-limits=0"));
     assertEquals(2, commandLine.execute("--list", "--api", "--objects=1500"));
   }
 

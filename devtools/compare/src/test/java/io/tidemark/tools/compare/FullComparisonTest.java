@@ -2,12 +2,14 @@ package io.tidemark.tools.compare;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.tools.compare.RecoveryResult.Restart;
 import io.tidemark.tools.compare.RecoveryResult.Steady;
 import io.tidemark.tools.compare.RecoveryResult.Window;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-final class SummaryTest {
+final class FullComparisonTest {
   @Test
   void showsMediansWithTheBetterOneInBold() {
     String row = WatchBenchRunner.MULTIPLEXED.title();
@@ -23,26 +25,31 @@ final class SummaryTest {
             recovery(SystemUnderTest.TIDEMARK, 231, 403));
 
     List<String> cells =
-        Summary.toMarkdown(new ComparisonReport("", List.of(), recoveries, watches))
+        new FullComparison("", Map.of(), Map.of(), watches, recoveries, List.of(), List.of())
+            .summary()
             .lines()
-            .skip(4)
+            .skip(2)
             .map(line -> line.substring(line.indexOf(" | ") + 1))
             .toList();
 
     assertEquals(
         List.of(
-            "| 12.6 / **50** | **2.9** / 1,200 |",
-            "| - / - | - / - |",
-            "| - / - | - / - |",
-            "| 4.2 / 17 / 250 | 4.2 / 17 / 250 |",
-            "| 1,078 / 3 / 1.5 | **403** / 3 / 1.5 |",
-            "| **30** / 300 | 231 / 300 |"),
+            "| 17 ms | 17 ms |",
+            "| **50 ms** | 1,200 ms |",
+            "| - | - |",
+            "| 1,078 ms | **403 ms** |",
+            "| 1.5 s | 1.5 s |",
+            "| **30 MiB** | 231 MiB |"),
         cells);
   }
 
-  private static RecoveryResult recovery(String name, long idleMebibytes, double outageMillis) {
-    Steady steady = new Steady(new Window(4.2, 17, 0, 20), 250, idleMebibytes << 20, 300 << 20);
+  private static RecoveryResult recovery(String name, long mebibytes, double outageMillis) {
+    Steady steady = new Steady(new Window(4.2, 17, 0, 20), 250, 0, mebibytes << 20);
     return new RecoveryResult(
-        new SystemUnderTest(name, name), steady, null, new Window(5, 900, 3, outageMillis), 1_500);
+        new SystemUnderTest(name, name),
+        steady,
+        new Restart(steady.window(), 9),
+        new Window(5, 900, 3, outageMillis),
+        1_500);
   }
 }
