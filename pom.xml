@@ -483,14 +483,6 @@
 
   <build>
     <testSourceDirectory>${tests.directory}</testSourceDirectory>
-    <extensions>
-      <!-- Detects the platform, to select the protoc binary. -->
-      <extension>
-        <groupId>kr.motd.maven</groupId>
-        <artifactId>os-maven-plugin</artifactId>
-        <version>1.7.1</version>
-      </extension>
-    </extensions>
     <pluginManagement>
       <plugins>
         <plugin>
@@ -553,22 +545,30 @@
           <version>3.21.0</version>
         </plugin>
         <plugin>
-          <!-- This plugin works offline, and it regenerates only when a .proto file is newer. -->
-          <groupId>org.xolstice.maven.plugins</groupId>
+          <!-- Later versions need Maven 3.9. -->
+          <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>0.6.1</version>
+          <version>3.10.3</version>
           <configuration>
-            <checkStaleness>true</checkStaleness>
-            <protocArtifact>com.google.protobuf:protoc:${protobuf.version}:exe:${os.detected.classifier}</protocArtifact>
-            <pluginId>grpc-java</pluginId>
-            <pluginArtifact>io.grpc:protoc-gen-grpc-java:${grpc.version}:exe:${os.detected.classifier}</pluginArtifact>
-            <pluginParameter>@generated=omit</pluginParameter>
+            <protocVersion>${protobuf.version}</protocVersion>
+            <sourceDirectories>
+              <sourceDirectory>src/main/proto</sourceDirectory>
+            </sourceDirectories>
+            <outputDirectory>${project.build.directory}/generated-sources/protoc</outputDirectory>
+            <embedSourcesInClassOutputs>true</embedSourcesInClassOutputs>
+            <binaryMavenPlugins>
+              <binaryMavenPlugin>
+                <groupId>io.grpc</groupId>
+                <artifactId>protoc-gen-grpc-java</artifactId>
+                <version>${grpc.version}</version>
+                <options>@generated=omit</options>
+              </binaryMavenPlugin>
+            </binaryMavenPlugins>
           </configuration>
           <executions>
             <execution>
               <goals>
-                <goal>compile</goal>
-                <goal>compile-custom</goal>
+                <goal>generate</goal>
               </goals>
             </execution>
           </executions>
