@@ -13,8 +13,8 @@ public enum Limit {
   WRITE_SIZE("split the request, or omit prev_kv"),
   /** The quotas for leases, users and roles, members and alarms, and long keys. */
   MEMORY_QUOTA("delete what the client's error names, or give the members more memory"),
-  /** The size of the database, or the free disk space. */
-  STORAGE_QUOTA("compact and defragment, or raise --quota-backend-bytes; then disarm the alarm"),
+  /** The size of the database. */
+  STORAGE_QUOTA("delete keys and compact, or raise --quota-backend-bytes"),
   /** Work that continues after its call has ended. */
   PENDING_WORK("check the leader and the disks, or make the client cancel fewer calls");
 
