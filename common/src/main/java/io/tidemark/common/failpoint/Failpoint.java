@@ -32,7 +32,7 @@ public enum Failpoint {
   /** On the apply thread, before a stored membership change takes effect on this member. */
   BEFORE_CONF_CHANGE("beforeApplyOneConfChange"),
 
-  /** On the lease thread, before the leader appends the lease renewals that it has accepted. */
+  /** On the lease thread, before the leader confirms its leadership for a batch of keep-alives. */
   BEFORE_RENEW("beforeCheckpointInLeaseRenew"),
 
   /** On a gRPC thread, before the last chunk of a received snapshot is saved. */
