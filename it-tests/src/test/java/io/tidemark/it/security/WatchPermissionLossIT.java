@@ -3,9 +3,11 @@ package io.tidemark.it.security;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
 import io.tidemark.api.etcdserverpb.AuthRoleDeleteRequest;
@@ -22,6 +24,9 @@ import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.client.WatchProbe;
 import io.tidemark.tools.harness.ClusterSpec;
+import io.tidemark.tools.harness.ProcessCluster;
+import io.tidemark.tools.process.EtcdBinaries;
+import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.Product;
 import java.util.Iterator;
 import java.util.List;
@@ -41,15 +46,14 @@ class WatchPermissionLossIT {
       "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
 
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
+  private static ProcessCluster cluster;
   private static MemberClient anonymous;
   private static MemberClient root;
 
   @BeforeAll
   static void start() {
-    anonymous =
-        CLUSTERS
-            .startEmbedded(ClusterSpec.of(1, Product.TIDEMARK).flags("--bcrypt-cost=4"))
-            .client(0);
+    cluster = CLUSTERS.startEmbedded(ClusterSpec.of(1, Product.TIDEMARK).flags("--bcrypt-cost=4"));
+    anonymous = cluster.client(0);
     AuthFixtures.addUser(anonymous, "root", "root");
     AuthFixtures.enableAuth(anonymous);
     root = anonymous.login("root", "root");
@@ -115,12 +119,40 @@ class WatchPermissionLossIT {
   }
 
   @Test
-  void cancelsAnonymousWatchWhenAuthIsEnabled() {
+  void endsAnonymousStreamWhenAuthIsEnabled() {
     AuthFixtures.disableAuth(root);
     WatchProbe watch = watch(anonymous, "open");
     AuthFixtures.enableAuth(anonymous);
     root = anonymous.login("root", "root");
-    assertCanceled(watch, "open");
+    root.put("open/after", "v").orThrow();
+    assertEquals(Status.Code.UNAVAILABLE, watch.awaitEnd(WatchProbe.DEFAULT_TIMEOUT).getCode());
+    assertEquals(List.of("open/before"), keys(watch, 0));
+    assertFalse(watch.responses().stream().anyMatch(WatchResponse::getCanceled));
+    assertTrue(
+        CLUSTERS
+            .register(anonymous.watch().create("open/", "open0", 0))
+            .awaitCreated(0)
+            .getCanceled());
+  }
+
+  @Test
+  void clientWithAPasswordResumesItsWatchWhenAuthIsEnabled() {
+    AuthFixtures.disableAuth(root);
+    long first = anonymous.put("resumed", "before").orThrow().getHeader().getRevision();
+    try (ExternalCommand.Running watch =
+        EtcdBinaries.etcdctl("--endpoints=" + cluster.endpoint(0), "--user=root:root")
+            .withArgs("watch", "--rev=" + first, "resumed")
+            .start(cluster.directory().resolve("resumed.log"))) {
+      watch.output().awaitLine("the first value", "before"::equals, WatchProbe.DEFAULT_TIMEOUT);
+      AuthFixtures.enableAuth(anonymous);
+      root = anonymous.login("root", "root");
+      root.put("resumed", "after").orThrow();
+      watch.output().awaitLine("the second value", "after"::equals, WatchProbe.DEFAULT_TIMEOUT);
+      // The client logs its failed login as JSON.
+      assertEquals(
+          List.of("PUT", "resumed", "before", "PUT", "resumed", "after"),
+          watch.output().lines().stream().filter(line -> !line.startsWith("{")).toList());
+    }
   }
 
   @Test

@@ -30,6 +30,8 @@ public final class StreamAuthorizer implements WatchAuthorizer {
   /** Null until the credentials have been accepted with authentication enabled. */
   private volatile @Nullable String user;
 
+  private volatile boolean needsLogin;
+
   /**
    * Creates the authorizer of a call.
    *
@@ -64,13 +66,25 @@ public final class StreamAuthorizer implements WatchAuthorizer {
   public @Nullable String denialReason(KeyRange range) {
     String knownUser = user;
     if (knownUser == null) {
-      return authorizeCreate(range) == null ? null : PERMISSION_DENIED_REASON;
+      if (authorizeCreate(range) == null) {
+        return null;
+      }
+      needsLogin = true;
+      return PERMISSION_DENIED_REASON;
     }
     AuthState state = authorizer.authState();
     PermissionChecker permissionChecker =
         new PermissionChecker(
             state, new AuthInfo(knownUser, state.revision()), LeaseKeyLookup.NONE);
     return readPermission(range).check(permissionChecker) == null ? null : PERMISSION_DENIED_REASON;
+  }
+
+  /**
+   * Returns whether a watcher was denied because the call began before authentication was enabled.
+   * Its client may have a password, but can present a token only in a new call.
+   */
+  public boolean needsLogin() {
+    return needsLogin;
   }
 
   @Override

@@ -61,6 +61,11 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
           "etcdserver: the rest of a watch response was compacted or is no longer permitted before"
               + " the client read it; watch again");
 
+  /** Clients log in after this status, if they have a password, and resume their watchers. */
+  private static final Status LOGIN_REQUIRED =
+      Status.UNAVAILABLE.withDescription(
+          "etcdserver: authentication has been enabled; log in and watch again");
+
   private final ServerCall<RawRequest, ByteString> call;
   private final StreamAuthorizer authorizer;
   private final WatchService service;
@@ -235,7 +240,10 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     int responses = 0;
     mustPoll = false;
     WatchMessage message;
-    while ((message = stream.poll(Math.max(room - bytes, smallBytes))) != null) {
+    // The client is to resume the denied watchers, so it must get neither their cancellation nor a
+    // progress notification that passes their events.
+    while ((message = stream.poll(Math.max(room - bytes, smallBytes))) != null
+        && !authorizer.needsLogin()) {
       if (message instanceof WatchMessage.Aborted) {
         if (bytes == 0) {
           end(ABORTED);
@@ -251,7 +259,9 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
     }
     mustPoll |= message != null;
     if (bytes == 0) {
-      if (stream.isFinished()) {
+      if (authorizer.needsLogin()) {
+        end(LOGIN_REQUIRED);
+      } else if (stream.isFinished()) {
         finish();
       }
       return 0;
