@@ -245,9 +245,9 @@ final class AutopilotIT {
     }
     cluster.member(0).start();
     cluster.restartAll(Set.of(1, 2));
-    awaitLog(cluster.member(0), "was restored from another backup than the other members");
-    assertEquals(1, cluster.member(0).awaitExit(TIMEOUT));
+    awaitLog(cluster.member(0), "was restored from a backup, but the other members run");
 
+    cluster.kill(0);
     Directories.deleteRecursively(cluster.member(0).spec().dataDir());
     cluster.restoreFrom(0, files.get(1));
     cluster.restart(0);

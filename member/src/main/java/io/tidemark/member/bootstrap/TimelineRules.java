@@ -83,7 +83,10 @@ record TimelineRules(long clusterId, long memberId, DirectoryIdentity directory)
     }
     Optional<String> error = checkMajority(views, size);
     if (error.isPresent()) {
-      return StartupDecision.refuse(error.get());
+      // The others may be restored next, as when a playbook handles one host after another.
+      return directory.hasTimeline()
+          ? StartupDecision.refuse(error.get())
+          : StartupDecision.await(error.get());
     }
     if (compatible.stream().anyMatch(view -> view.directory().origin() != directory.origin())) {
       return StartupDecision.await(
@@ -213,14 +216,12 @@ record TimelineRules(long clusterId, long memberId, DirectoryIdentity directory)
       return Optional.empty();
     }
     PeerView other = others.get(0);
-    if (!directory.hasTimeline()
-        && other.response().getClusterId() == clusterId
-        && other.directory().origin() != 0) {
+    if (!directory.hasTimeline()) {
       return Optional.of(
-          ("member %x was restored from another backup than the other members, or with another"
-                  + " --bump-revision; nothing was changed. Move its data directory aside, and"
-                  + " restore the same file with the same flags")
-              .formatted(memberId));
+          ("member %x was restored from a backup, but the other members run as cluster %x on timeline"
+                  + " %s. Restore the same file on them, with the same --bump-revision. If they have the"
+                  + " data to keep, stop this member and move its data directory aside")
+              .formatted(memberId, other.response().getClusterId(), other.timeline()));
     }
     return Optional.of(
         mismatch("the other members belong", other.response().getClusterId(), other.timeline()));
@@ -264,12 +265,16 @@ record TimelineRules(long clusterId, long memberId, DirectoryIdentity directory)
   }
 
   private String mismatch(String others, long otherClusterId, String otherTimeline) {
-    String local =
-        directory.hasTimeline()
-            ? "belongs to cluster %x on timeline %s".formatted(clusterId, directory.timeline())
-            : "was restored from a backup for a new cluster %x".formatted(clusterId);
-    return "the data directory of member %x %s, but %s to cluster %x on timeline %s%s"
-        .formatted(memberId, local, others, otherClusterId, otherTimeline, REMEDY);
+    return ("the data directory of member %x belongs to cluster %x on timeline %s, but %s to cluster"
+            + " %x on timeline %s%s")
+        .formatted(
+            memberId,
+            clusterId,
+            directory.timeline(),
+            others,
+            otherClusterId,
+            otherTimeline,
+            REMEDY);
   }
 
   /** Returns whether the timeline of a peer began with the local directory. */

@@ -58,11 +58,11 @@ final class TimelineRulesTest {
   }
 
   @Test
-  void restoredMemberStopsInAClusterWithOtherData() {
+  void restoredMemberWaitsBesideAClusterWithOtherData() {
     for (long origin : List.of(0L, 8L)) {
       assertEquals(Action.WAIT, decide(directory(1, 7, ""), peer(2, origin, "X")).action());
       assertEquals(
-          Action.REFUSE,
+          Action.WAIT,
           decide(directory(1, 7, ""), peer(2, origin, "X"), peer(3, origin, "X")).action());
     }
   }
