@@ -40,6 +40,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
 )
 
 const (
@@ -74,7 +75,7 @@ func must[T any](value T, err error) T {
 }
 
 func connect(endpoints ...string) *clientv3.Client {
-	return must(clientv3.New(clientv3.Config{Endpoints: endpoints}))
+	return must(clientv3.New(clientv3.Config{Endpoints: endpoints, Logger: zap.NewNop()}))
 }
 
 // concurrently calls task with 0 to count-1, and waits for all calls.
