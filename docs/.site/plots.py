@@ -5,19 +5,16 @@ from html import escape
 from pathlib import Path
 
 DIRECTORY = Path(__file__).resolve().parents[1] / "performance"
-WIDTH, LABEL_WIDTH, AXIS_WIDTH, TOP, ROW_HEIGHT = 860, 380, 410, 60, 42
-ETCD, TIDEMARK = "#9aa5ab", "#00897b"
+WIDTH, LABEL_WIDTH, AXIS_WIDTH, TOP, ROW_HEIGHT = 860, 300, 490, 60, 42
+TIDEMARK = "#00897b"
 
 
 def table():
-    """Yields the two lines of each row's label, and its numbers by column."""
+    """Yields each row's label, and the median, minimum and maximum of its ratio."""
     page = (DIRECTORY / "index.md").read_text(encoding="utf-8")
-    workloads = page[page.index("| Workload |") :].partition("\n\n")[0]
-    header, _, *rows = [[cell.strip() for cell in line.split("|")[1:-1]] for line in workloads.splitlines()]
-    for row in rows:
-        workload, _, phase = row[0].partition(", **")
-        numbers = {name: [float(n) for n in re.findall(r"[\d.]+", cell.replace(",", ""))] for name, cell in zip(header[2:], row[2:])}
-        yield workload, phase.strip("*") or "warm cluster", numbers
+    for row in page[page.index("| Operations per second, three members |") :].partition("\n\n")[0].splitlines()[2:]:
+        cells = row.split("|")
+        yield cells[1].strip(), [float(n) for n in re.findall(r"[\d.]+", cells[4] + cells[5])]
 
 
 def text(x, y, content, attributes=""):
@@ -32,25 +29,20 @@ def line(x1, y1, x2, y2):
     return f'<path d="M{x1:.0f} {y1}L{x2:.0f} {y2}" stroke="#263238"/>'
 
 
-def plot(title, column, legend, draw_row):
+def plot():
     rows = list(table())
-    scale = AXIS_WIDTH / max(max(numbers[column]) for _, _, numbers in rows)
+    scale = AXIS_WIDTH / max(max(ratios) for _, ratios in rows)
     height = TOP + ROW_HEIGHT * len(rows) + 8
     parts = [
         f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" viewBox="0 0 {WIDTH} {height}" font-family="sans-serif" font-size="12">',
         f'<rect width="{WIDTH}" height="{height}" fill="white"/>',
-        text(12, 24, title, ' font-size="15" font-weight="bold"'),
-        *legend(scale),
+        text(12, 24, "Tidemark's throughput relative to etcd's: median and range (higher is better)", ' font-size="15" font-weight="bold"'),
+        text(LABEL_WIDTH + scale, TOP - 8, "etcd = 1", ' text-anchor="middle"'),
     ]
-    for i, (workload, phase, numbers) in enumerate(rows):
+    for i, (label, ratios) in enumerate(rows):
         y = TOP + ROW_HEIGHT * i
-        parts += [text(12, y + 16, workload, ' font-size="11"'), text(12, y + 31, phase, ' font-size="11" fill="#607d8b"')]
-        parts += draw_row(y, scale, *numbers[column])
+        parts += [text(12, y + 24, label), *ratio_row(y, scale, *ratios)]
     return "\n".join([*parts, "</svg>\n"])
-
-
-def ratio_legend(scale):
-    return [text(LABEL_WIDTH + scale, TOP - 8, "etcd = 1", ' text-anchor="middle"')]
 
 
 def ratio_row(y, scale, median, low, high):
@@ -63,23 +55,9 @@ def ratio_row(y, scale, median, low, high):
     ]
 
 
-def memory_legend(_):
-    return [text(LABEL_WIDTH, TOP - 8, "■ etcd", f' fill="{ETCD}"'), text(LABEL_WIDTH + 60, TOP - 8, "■ Tidemark", f' fill="{TIDEMARK}"')]
-
-
-def memory_row(y, scale, etcd, tidemark):
-    parts = []
-    for top, value, color in (y + 5, etcd, ETCD), (y + 20, tidemark, TIDEMARK):
-        parts += [bar(top, 14, value * scale, color), text(LABEL_WIDTH + value * scale + 6, top + 11, f"{value:,.0f}")]
-    return parts
-
-
 def plots():
     """Returns the content of each plot by its path."""
-    return {
-        DIRECTORY / "throughput.svg": plot("Tidemark's throughput relative to etcd's: median and range (higher is better)", "Ratio", ratio_legend, ratio_row),
-        DIRECTORY / "memory.svg": plot("Resident memory of one member in MiB (lower is better)", "Memory, MiB", memory_legend, memory_row),
-    }
+    return {DIRECTORY / "throughput.svg": plot()}
 
 
 if __name__ == "__main__":

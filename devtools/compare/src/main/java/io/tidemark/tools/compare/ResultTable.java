@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
 
 /** A Markdown table with one measure in each row, and one figure in each cell. Not thread-safe. */
 final class ResultTable {
@@ -22,17 +23,21 @@ final class ResultTable {
       return "| %s | %s | %s |".formatted(title, median(etcd, tidemark), median(tidemark, etcd));
     }
 
-    /** Formats the median of one system, in bold if it is the better one. */
+    /** Formats the median of one system, in bold if it is also the better one in most pairs. */
     private String median(List<Double> own, List<Double> other) {
       if (own.isEmpty()) {
         return "-";
       }
       double median = MinMedianMax.of(own).median();
-      double lead = (median - MinMedianMax.of(other).median()) * (higherIsBetter ? 1 : -1);
+      int sign = higherIsBetter ? 1 : -1;
+      double lead = (median - MinMedianMax.of(other).median()) * sign;
+      int pairs = Math.min(own.size(), other.size());
+      long wins =
+          IntStream.range(0, pairs).filter(i -> (own.get(i) - other.get(i)) * sign > 0).count();
       String number =
           String.format(Locale.ROOT, median < 20 ? "%.1f" : "%,.0f", median).replace(".0", "");
       String text = (number + " " + unit).strip();
-      return !other.isEmpty() && lead > 0 ? "**" + text + "**" : text;
+      return lead > 0 && 2 * wins > pairs ? "**" + text + "**" : text;
     }
 
     String ratios() {
