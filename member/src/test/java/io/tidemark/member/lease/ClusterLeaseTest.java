@@ -171,8 +171,8 @@ class ClusterLeaseTest {
   }
 
   /**
-   * A concurrent renewal and revoke may commit in either order. A renewal sent after the revoke
-   * finds no lease.
+   * A concurrent renewal and revoke may take effect in either order. As in etcd 3.7, the leader
+   * renews from memory, so a renewal finds no lease once the leader has applied the revoke.
    */
   @Test
   void renewalDoesNotResurrectRevokedLease() throws Exception {
@@ -191,6 +191,9 @@ class ClusterLeaseTest {
                     new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
         CompletableFuture<LeaseResult> concurrent = renewing.leases().keepAlives().request(id);
         assertInstanceOf(ProposalResult.Applied.class, revoked.get(20, TimeUnit.SECONDS));
+        for (int i = 0; i < 3; i++) {
+          cluster.committedIndex(i);
+        }
         CompletableFuture<LeaseResult> after = renewing.leases().keepAlives().request(id);
         for (CompletableFuture<LeaseResult> racing : List.of(before, concurrent)) {
           LeaseResult result = racing.get(20, TimeUnit.SECONDS);
