@@ -265,10 +265,8 @@ record StartupPolicy(
       boolean sameInstance = metadata.withInstanceId(flags.instanceId()).equals(metadata);
       return sameInstance ? resume(metadata) : StartupDecision.REJOIN;
     }
-    // A restored member without a timeline waits for the others while it runs.
     return rules
         .checkMajority(views, listedPeers().size() + 1)
-        .filter(error -> metadata.directory().hasTimeline())
         .or(() -> checkOwnPeerUrl(metadata, members))
         .map(StartupDecision::refuse)
         .orElse(resume(metadata));

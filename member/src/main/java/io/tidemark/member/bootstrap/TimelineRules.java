@@ -83,10 +83,16 @@ record TimelineRules(long clusterId, long memberId, DirectoryIdentity directory)
     }
     Optional<String> error = checkMajority(views, size);
     if (error.isPresent()) {
+      return StartupDecision.refuse(error.get());
+    }
+    Optional<PeerView> other = findOtherMajority(views, size);
+    if (restored && other.isPresent()) {
       // The others may be restored next, as when a playbook handles one host after another.
-      return directory.hasTimeline()
-          ? StartupDecision.refuse(error.get())
-          : StartupDecision.await(error.get());
+      return StartupDecision.await(
+          ("member %x was restored from a backup, but the other members run as cluster %x on timeline"
+                  + " %s. Restore the same file on them, with the same --bump-revision. If they have the"
+                  + " data to keep, stop this member and move its data directory aside")
+              .formatted(memberId, other.get().response().getClusterId(), other.get().timeline()));
     }
     if (compatible.stream().anyMatch(view -> view.directory().origin() != directory.origin())) {
       return StartupDecision.await(
@@ -200,31 +206,29 @@ record TimelineRules(long clusterId, long memberId, DirectoryIdentity directory)
   }
 
   /**
-   * Returns the error if a majority of the members are on one other timeline, so that the local
-   * member would wait for a leader forever.
+   * Returns the error if the local member has a timeline and a majority of the members are on one
+   * other, so that it would wait for a leader forever.
    *
    * @param size the number of members, including the local one
    */
   Optional<String> checkMajority(List<PeerView> views, int size) {
+    return findOtherMajority(views, size)
+        .filter(other -> directory.hasTimeline())
+        .map(
+            other ->
+                mismatch(
+                    "the other members belong", other.response().getClusterId(), other.timeline()));
+  }
+
+  /** Returns a peer on the other timeline that has a majority, if there is one. */
+  private Optional<PeerView> findOtherMajority(List<PeerView> views, int size) {
     List<PeerView> others =
         largestOtherTimeline(views.stream().filter(this::canOutnumber).toList());
     // Half of the members are enough if their cluster works without this one.
     int votes =
         2 * others.size()
             + (others.stream().anyMatch(view -> view.response().getHasLeader()) ? 1 : 0);
-    if (votes <= size || (!directory.hasTimeline() && directory.origin() == 0)) {
-      return Optional.empty();
-    }
-    PeerView other = others.get(0);
-    if (!directory.hasTimeline()) {
-      return Optional.of(
-          ("member %x was restored from a backup, but the other members run as cluster %x on timeline"
-                  + " %s. Restore the same file on them, with the same --bump-revision. If they have the"
-                  + " data to keep, stop this member and move its data directory aside")
-              .formatted(memberId, other.response().getClusterId(), other.timeline()));
-    }
-    return Optional.of(
-        mismatch("the other members belong", other.response().getClusterId(), other.timeline()));
+    return votes > size ? Optional.of(others.get(0)) : Optional.empty();
   }
 
   /**
