@@ -1,9 +1,13 @@
 package io.tidemark.server.flow;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.summingLong;
+
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.Limit;
 import java.util.Comparator;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
@@ -146,21 +150,29 @@ public final class MemoryPool {
   }
 
   synchronized void evictWhileFull(Region region) {
-    Comparator<ConnectionMemory> order =
-        Comparator.<ConnectionMemory>comparingLong(
-                c -> rank(region, c, c.client().get(region.usage)))
-            .thenComparingLong(c -> rank(region, c, c.bytes(region)))
-            .thenComparingLong(c -> -c.sequence);
     while (region.free() < 0 && !connections.isEmpty()) {
-      connections.stream().max(order).ifPresent(ConnectionMemory::evict);
+      connections.stream().max(evictionOrder(region)).ifPresent(ConnectionMemory::evict);
     }
   }
 
   /** Leaves out the requests whose turn it is, because they are about to free their memory. */
-  private long rank(Region region, ConnectionMemory connection, long bytes) {
-    return region.equals(heap)
-        ? Math.max(bytes - connection.admittedBytes(), SMALL_HOLDER_BYTES)
-        : bytes;
+  private Comparator<ConnectionMemory> evictionOrder(Region region) {
+    Map<ClientAccount, Long> admitted =
+        connections.stream()
+            .filter(c -> c.admittedBytes() > 0)
+            .collect(
+                groupingBy(ConnectionMemory::client, summingLong(ConnectionMemory::admittedBytes)));
+    return Comparator.comparing(
+            ConnectionMemory::client,
+            Comparator.comparingLong(
+                client ->
+                    rank(region, client.get(region.usage), admitted.getOrDefault(client, 0L))))
+        .thenComparingLong(c -> rank(region, c.bytes(region), c.admittedBytes()))
+        .thenComparingLong(c -> -c.sequence);
+  }
+
+  private long rank(Region region, long bytes, long admittedBytes) {
+    return region.equals(heap) ? Math.max(bytes - admittedBytes, SMALL_HOLDER_BYTES) : bytes;
   }
 
   /** Evicts the oldest connection of a client, at {@link Limit#CLIENT_MEMORY}. */

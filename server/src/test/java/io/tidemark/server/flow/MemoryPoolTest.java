@@ -159,6 +159,21 @@ final class MemoryPoolTest {
     assertEquals(List.of("frozen0"), closed);
   }
 
+  @ParameterizedTest
+  @CsvSource({"0, frozen0", "40, uploading"})
+  void uploadDoesNotCostItsUserAnIdleConnection(int otherMebibytes, String evicted) {
+    for (int i = 0; i < 77 - otherMebibytes; i++) {
+      open("frozen" + i, MIB);
+    }
+    ClientAccount user = new ClientAccount("user");
+    open("idle", user, 20 * 1024);
+    ConnectionMemory uploading = open("uploading", user, (long) otherMebibytes * MIB);
+    upload(uploading, "uploading", 3, true).update(3 * MIB, 0);
+    uploading.charge(3 * MIB);
+    loop.runPendingTasks();
+    assertEquals(List.of(evicted), closed);
+  }
+
   @Test
   void declaredSizeOfAnUploadShieldsNothingElse() {
     ConnectionMemory largest = open("largest", 3 * MIB);
