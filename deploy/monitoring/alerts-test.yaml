@@ -250,9 +250,9 @@ tests:
       - {series: 'etcd_server_quota_backend_bytes{job="a", instance="1"}', values: '100x30'}
       - {series: 'etcd_server_quota_backend_bytes{job="a", instance="2"}', values: '100x30'}
       - {series: 'etcd_server_quota_backend_bytes{job="other", instance="1"}', values: '100x30'}
-      - {series: 'etcd_mvcc_db_total_size_in_bytes{job="a", instance="1"}', values: '81x30'}
-      - {series: 'etcd_mvcc_db_total_size_in_bytes{job="a", instance="2"}', values: '80x30'}
-      - {series: 'etcd_mvcc_db_total_size_in_bytes{job="other", instance="1"}', values: '81x30'}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="a", instance="1"}', values: '81x30'}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="a", instance="2"}', values: '80x30'}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="other", instance="1"}', values: '81x30'}
       - {series: 'tidemark_build_info{job="a", instance="1"}', values: '1x30'}
       - {series: 'tidemark_build_info{job="a", instance="2"}', values: '1x30'}
     alert_rule_test:

@@ -144,7 +144,7 @@ groups:
 
       - alert: TidemarkQuotaAlmostFull
         expr: |
-          etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes > 0.8
+          etcd_mvcc_db_total_size_in_use_in_bytes / etcd_server_quota_backend_bytes > 0.8
           and on (cluster, namespace, job, instance) tidemark_build_info
         for: 10m
         labels: {severity: warning}

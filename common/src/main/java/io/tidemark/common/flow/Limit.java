@@ -9,8 +9,8 @@ public enum Limit {
       "the client that holds the most loses a connection: check that client, give the member more memory, or close unused connections, streams and watchers"),
   /** The size of one response that is built on the heap. */
   RESPONSE_SIZE("read in pages, or give the member more memory"),
-  /** What one write may contain, read, overwrite or return. */
-  WRITE_SIZE("split the request, or omit prev_kv"),
+  /** What one write may contain or read. */
+  WRITE_SIZE("split the request"),
   /** The quotas for leases, users and roles, members and alarms, and long keys. */
   MEMORY_QUOTA("delete what the client's error names, or give the members more memory"),
   /** The size of the database. */
