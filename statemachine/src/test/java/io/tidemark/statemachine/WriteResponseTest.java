@@ -14,6 +14,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.sun.management.ThreadMXBean;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
@@ -25,6 +26,7 @@ import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.kv.WriteResponse;
 import io.tidemark.statemachine.testing.ReferenceStateMachine;
+import java.lang.management.ManagementFactory;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -146,6 +148,28 @@ final class WriteResponseTest {
     request.addAllSuccess(Collections.nCopies(5_000, op(range("n", "o"))));
 
     assertEquals(Collections.nCopies(5_000, 1L), rangeCounts(request));
+  }
+
+  /** An event loop describes the response, so the work of a read must wait for that read. */
+  @Test
+  void describingAResponseAllocatesNoMoreThanItIsCharged() {
+    TxnRequest.Builder request = TxnRequest.newBuilder();
+    for (int i = 0; i < 2_000; i++) {
+      String key = "n".repeat(64) + i;
+      request.addSuccess(op(put(key, "")));
+      request.addSuccess(
+          i % 2 == 0 ? op(range(key)) : op(put(key + "/", "").toBuilder().setPrevKv(true).build()));
+    }
+    Command command = new Command.Txn(request.build());
+    CommandResult.Success result =
+        (CommandResult.Success) fixture.applyWithoutResponding(command).get(0);
+    long charged = new WriteResponse(command, result).heapBytes(); // also loads the classes
+
+    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    long before = threads.getCurrentThreadAllocatedBytes();
+    var unused = new WriteResponse(command, result);
+    long allocated = threads.getCurrentThreadAllocatedBytes() - before;
+    assertTrue(allocated <= charged, allocated + " bytes allocated, " + charged + " charged");
   }
 
   private List<Long> rangeCounts(TxnRequest.Builder request) throws InvalidProtocolBufferException {

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The operations that precede a read in the same transaction. Its instances share one index, so a
- * read costs the writes in its range, and not all of them. Used by one thread at a time.
+ * read costs the writes in its range, and not all of them. The first read builds that index,
+ * because writes are added on an event loop, and most are never read. Used by one thread at a time.
  */
 public final class EarlierWrites {
   /** For a read that follows no write. Nothing may be added to it. */
@@ -34,6 +35,9 @@ public final class EarlierWrites {
 
     final List<Write> writes = new ArrayList<>();
 
+    /** How many writes are in {@link #changed}, {@link #segments} and {@link #counts}. */
+    int indexed;
+
     /** The keys that the first {@link #replayed} writes have put and not deleted again. */
     final NavigableMap<ByteString, Integer> puts = new TreeMap<>(KeyComparator::compare);
 
@@ -41,6 +45,41 @@ public final class EarlierWrites {
 
     /** A segment removes its stored keys, a put adds its key, and a deletion removes that again. */
     final KeyCountChanges counts = new KeyCountChanges();
+
+    void update() {
+      for (; indexed < writes.size(); indexed++) {
+        KeyRange range = writes.get(indexed).range;
+        NavigableMap<ByteString, Integer> put = putsBefore(indexed);
+        if (writes.get(indexed).sub == DELETION) {
+          range.partOf(put).keySet().forEach(key -> counts.add(indexed, key, store -> -1));
+        } else if (!put.containsKey(range.key())) {
+          counts.add(indexed, range.key(), store -> 1);
+        }
+        for (KeyRange part : changed.complementIn(range)) {
+          KeyRange keys = range.isSingle() ? range : part;
+          segments.put(keys.key(), new Segment(keys, indexed));
+          counts.add(indexed, keys.key(), store -> -store.count(keys));
+        }
+        changed.add(range);
+      }
+    }
+
+    /** Reads come in the order of their transaction, so each write is replayed about twice. */
+    NavigableMap<ByteString, Integer> putsBefore(int position) {
+      if (replayed > position) {
+        puts.clear();
+        replayed = 0;
+      }
+      for (; replayed < position; replayed++) {
+        Write write = writes.get(replayed);
+        if (write.sub == DELETION) {
+          write.range.partOf(puts).clear();
+        } else {
+          puts.put(write.range.key(), write.sub);
+        }
+      }
+      return puts;
+    }
   }
 
   private final Index index;
@@ -62,32 +101,22 @@ public final class EarlierWrites {
 
   /** Returns these writes, which must be the latest of their transaction, and a put. */
   public EarlierWrites thenPut(ByteString key, int sub) {
-    if (!puts().containsKey(key)) {
-      index.counts.add(count, key, store -> 1);
-    }
     return then(KeyRange.single(key), sub);
   }
 
   /** Like {@link #thenPut}, for a deletion. */
   public EarlierWrites thenDelete(KeyRange range) {
-    range.partOf(puts()).keySet().forEach(key -> index.counts.add(count, key, store -> -1));
     return then(range, DELETION);
   }
 
   private EarlierWrites then(KeyRange range, int sub) {
     index.writes.add(new Write(range, sub));
-    for (KeyRange part : index.changed.complementIn(range)) {
-      KeyRange keys = range.isSingle() ? range : part;
-      index.segments.put(keys.key(), new Segment(keys, count));
-      index.counts.add(count, keys.key(), store -> -store.count(keys));
-    }
-    index.changed.add(range);
     return new EarlierWrites(index, count + 1);
   }
 
   /** Returns the segment of a key, or null if these writes have not changed it. */
   @Nullable Segment segmentOf(ByteString key) {
-    Map.Entry<ByteString, Segment> floor = index.segments.floorEntry(key);
+    Map.Entry<ByteString, Segment> floor = updatedIndex().segments.floorEntry(key);
     Segment segment = floor == null ? null : floor.getValue();
     return segment != null && segment.position < count && segment.range.contains(key)
         ? segment
@@ -101,7 +130,7 @@ public final class EarlierWrites {
    * @param before reads the state before the transaction
    */
   long countChangeBelow(@Nullable ByteString bound, RevisionReader before) {
-    long change = index.counts.sumBelow(count, bound, before);
+    long change = updatedIndex().counts.sumBelow(count, bound, before);
     Segment cut = bound == null ? null : segmentOf(bound);
     return bound == null || cut == null || cut.range.key().equals(bound)
         ? change
@@ -113,24 +142,12 @@ public final class EarlierWrites {
    * until another instance of the transaction is used.
    */
   Iterator<Map.Entry<ByteString, Integer>> putsIn(KeyRange range, boolean descending) {
-    NavigableMap<ByteString, Integer> subs = range.partOf(puts());
+    NavigableMap<ByteString, Integer> subs = range.partOf(updatedIndex().putsBefore(count));
     return (descending ? subs.descendingMap() : subs).entrySet().iterator();
   }
 
-  /** Reads come in the order of their transaction, so each write is replayed about once. */
-  private NavigableMap<ByteString, Integer> puts() {
-    if (index.replayed > count) {
-      index.puts.clear();
-      index.replayed = 0;
-    }
-    for (; index.replayed < count; index.replayed++) {
-      Write write = index.writes.get(index.replayed);
-      if (write.sub == DELETION) {
-        write.range.partOf(index.puts).clear();
-      } else {
-        index.puts.put(write.range.key(), write.sub);
-      }
-    }
-    return index.puts;
+  private Index updatedIndex() {
+    index.update();
+    return index;
   }
 }
