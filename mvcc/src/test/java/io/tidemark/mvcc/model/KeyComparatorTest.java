@@ -3,8 +3,11 @@ package io.tidemark.mvcc.model;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import java.nio.ByteBuffer;
 import java.util.List;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class KeyComparatorTest {
   private static final List<ByteString> ASCENDING =
@@ -23,33 +26,38 @@ class KeyComparatorTest {
           bytes(0xff, 0, 1, 2, 3, 4, 5, 6, 7, 8, 0x90, 0),
           bytes(0xff, 0xff));
 
-  @Test
-  void comparesBytesAsUnsignedAndSortsPrefixFirst() {
-    // Try prefixes of every length, because short and long keys take different code paths.
-    for (int length = 0; length <= 40; length++) {
-      assertAscending(ASCENDING.stream().map(bytes(new int[length])::concat).toList());
-    }
-  }
-
-  private static void assertAscending(List<ByteString> keys) {
+  /** Below 128 bytes, a concatenation is one array. From there on, it is a rope. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 31, 32, 33, 126, 127, 128, 300})
+  void comparesBytesAsUnsignedAndSortsPrefixFirst(int prefixLength) {
+    ByteString prefix = bytes(new int[prefixLength]);
+    List<ByteString> keys = ASCENDING.stream().map(prefix::concat).toList();
     for (int i = 0; i < keys.size(); i++) {
       for (int j = 0; j < keys.size(); j++) {
-        assertEquals(
-            Integer.compare(i, j), Integer.signum(KeyComparator.compare(keys.get(i), keys.get(j))));
+        assertOrder(Integer.compare(i, j), keys.get(i), keys.get(j));
+      }
+    }
+    assertOrder(-1, prefix.substring(0, prefixLength / 2), keys.get(1));
+    assertOrder(1, bytes(1), prefix.concat(bytes(0)));
+  }
+
+  private static void assertOrder(int expected, ByteString left, ByteString right) {
+    for (ByteString one : representations(left)) {
+      for (ByteString other : representations(right)) {
+        assertEquals(expected, Integer.signum(KeyComparator.compare(one, other)));
       }
     }
   }
 
-  /** Covers substrings and ropes, as protobuf parsing produces them. */
-  @Test
-  void theRepresentationDoesNotMatter() {
-    ByteString whole = ByteString.copyFromUtf8("x/registry/pods/ax");
-    ByteString slice = whole.substring(1, whole.size() - 1);
-    ByteString rope =
-        ByteString.copyFromUtf8("/registry/".repeat(30)).concat(ByteString.copyFromUtf8("pods/a"));
-    assertEquals(0, KeyComparator.compare(slice, ByteString.copyFromUtf8("/registry/pods/a")));
-    assertEquals(0, KeyComparator.compare(rope, ByteString.copyFrom(rope.toByteArray())));
-    assertEquals(1, Integer.signum(KeyComparator.compare(slice, rope)));
+  /** Returns the key as it is, as a whole array, as a part of an array, and in direct memory. */
+  private static List<ByteString> representations(ByteString key) {
+    byte[] bytes = key.toByteArray();
+    byte[] padded = bytes(9).concat(key).concat(bytes(9)).toByteArray();
+    return List.of(
+        key,
+        ByteString.copyFrom(bytes),
+        UnsafeByteOperations.unsafeWrap(padded, 1, bytes.length),
+        UnsafeByteOperations.unsafeWrap(ByteBuffer.allocateDirect(bytes.length).put(bytes).flip()));
   }
 
   private static ByteString bytes(int... values) {
