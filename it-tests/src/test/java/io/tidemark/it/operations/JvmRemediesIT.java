@@ -4,7 +4,6 @@ import static io.tidemark.it.support.Remedies.TIMEOUT;
 import static io.tidemark.it.support.Remedies.assertFails;
 import static io.tidemark.it.support.Remedies.assertHasKey;
 import static io.tidemark.it.support.Remedies.assertSucceeds;
-import static io.tidemark.it.support.Remedies.awaitLog;
 import static io.tidemark.it.support.Remedies.ctl;
 import static io.tidemark.it.support.Remedies.failToStart;
 import static io.tidemark.it.support.Remedies.shell;
@@ -15,7 +14,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.TidemarkctlRunner;
-import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.ExternalCommand;
@@ -88,29 +86,22 @@ class JvmRemediesIT {
     }
   }
 
-  /** A deletion may return 16 MiB of previous values, whatever the memory budget. */
+  /** The log has an entry that was accepted with a larger heap and a higher request limit. */
   @Test
   void aMemberThatRanOutOfMemoryRestartsWithALargerHeap() {
     String flags = "-XX:-ExitOnOutOfMemoryError -Xms16m -Xmx";
-    cluster.eraseData(0);
-    setJvmFlags(spec, flags + "512m");
+    String value = "v".repeat(10_000_000);
+    setJvmFlags(spec.withFlags("--max-request-bytes=10485760"), flags + "512m");
     cluster.restart(0);
-    MemberClient client = cluster.client(0);
-    client.put("key", "value").orThrow();
-    for (int i = 0; i < 33; i++) {
-      client.put("large" + i, "v".repeat(500_000)).orThrow();
-    }
-    member.terminate();
-    assertEquals(0, member.awaitExit(TIMEOUT));
-    setJvmFlags(spec, flags + "26m");
-    cluster.restart(0);
-    assertFails(ctl(cluster, 0, "del --prefix --prev-kv large"), "Error");
-    awaitLog(member, "raise the heap limit (-Xmx)");
+    cluster.client(0).put("large", value).orThrow();
+    member.kill();
+    setJvmFlags(spec, flags + "20m");
+    failToStart(member, "raise the heap limit (-Xmx)");
     assertEquals(3, member.awaitExit(TIMEOUT));
 
     setJvmFlags(spec, flags + "512m");
     assertStartsWithTheKey();
-    assertEquals("", assertSucceeds(ctl(cluster, 0, "get --prefix large")));
+    assertEquals("large\n" + value + "\n", assertSucceeds(ctl(cluster, 0, "get large")));
   }
 
   @Test

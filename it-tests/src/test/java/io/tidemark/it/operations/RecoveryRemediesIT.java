@@ -90,10 +90,9 @@ class RecoveryRemediesIT {
   }
 
   @Test
-  void aMemberWithAnotherHistoryIsReplaced() {
+  void bothHistoriesOfDivergedMembersAreSavedAndOneIsRecovered() {
     ProcessCluster cluster = startWithKey(clusters, ClusterSpec.of(3));
     Set<Integer> others = Set.of(0, 1);
-    long id = idOf(cluster, 2);
     cluster.all().forEach(cluster::kill);
     shell(cluster, "mkdir older; cp -a m0 m1 older");
     cluster.restartAll(cluster.all());
@@ -113,11 +112,24 @@ class RecoveryRemediesIT {
       cluster.client(0).put("history", "second").orThrow();
     }
 
-    failToStart(
-        cluster.member(2),
-        "To keep the leader's data, remove this member and add it again with an empty data directory");
-    replaceLastMember(cluster, id);
-    assertEquals("history\nsecond\n", assertSucceeds(ctl(cluster, 2, "get history")));
+    failToStart(cluster.member(2), "save a copy of every data directory");
+    others.forEach(cluster::kill);
+    assertEquals("history\nsecond\n", readHistoryFromACopy(cluster, "m0"));
+    assertEquals("history\nfirst\n", readHistoryFromACopy(cluster, "m2"));
+
+    cluster.member(2).setSpec(cluster.member(2).spec().withFlags("--force-new-cluster"));
+    cluster.restart(2);
+    assertHasKey(cluster.client(2));
+    assertEquals("history\nfirst\n", assertSucceeds(ctl(cluster, 2, "get history")));
+  }
+
+  private String readHistoryFromACopy(ProcessCluster cluster, String name) {
+    Path copy = cluster.directory().resolve(name + "-copy");
+    Path backup = cluster.directory().resolve(name + ".db");
+    shell(cluster, "cp -a " + name + " " + copy);
+    assertSucceeds(ctl("snapshot save --data-dir " + copy + " " + backup));
+    return assertSucceeds(
+        ctl(clusters.start(ClusterSpec.of(1).restoredFrom(backup)), 0, "get history"));
   }
 
   private static void replaceLastMember(ProcessCluster cluster, long id) {
