@@ -6,8 +6,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.nio.ByteBuffer;
 import java.util.List;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.api.Test;
 
 class KeyComparatorTest {
   private static final List<ByteString> ASCENDING =
@@ -26,10 +25,15 @@ class KeyComparatorTest {
           bytes(0xff, 0, 1, 2, 3, 4, 5, 6, 7, 8, 0x90, 0),
           bytes(0xff, 0xff));
 
-  /** Below 128 bytes, a concatenation is one array. From there on, it is a rope. */
-  @ParameterizedTest
-  @ValueSource(ints = {0, 1, 31, 32, 33, 126, 127, 128, 300})
-  void comparesBytesAsUnsignedAndSortsPrefixFirst(int prefixLength) {
+  /** Short and long keys take different code paths, and from 128 bytes on, a key is a rope. */
+  @Test
+  void comparesBytesAsUnsignedAndSortsPrefixFirst() {
+    for (int length = 0; length <= 140; length++) {
+      assertAscendingAfterPrefix(length);
+    }
+  }
+
+  private static void assertAscendingAfterPrefix(int prefixLength) {
     ByteString prefix = bytes(new int[prefixLength]);
     List<ByteString> keys = ASCENDING.stream().map(prefix::concat).toList();
     for (int i = 0; i < keys.size(); i++) {
