@@ -17,7 +17,11 @@ public enum Failpoint {
   /** On the proposing thread, under the log lock, before the leader appends an entry. */
   BEFORE_LEADER_APPEND("raftBeforeLeaderAppend"),
 
-  /** On the log worker, before entries are written to the Raft log and fsynced. */
+  /**
+   * On the log worker, before entries are written to the Raft log and fsynced. Also on the leader's
+   * appender threads before each periodic heartbeat, because etcd's tests use it to silence an idle
+   * leader. {@link #BEFORE_SYNC} stalls only the disk.
+   */
   BEFORE_SAVE("raftBeforeSave"),
 
   /** On the log worker, after entries are fsynced and before they are acknowledged. */

@@ -61,7 +61,7 @@ class FailpointsIT {
             .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(stalled).build());
     cluster.client(0).put("a", "1").orThrow();
 
-    assertEquals("204 ", sendHttp("PUT", "/raftBeforeSave", "sleep(\"10m\")"));
+    assertEquals("204 ", sendHttp("PUT", "/walBeforeSync", "sleep(\"10m\")"));
 
     // The followers have the entry, so the next leader commits it.
     assertEquals(3, cluster.client(1).put("a", "2").orThrow().getHeader().getRevision());

@@ -266,7 +266,7 @@ class RecoveryRemediesIT {
         cluster,
         "curl -sf --noproxy '*' -XPUT -d'1*sleep(8000)' 127.0.0.1:"
             + ports.get(leader)
-            + "/raftBeforeSave");
+            + "/walBeforeSync");
     cluster.client(cluster.otherThan(leader)).put("key", "value").orThrow();
     awaitLog(cluster.member(leader), "has stalled; transferring leadership; check the disk");
 

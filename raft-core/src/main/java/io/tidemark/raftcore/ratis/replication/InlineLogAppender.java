@@ -2,6 +2,7 @@ package io.tidemark.raftcore.ratis.replication;
 
 import io.grpc.ManagedChannel;
 import io.tidemark.clusterconfig.types.GoDuration;
+import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.raftcore.metrics.SnapshotTransferMetrics;
 import io.tidemark.raftcore.ratis.rpc.PeerCompression;
 import io.tidemark.raftcore.ratis.transport.RaftTransport;
@@ -171,6 +172,7 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
     if (System.nanoTime() - nextProbeNanos >= 0) {
       checkHeartbeatDelay(System.nanoTime() - nextProbeNanos, heartbeatNanos);
       nextProbeNanos = System.nanoTime() + heartbeatNanos;
+      Failpoint.BEFORE_SAVE.hit();
       openStream.sendProbe();
     }
     long backoffNanos = replicationBackoff.remainingNanos();
