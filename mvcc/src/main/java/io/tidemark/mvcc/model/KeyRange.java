@@ -16,6 +16,10 @@ public record KeyRange(ByteString key, ByteString rangeEnd) {
   /** The whole keyspace. */
   public static final KeyRange ALL = new KeyRange(ByteString.EMPTY, OPEN_END);
 
+  /** Its end must be neither empty nor {@link #OPEN_END}, which have other meanings. */
+  private static final KeyRange NONE =
+      new KeyRange(OPEN_END.concat(OPEN_END), OPEN_END.concat(OPEN_END));
+
   public KeyRange {
     Objects.requireNonNull(key, "key");
     Objects.requireNonNull(rangeEnd, "rangeEnd");
@@ -82,11 +86,10 @@ public record KeyRange(ByteString key, ByteString rangeEnd) {
 
   /** Returns the rest of this range for a scan that has passed {@code last}, which is in it. */
   public KeyRange after(ByteString last, boolean descending) {
-    ByteString successor = last.concat(OPEN_END);
     if (isSingle() || (descending && KeyComparator.compare(last, OPEN_END) <= 0)) {
-      return new KeyRange(successor, successor); // nothing precedes the smallest key
+      return NONE; // nothing precedes the smallest key
     }
-    return descending ? new KeyRange(key, last) : new KeyRange(successor, rangeEnd);
+    return descending ? new KeyRange(key, last) : new KeyRange(last.concat(OPEN_END), rangeEnd);
   }
 
   public boolean isSingle() {

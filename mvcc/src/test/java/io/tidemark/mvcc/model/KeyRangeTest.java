@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -50,6 +51,30 @@ class KeyRangeTest {
     assertTrue(new KeyRange(utf8("b"), utf8("a")).isEmpty());
     assertFalse(new KeyRange(utf8("b"), utf8("b\0")).isEmpty());
     assertFalse(new KeyRange(utf8("b"), bytes(0)).isEmpty());
+  }
+
+  /** The shortest keys look like the ends that mean a single key and all keys. */
+  @Test
+  void afterHasExactlyTheKeysThatAScanHasNotPassed() {
+    List<ByteString> bounds =
+        List.of(bytes(), bytes(0), bytes(0, 0), bytes(0, 1), bytes(1), bytes(2));
+    List<ByteString> keys = bounds.subList(1, bounds.size());
+    for (List<ByteString> drawn : Lists.cartesianProduct(bounds, bounds, bounds)) {
+      KeyRange range = new KeyRange(drawn.get(0), drawn.get(1));
+      ByteString last = drawn.get(2);
+      if (!range.contains(last)) {
+        continue;
+      }
+      for (int direction : new int[] {1, -1}) {
+        assertEquals(
+            keys.stream()
+                .filter(
+                    key -> range.contains(key) && direction * KeyComparator.compare(key, last) > 0)
+                .toList(),
+            keys.stream().filter(range.after(last, direction < 0)::contains).toList(),
+            drawn + " in direction " + direction);
+      }
+    }
   }
 
   @Test
