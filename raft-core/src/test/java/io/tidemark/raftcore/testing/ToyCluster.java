@@ -230,6 +230,9 @@ public final class ToyCluster extends LocalCluster {
         "the voters " + voters + " and the learners " + learners,
         () -> {
           int leader = awaitLatestLeader();
+          if (isDeposed(leader)) {
+            return false;
+          }
           ToyStateMachine stateMachine = stateMachine(leader);
           if (!stateMachine.confState().equals(conf)) {
             var unused = beginChange(leader, voters, learners);
@@ -243,6 +246,15 @@ public final class ToyCluster extends LocalCluster {
               () -> stateMachine.applied().index() >= node(leader).commitIndex());
           return stateMachine.confState().equals(conf);
         });
+  }
+
+  /**
+   * Returns whether a later leader has committed an entry. A leader that is cut off can outlast its
+   * successor, and knows nothing of that one's changes.
+   */
+  private boolean isDeposed(int leader) {
+    long term = node(leader).readyLeaderTerm();
+    return runningNodes().stream().anyMatch(i -> stateMachine(i).applied().term() > term);
   }
 
   /** Tries once to transfer leadership, and returns whether that succeeded. */
