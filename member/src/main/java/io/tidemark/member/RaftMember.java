@@ -6,6 +6,7 @@ import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.concurrent.OnDemandTimer;
 import io.tidemark.common.io.ResourceCloser;
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.member.apply.AppliedEntryDumper;
 import io.tidemark.member.apply.ApplyLatencyRecorder;
 import io.tidemark.member.apply.ApplyListener;
@@ -347,6 +348,11 @@ public final class RaftMember implements AutoCloseable {
 
   public ReplicatedLog log() {
     return log;
+  }
+
+  /** Returns the last entry of the Raft log, which may be neither committed nor applied. */
+  public AppliedPosition lastLogEntry() {
+    return node.lastEntry();
   }
 
   public WatchableStore watchableStore() {

@@ -133,7 +133,8 @@ public final class Member implements AutoCloseable {
     AuthenticationManager authManager =
         resources.add(
             "authentication manager",
-            new AuthenticationManager(name, authConfig, raft.store(), raft.statusReporter()));
+            new AuthenticationManager(
+                name, authConfig, raft.store(), raft.statusReporter(), raft.lastLogEntry()));
     this.authBootstrap =
         new AuthBootstrap(
             config.security().rootPassword(),

@@ -91,7 +91,8 @@ final class PriorityByProtocolTest {
             "test",
             new AuthenticationManager.Config(jwt, Duration.ofMinutes(5), 1 << 20, 4, true),
             raft.store(),
-            raft.statusReporter());
+            raft.statusReporter(),
+            raft.lastLogEntry());
     // The common name of the client certificate.
     var added =
         AuthGrpc.newBlockingStub(server.channel)

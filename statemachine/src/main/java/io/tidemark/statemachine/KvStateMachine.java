@@ -183,7 +183,7 @@ public final class KvStateMachine {
       long timeMillis = EntryCodec.peekTimeMillis(entry) == 0 ? 0 : nextDigest.timeMillis();
 
       txn.prefetch(PrefetchKeyCollector.collect(decoded.commands(), leases));
-      AuthApplier auth = new AuthApplier(txn, index, authStore.state());
+      AuthApplier auth = new AuthApplier(txn, term, index, authStore.state());
       AlarmApplier alarmApplier = new AlarmApplier(txn, activeAlarms);
       LeaseTxn leaseTxn = new LeaseTxn(txn, index, leases);
       ClusterVersionApplier versionApplier =

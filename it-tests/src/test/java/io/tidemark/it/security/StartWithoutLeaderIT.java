@@ -55,6 +55,8 @@ class StartWithoutLeaderIT {
     long served = cluster.client(0).put("secret", "new").orThrow().getHeader().getRevision();
     AuthFixtures.addUser(cluster.client(0), "root", "root");
     AuthFixtures.enableAuth(cluster.client(0));
+    MemberClient loggedIn = cluster.client(0).login("root", "root");
+    loggedIn.get("secret").orThrow();
     cluster.kill(0);
     cluster.kill(1);
 
@@ -96,6 +98,14 @@ class StartWithoutLeaderIT {
     assertEquals(served, root.status().orThrow().getHeader().getRevision());
     assertEquals(
         "new", root.getSerializable("secret").orThrow().getKvs(0).getValue().toStringUtf8());
+    // The member has applied the earlier login again, but that does not revive its token.
+    loggedIn.resetConnectBackoff();
+    Await.until(
+        "a connection",
+        TIMEOUT,
+        () -> loggedIn.channel().getState(true) == ConnectivityState.READY);
+    assertEquals(
+        "UNAUTHENTICATED etcdserver: invalid auth token", loggedIn.get("secret").describe());
   }
 
   private static void assertTimesOut(CallResult<?> callResult) {

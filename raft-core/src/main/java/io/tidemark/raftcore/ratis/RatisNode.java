@@ -7,6 +7,7 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.io.DurableFiles;
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.raftcore.CheckpointSource;
 import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.RaftEventListener;
@@ -91,6 +92,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageDirectory;
 import org.apache.ratis.util.CodeInjectionForTesting;
@@ -474,6 +476,14 @@ public final class RatisNode {
 
   public LogReader logReader() {
     return new LogReader(division);
+  }
+
+  /** Returns the last entry of the log, or {@link AppliedPosition#INITIAL} if it is empty. */
+  public AppliedPosition lastEntry() {
+    TermIndex last = division.getRaftLog().getLastEntryTermIndex();
+    return last == null
+        ? AppliedPosition.INITIAL
+        : new AppliedPosition(last.getTerm(), last.getIndex());
   }
 
   /** Returns the view of the Raft configuration and of follower progress. */

@@ -115,7 +115,8 @@ final class UserClassifierTest {
             new AuthenticationManager.Config(
                 tokenOptions, Duration.ofMinutes(5), 1 << 20, 4, false),
             raft.store(),
-            raft.statusReporter())) {
+            raft.statusReporter(),
+            raft.lastLogEntry())) {
       CallClassifier classifier =
           new UserClassifier(
               new Authorizer(manager.authenticator(), raft.store().authStore(), raft.reads()),

@@ -10,6 +10,7 @@ import io.tidemark.api.etcdserverpb.AuthRoleGrantPermissionRequest;
 import io.tidemark.api.etcdserverpb.AuthRoleRevokePermissionRequest;
 import io.tidemark.api.etcdserverpb.AuthUserAddRequest;
 import io.tidemark.api.etcdserverpb.AuthUserChangePasswordRequest;
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.KeyRange;
 import java.util.ArrayList;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>> {
 
   private final WriteTxn txn;
+  private final long term;
   private final long index;
   private final AuthState initialState;
   private final List<Consumer<TokenListener>> tokenEvents = new ArrayList<>();
@@ -42,8 +44,9 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
    * @param index the entry's log index, which becomes the suffix of issued tokens
    * @param state the auth state before the entry
    */
-  public AuthApplier(WriteTxn txn, long index, AuthState state) {
+  public AuthApplier(WriteTxn txn, long term, long index, AuthState state) {
     this.txn = txn;
+    this.term = term;
     this.index = index;
     this.initialState = state;
     this.state = state;
@@ -285,7 +288,9 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     }
     String issued = change.tokenPrefix() + "." + index;
     lastToken = issued;
-    tokenEvents.add(listener -> listener.onTokenIssued(issued, change.user()));
+    tokenEvents.add(
+        listener ->
+            listener.onTokenIssued(issued, change.user(), new AppliedPosition(term, index)));
     return Optional.empty();
   }
 

@@ -1,5 +1,7 @@
 package io.tidemark.statemachine.auth;
 
+import io.tidemark.common.log.AppliedPosition;
+
 /**
  * Is notified when applied entries issue or invalidate simple tokens. Called on the apply thread;
  * must not block.
@@ -8,8 +10,8 @@ package io.tidemark.statemachine.auth;
  * of and expires them by its own clock.
  */
 public interface TokenListener {
-  /** Called when a user has authenticated, with the token as the log has it. */
-  default void onTokenIssued(String token, String user) {}
+  /** Called when a user has authenticated, with the token as the log has it, and its entry. */
+  default void onTokenIssued(String token, String user, AppliedPosition entry) {}
 
   /** Called when all tokens of a user become invalid. */
   default void onUserTokensInvalidated(String user) {}

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AuthenticateResponse;
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.member.monitor.StatusReporter;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.server.request.Authenticator;
@@ -56,11 +57,16 @@ public final class AuthenticationManager implements AutoCloseable {
   /**
    * Loads the JWT keys or, for simple tokens, subscribes to the tokens issued through the Raft log.
    *
+   * @param lastLogEntry the end of the log at startup; only later entries issue tokens
    * @throws IOException if a key file cannot be read or its key is unusable
    * @throws IllegalArgumentException if the token options are invalid
    */
   public AuthenticationManager(
-      String member, Config config, LocalStore store, StatusReporter statusReporter)
+      String member,
+      Config config,
+      LocalStore store,
+      StatusReporter statusReporter,
+      AppliedPosition lastLogEntry)
       throws IOException {
     this.statusReporter = statusReporter;
     this.jwt =
@@ -72,7 +78,8 @@ public final class AuthenticationManager implements AutoCloseable {
               config.tokenTtl(),
               config.tokenBytes(),
               System::nanoTime,
-              () -> statusReporter.status().appliedIndex());
+              () -> statusReporter.status().appliedIndex(),
+              lastLogEntry);
       store.authStore().setTokenListener(simple);
       tokenProvider = simple;
     } else {

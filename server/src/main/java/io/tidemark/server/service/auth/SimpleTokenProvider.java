@@ -4,6 +4,7 @@ import com.google.common.collect.Interner;
 import com.google.common.collect.Interners;
 import com.google.common.hash.Hashing;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.server.request.AuthenticationResult;
 import io.tidemark.server.request.TokenProvider;
 import io.tidemark.statemachine.auth.AuthInfo;
@@ -39,6 +40,7 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
   private final long maxTokens;
   private final LongSupplier clockNanos;
   private final LongSupplier appliedIndex;
+  private final AppliedPosition lastEntryAtStartup;
   private final ConcurrentHashMap<String, Session> sessions = new ConcurrentHashMap<>();
 
   /** The tokens of a user share its name, which can be as long as a request. */
@@ -66,13 +68,19 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
    *
    * @param clockNanos a monotonic clock such as {@link System#nanoTime}
    * @param appliedIndex supplies this member's applied index
+   * @param lastEntryAtStartup the end of the log when this member started
    */
   SimpleTokenProvider(
-      Duration ttl, long maxBytes, LongSupplier clockNanos, LongSupplier appliedIndex) {
+      Duration ttl,
+      long maxBytes,
+      LongSupplier clockNanos,
+      LongSupplier appliedIndex,
+      AppliedPosition lastEntryAtStartup) {
     this.maxTokens = maxBytes / TOKEN_BYTES;
     this.ttlNanos = ttl.toNanos();
     this.clockNanos = clockNanos;
     this.appliedIndex = appliedIndex;
+    this.lastEntryAtStartup = lastEntryAtStartup;
   }
 
   @Override
@@ -105,7 +113,12 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
   }
 
   @Override
-  public void onTokenIssued(String token, String user) {
+  public void onTokenIssued(String token, String user, AppliedPosition entry) {
+    // After a crash, the log is applied again from the last flush. Its tokens may have expired long
+    // ago.
+    if (!entry.isAfter(lastEntryAtStartup)) {
+      return;
+    }
     issuedSinceEviction++;
     if (issuedSinceEviction >= Math.max(EVICTION_INTERVAL_TOKENS, sessions.size() / 16)
         || sessions.size() >= maxTokens) {

@@ -5,12 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.common.log.AppliedPosition;
 import io.tidemark.server.request.AuthenticationResult;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthStore;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class SimpleTokenProviderTest {
   private static final long MAX_TOKENS = 100_000;
@@ -26,10 +29,11 @@ final class SimpleTokenProviderTest {
           Duration.ofSeconds(300),
           MAX_TOKENS * SimpleTokenProvider.TOKEN_BYTES,
           nanos::get,
-          applied::get);
+          applied::get,
+          new AppliedPosition(3, 5));
 
   private void issue(String token, String user) {
-    tokens.onTokenIssued(SimpleTokenProvider.hash(token), user);
+    tokens.onTokenIssued(SimpleTokenProvider.hash(token), user, new AppliedPosition(3, 6));
   }
 
   private AuthenticationResult authenticate(String token) {
@@ -47,6 +51,15 @@ final class SimpleTokenProviderTest {
     assertEquals(INVALID, authenticate("abc.8"));
     assertEquals(INVALID, authenticate("abc"));
     assertEquals(INVALID, authenticate(""));
+  }
+
+  /** An entry of a later term can replace an uncommitted one, and then has a lower index. */
+  @ParameterizedTest
+  @CsvSource({"2, 4, false", "3, 4, false", "3, 5, false", "3, 6, true", "4, 5, true"})
+  void ignoresTokensThatWereInTheLogAtStartup(long term, long index, boolean valid) {
+    String token = "secret." + index;
+    tokens.onTokenIssued(SimpleTokenProvider.hash(token), "ann", new AppliedPosition(term, index));
+    assertEquals(valid ? ANN : INVALID, authenticate(token));
   }
 
   @Test
