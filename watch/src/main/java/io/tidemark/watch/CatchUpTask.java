@@ -81,7 +81,7 @@ final class CatchUpTask {
     this.limits = dependencies.limits();
     this.dependencies = dependencies;
     Watcher first = watchers.get(0);
-    this.coalesce = first.coalesces() && first.nextChunk == null;
+    this.coalesce = first.nextChunk == null && watchers.stream().allMatch(Watcher::coalesces);
     this.maxScanBytes = dependencies.maxScanBytes() * (coalesce ? COALESCING_SCAN_FACTOR : 1);
     this.maxBatchBytes =
         coalesce

@@ -409,8 +409,8 @@ final class StreamCursor {
     boolean fragment = !complete && watcher.spec.fragment();
     if ((complete || fragment) && bytes <= maxBytes && current.offset == 0) {
       countSent(available);
-      advance(watcher, batch, available.size());
       onSent(current, bytes);
+      advance(watcher, batch, available.size());
       return new WatchMessage.Events(
           watcher.id, current.revision, available, fragment, current.origin.publishedNanos());
     }
@@ -443,9 +443,9 @@ final class StreamCursor {
       index += end / field.size();
     }
     countSent(batch.events.subList(batch.index, index));
-    advance(current.watcher, batch, index - batch.index);
     current.messageBytes -= bytes;
     onSent(current, bytes);
+    advance(current.watcher, batch, index - batch.index);
     boolean last = current.messageBytes == 0;
     if (last && current.cancelRequested) {
       dispatcher.cancel(stream, current.watcher.id);
@@ -470,7 +470,11 @@ final class StreamCursor {
     }
   }
 
-  /** Moves past events of a watcher's first batch. After its last, the watcher may read more. */
+  /**
+   * Moves past events of a watcher's first batch. After its last, the watcher may read more. A
+   * finished response must have ended by then, because that decides whether the watcher {@linkplain
+   * Watcher#coalesces coalesces}.
+   */
   private void advance(Watcher watcher, PendingBatch batch, int events) {
     batch.index += events;
     registry.counters.pendingEvents.add(-events);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.Priority;
+import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.watch.model.WatchOptions;
 import io.tidemark.watch.model.WatchSpec;
 import io.tidemark.watch.model.WatchStats;
@@ -35,6 +36,45 @@ final class WatchOptionsSimulationTest {
   @Tag("long")
   void mirrorEqualsStoreForManySeeds() {
     simulate(3_000);
+  }
+
+  /** Watchers that wait for their next events at the same time can share a catch-up task. */
+  @Test
+  void plainWatcherGetsEveryEventBesideACoalescingOne() {
+    for (long seed = 1; seed <= 60; seed++) {
+      RandomWatchWorkload workload = new RandomWatchWorkload(new Random(seed));
+      WatchTestHarness harness = new WatchTestHarness(workload.limits());
+      for (int i = 0; i < 100; i++) {
+        harness.write(workload.ops().toArray(InMemoryWatchHistory.Op[]::new));
+      }
+      WatchSpec spec =
+          new WatchSpec(
+              KeyRange.ALL,
+              2,
+              0,
+              false,
+              false,
+              false,
+              false,
+              false,
+              MirrorClient.options(Priority.NORMAL, false, false));
+      ClientAccount account = new ClientAccount("a");
+      MirrorClient coalescing =
+          new MirrorClient(
+              harness,
+              account,
+              WatchTestHarness.withOptions(
+                  spec, MirrorClient.options(Priority.NORMAL, true, false)));
+      MirrorClient plain = new MirrorClient(harness, account, spec);
+      for (int round = 0; round < 100; round++) {
+        harness.runUntilIdle();
+        coalescing.read();
+        plain.read();
+      }
+      coalescing.catchUp();
+      plain.catchUp();
+      assertEquals(0, plain.skippedEvents);
+    }
   }
 
   @Test
