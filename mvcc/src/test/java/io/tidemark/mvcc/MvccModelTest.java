@@ -2,6 +2,7 @@ package io.tidemark.mvcc;
 
 import static io.tidemark.mvcc.StoreTestUtils.withCompactionThresholds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.model.KeyRange;
@@ -17,11 +18,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.stream.Stream;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
-import net.jqwik.api.Assume;
 import net.jqwik.api.Combinators;
 import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.ForAll;
@@ -120,9 +121,15 @@ class MvccModelTest {
           runner.flush();
         }
       }
+      // Some seeds draw too few large values.
+      for (int key = 300; valueBytes(runner.reference()) <= 2 << 20; key++) {
+        List<ModelStep.Op> put =
+            List.of(new ModelStep.Put(numberedKey(key), randomValue(random), 0));
+        runner.entry(
+            new ModelStep.Entry(List.of(new ModelStep.Command(put, ModelStep.Command.NONE))));
+      }
       try (ReadView view = runner.store().view()) {
-        // Some seeds draw too few large values; the property then draws another seed.
-        Assume.that(view.range(RangeQuery.of(KeyRange.ALL, 0)).kvs().size() > 2 << 20);
+        assertTrue(view.range(RangeQuery.of(KeyRange.ALL, 0)).kvs().size() > 2 << 20);
         for (SortTarget target : List.of(SortTarget.KEY, SortTarget.MOD, SortTarget.VALUE)) {
           for (SortOrder order : List.of(SortOrder.ASCEND, SortOrder.DESCEND)) {
             for (long revision : List.of(0L, random.nextLong(2, view.revision()))) {
@@ -151,6 +158,12 @@ class MvccModelTest {
   @Property(tries = 50)
   void largeRangesMatchReferenceModelOverManyHistories(@ForAll long seed) throws IOException {
     largeRangesMatchReferenceModel(seed);
+  }
+
+  private static long valueBytes(ReferenceMvccStore reference) {
+    ReferenceMvccStore.Result all =
+        Objects.requireNonNull(reference.range(RangeQuery.of(KeyRange.ALL, 0)));
+    return all.kvs().stream().mapToLong(kv -> kv.getValue().size()).sum();
   }
 
   private static ByteString numberedKey(int number) {
