@@ -478,12 +478,10 @@ public final class RatisNode {
     return new LogReader(division);
   }
 
-  /** Returns the last entry of the log, or {@link AppliedPosition#INITIAL} if it is empty. */
+  /** Returns the last entry of the log or of a snapshot, or (0, 0). */
   public AppliedPosition lastEntry() {
-    TermIndex last = division.getRaftLog().getLastEntryTermIndex();
-    return last == null
-        ? AppliedPosition.INITIAL
-        : new AppliedPosition(last.getTerm(), last.getIndex());
+    TermIndex last = control.lastEntry();
+    return new AppliedPosition(last.getTerm(), last.getIndex());
   }
 
   /** Returns the view of the Raft configuration and of follower progress. */
