@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.backup.Buckets.Bucket;
 import io.tidemark.backup.bbolt.BboltReader;
 import io.tidemark.backup.bbolt.CorruptFileException;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.member.bootstrap.RestoredDataDir;
 import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.model.MvccLimits;
@@ -82,7 +82,7 @@ final class SnapshotRestorer {
   static void restoreForReplay(SnapshotFileReader file, Path store, MvccLimits limits)
       throws IOException {
     BboltReader bbolt = file.bbolt();
-    AppliedPosition position = StateBucket.position(bbolt);
+    LogPosition position = StateBucket.position(bbolt);
     long compacted = MetaBucket.compactRevision(bbolt);
     try (BulkLoader loader = BulkLoader.create(store, limits, compacted)) {
       // The state follows the lease bucket in the file, so its rows replace those of that bucket.

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.backup.Buckets.EntrySink;
 import io.tidemark.backup.bbolt.BboltReader;
 import io.tidemark.backup.bbolt.CorruptFileException;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.SystemTable;
@@ -69,12 +69,12 @@ final class StateBucket {
    *
    * @throws CorruptFileException if the file does not have this bucket
    */
-  static AppliedPosition position(BboltReader file) throws IOException {
+  static LogPosition position(BboltReader file) throws IOException {
     ByteBuffer position =
         file.get(NAME, POSITION_KEY).orElse(ByteString.EMPTY).asReadOnlyByteBuffer();
     if (position.remaining() < POSITION_BYTES) {
       throw new CorruptFileException("it was not written by a continuous backup");
     }
-    return new AppliedPosition(position.getLong(), position.getLong());
+    return new LogPosition(position.getLong(), position.getLong());
   }
 }

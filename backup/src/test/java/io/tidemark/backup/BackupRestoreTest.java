@@ -17,7 +17,7 @@ import io.tidemark.api.authpb.Permission;
 import io.tidemark.api.authpb.Role;
 import io.tidemark.api.authpb.User;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.CompactedException;
@@ -281,8 +281,8 @@ class BackupRestoreTest {
         MvccStore two = open(directory.resolve("c"));
         ReadView view = one.view()) {
       assertEquals(hash(one), hash(two));
-      assertEquals(new AppliedPosition(1, 1), one.applied());
-      assertEquals(new AppliedPosition(1, 1), two.applied());
+      assertEquals(new LogPosition(1, 1), one.applied());
+      assertEquals(new LogPosition(1, 1), two.applied());
       assertEquals(BackupFixtures.INITIAL_CLUSTER.initialMembers(), MemberTable.members(view));
       assertEquals(0x1234, MemberTable.clusterId(view).orElseThrow());
     }

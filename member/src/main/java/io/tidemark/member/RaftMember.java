@@ -6,7 +6,7 @@ import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.concurrent.OnDemandTimer;
 import io.tidemark.common.io.ResourceCloser;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.member.apply.AppliedEntryDumper;
 import io.tidemark.member.apply.ApplyLatencyRecorder;
 import io.tidemark.member.apply.ApplyListener;
@@ -351,7 +351,7 @@ public final class RaftMember implements AutoCloseable {
   }
 
   /** Returns the last entry of the Raft log, which may be neither committed nor applied. */
-  public AppliedPosition lastLogEntry() {
+  public LogPosition lastLogEntry() {
     return node.lastEntry();
   }
 

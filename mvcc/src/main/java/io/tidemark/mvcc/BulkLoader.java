@@ -1,7 +1,7 @@
 package io.tidemark.mvcc;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.mvcc.history.BackupCursor;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.StorageException;
@@ -110,7 +110,7 @@ public final class BulkLoader implements AutoCloseable {
    * @param revision the store's current revision, at least that of every record
    * @param applied the Raft term and index to record as applied
    */
-  public void finish(long revision, AppliedPosition applied) {
+  public void finish(long revision, LogPosition applied) {
     if (revision < lastMain || revision < compactRevision) {
       throw new IllegalArgumentException(
           "revision " + revision + " is below the last record or the compact revision");

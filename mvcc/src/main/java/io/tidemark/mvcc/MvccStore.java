@@ -1,7 +1,7 @@
 package io.tidemark.mvcc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.compaction.CompactionListener;
 import io.tidemark.mvcc.compaction.HistoryCompactor;
@@ -210,7 +210,7 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /** Returns the term and index of the last applied entry. */
-  public AppliedPosition applied() {
+  public LogPosition applied() {
     return state.applied();
   }
 
@@ -388,7 +388,7 @@ public final class MvccStore implements AutoCloseable {
    *
    * @return the applied position stored in the checkpoint
    */
-  public AppliedPosition checkpoint(Path target) {
+  public LogPosition checkpoint(Path target) {
     withBackend(
         () -> {
           flushScheduler.flush();
@@ -413,7 +413,7 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /** Reads the applied position of a {@linkplain #checkpoint checkpoint} without modifying it. */
-  public static AppliedPosition positionOf(Path checkpointDirectory) {
+  public static LogPosition positionOf(Path checkpointDirectory) {
     return StoreMetadata.readPosition(checkpointDirectory);
   }
 

@@ -3,7 +3,7 @@ package io.tidemark.mvcc;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.mvcc.history.BackupCursor;
 import io.tidemark.mvcc.history.EventFilter;
 import io.tidemark.mvcc.history.HistoryCursor;
@@ -116,7 +116,7 @@ public final class ReadView implements AutoCloseable {
     return pins.pin(snapshot, compactedAt, true);
   }
 
-  public AppliedPosition applied() {
+  public LogPosition applied() {
     return reader.state().applied();
   }
 

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
 import java.nio.file.Path;
@@ -86,7 +86,7 @@ class CheckpointFilesTest {
   private static void assertStoreIsAtIndex(Path copy, long index) {
     try (MvccStore store = MvccStore.open(copy, MvccLimits.defaults());
         ReadView view = store.view()) {
-      assertEquals(new AppliedPosition(1, index), view.applied());
+      assertEquals(new LogPosition(1, index), view.applied());
       assertEquals(Math.min(KEYS, index), view.count(KeyRange.ALL, index + 1));
       assertEquals(index, ModelRunner.replay(view, 2, true).size());
       for (long at = Math.max(1, index - 2 * KEYS); at <= index; at++) {

@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.mvcc.history.BackupCursor;
 import io.tidemark.mvcc.history.HistoryCursor;
 import io.tidemark.mvcc.model.CompactedException;
@@ -197,7 +197,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
   @Override
   public Void checkpoint() {
     Path copy = directory.resolve("copy" + checkpoints++);
-    AppliedPosition position = store.checkpoint(copy);
+    LogPosition position = store.checkpoint(copy);
     flushed = log.size();
     assertEquals(store.applied(), position);
     assertEquals(position, MvccStore.positionOf(copy));
@@ -218,7 +218,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
   /** Asserts that a store bulk-loaded from this store's backup records is equal to it. */
   void checkBulkLoad() {
     Path copy = directory.resolve("loaded" + loads++);
-    AppliedPosition position = new AppliedPosition(7, 9);
+    LogPosition position = new LogPosition(7, 9);
     // Alternate between transactions of one record, of a few, and of the whole store.
     long txnBytes = new long[] {1, 400, 1 << 20}[(int) (store.revision() % 3)];
     try (ReadView view = store.view();

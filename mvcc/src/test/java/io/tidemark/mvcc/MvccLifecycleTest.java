@@ -15,7 +15,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.compaction.CompactionListener;
 import io.tidemark.mvcc.history.BackupCursor;
@@ -338,7 +338,7 @@ class MvccLifecycleTest {
     put(store, 11, "lost");
     store.closeWithoutFlush();
     try (MvccStore reopened = open()) {
-      assertEquals(new AppliedPosition(1, 10), reopened.applied());
+      assertEquals(new LogPosition(1, 10), reopened.applied());
     }
   }
 
@@ -350,7 +350,7 @@ class MvccLifecycleTest {
     store.flushScheduler().awaitFlushes(1);
     store.closeWithoutFlush();
     try (MvccStore reopened = open()) {
-      assertEquals(new AppliedPosition(1, 1), reopened.applied());
+      assertEquals(new LogPosition(1, 1), reopened.applied());
     }
   }
 
@@ -360,12 +360,12 @@ class MvccLifecycleTest {
     try (MvccStore store = open()) {
       put(store, 1, "a");
       store.advance(4, 9);
-      assertEquals(new AppliedPosition(4, 9), store.checkpoint(target));
+      assertEquals(new LogPosition(4, 9), store.checkpoint(target));
       put(store, 10, "b");
       assertThrows(StorageException.class, () -> store.checkpoint(target));
     }
     List<String> before = names(target);
-    assertEquals(new AppliedPosition(4, 9), MvccStore.positionOf(target));
+    assertEquals(new LogPosition(4, 9), MvccStore.positionOf(target));
     assertEquals(before, names(target));
     assertFalse(before.contains("LOG"));
     assertThrows(StorageException.class, () -> MvccStore.positionOf(directory.resolve("none")));

@@ -12,7 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.mvcc.history.EventFilter;
 import io.tidemark.mvcc.history.HistoryCursor;
 import io.tidemark.mvcc.model.Change;
@@ -44,7 +44,7 @@ class MvccStoreTest {
     try (MvccStore store = open()) {
       assertEquals(1, store.revision());
       assertEquals(-1, store.compactRevision());
-      assertEquals(AppliedPosition.INITIAL, store.applied());
+      assertEquals(LogPosition.INITIAL, store.applied());
       assertEquals(16 * 1024, store.logicalBytes());
       try (ReadView view = store.view()) {
         assertEquals(RangeResult.EMPTY, view.range(RangeQuery.of(KeyRange.ALL, 0)));
@@ -59,18 +59,18 @@ class MvccStoreTest {
   void advanceMovesOnlyThePosition() {
     try (MvccStore store = open()) {
       store.advance(3, 7);
-      assertEquals(new AppliedPosition(3, 7), store.applied());
+      assertEquals(new LogPosition(3, 7), store.applied());
       assertEquals(1, store.revision());
       store.closeWithoutFlush();
     }
     try (MvccStore store = open()) {
-      assertEquals(AppliedPosition.INITIAL, store.applied());
+      assertEquals(LogPosition.INITIAL, store.applied());
       store.advance(3, 7);
       store.flush();
       store.closeWithoutFlush();
     }
     try (MvccStore store = open()) {
-      assertEquals(new AppliedPosition(3, 7), store.applied());
+      assertEquals(new LogPosition(3, 7), store.applied());
     }
   }
 
@@ -313,7 +313,7 @@ class MvccStoreTest {
     }
     try (MvccStore store = MvccStore.open(copy, MvccLimits.defaults());
         ReadView view = store.view()) {
-      assertEquals(new AppliedPosition(1, 2), store.applied());
+      assertEquals(new LogPosition(1, 2), store.applied());
       assertEquals(3, store.revision());
       assertEquals("2", valueAt(view, utf8("a"), 0));
     }

@@ -3,7 +3,7 @@ package io.tidemark.statemachine;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.MemberListResponse;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.WriteTxn;
@@ -113,7 +113,7 @@ public final class KvStateMachine {
       this.digest = LogDigest.load(view);
     }
     this.leases = LeaseTable.load(store);
-    this.needsBootstrap = store.applied().equals(AppliedPosition.INITIAL);
+    this.needsBootstrap = store.applied().equals(LogPosition.INITIAL);
   }
 
   /** Returns the leases as of the last applied entry. */

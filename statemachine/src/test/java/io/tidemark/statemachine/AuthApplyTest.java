@@ -23,7 +23,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.api.authpb.Permission;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AuthenticateResponse;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.auth.AuthInfo;
@@ -51,7 +51,7 @@ final class AuthApplyTest {
         .setTokenListener(
             new TokenListener() {
               @Override
-              public void onTokenIssued(String token, String user, AppliedPosition entry) {
+              public void onTokenIssued(String token, String user, LogPosition entry) {
                 tokens.add(token + "=" + user);
               }
 

@@ -18,7 +18,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.etcdserverpb.AlarmType;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.statemachine.auth.AuthStore;
@@ -117,7 +117,7 @@ final class FeatureLevelApplyTest {
   void anUnsupportedRaiseThrowsAndChangesNothing() {
     useOldBuild();
     fixture.put("a", "1");
-    AppliedPosition applied = fixture.store().applied();
+    LogPosition applied = fixture.store().applied();
     List<String> state = ApplyCorpus.state(fixture.store());
 
     assertEquals(

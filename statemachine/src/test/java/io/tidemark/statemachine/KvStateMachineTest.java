@@ -16,7 +16,7 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.PutResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.Change;
 import io.tidemark.mvcc.model.RevisionBatch;
@@ -232,21 +232,21 @@ final class KvStateMachineTest {
     }
     fixture.stateMachine().advance(1, fixture.index());
     assertEquals(2, fixture.store().revision());
-    assertEquals(new AppliedPosition(1, 0), fixture.store().applied());
+    assertEquals(new LogPosition(1, 0), fixture.store().applied());
   }
 
   @Test
   void appliedIndexAdvancesWithAndWithoutCommands() {
-    assertEquals(AppliedPosition.INITIAL, fixture.store().applied());
+    assertEquals(LogPosition.INITIAL, fixture.store().applied());
     fixture.advance();
-    assertEquals(new AppliedPosition(1, 0), fixture.store().applied());
+    assertEquals(new LogPosition(1, 0), fixture.store().applied());
     fixture.advance();
     fixture.put("k", "1");
-    assertEquals(new AppliedPosition(1, 2), fixture.store().applied());
+    assertEquals(new LogPosition(1, 2), fixture.store().applied());
     fixture.apply();
-    assertEquals(new AppliedPosition(1, 3), fixture.store().applied());
+    assertEquals(new LogPosition(1, 3), fixture.store().applied());
     fixture.reopen();
-    assertEquals(new AppliedPosition(1, 3), fixture.store().applied());
+    assertEquals(new LogPosition(1, 3), fixture.store().applied());
     assertEquals(2, fixture.store().revision());
   }
 
@@ -259,7 +259,7 @@ final class KvStateMachineTest {
             List.of(new Command.Put(put("k", "2")).encode(), bytes("\u0009\0\0\0\0")));
     assertThrows(EntryFormatException.class, () -> fixture.stateMachine().apply(1, 1, entry));
     assertEquals(2, fixture.store().revision());
-    assertEquals(new AppliedPosition(1, 0), fixture.store().applied());
+    assertEquals(new LogPosition(1, 0), fixture.store().applied());
   }
 
   @Test

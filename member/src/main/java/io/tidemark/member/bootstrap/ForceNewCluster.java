@@ -1,7 +1,7 @@
 package io.tidemark.member.bootstrap;
 
 import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.datadir.MemberMetadata;
@@ -104,9 +104,9 @@ final class ForceNewCluster {
       Path directory = config.memberDirectory();
       // The store is about to hold entries that the old cluster may never commit.
       MetadataFile.open(directory).update(old -> old.withForceRequired(true));
-      AppliedPosition before = replica.applied();
+      LogPosition before = replica.applied();
       LogReplayer.replay(log, replica, config.memberId());
-      AppliedPosition last = replica.applied();
+      LogPosition last = replica.applied();
       List<Member> members = members(replica);
       Member self =
           Member.newBuilder()

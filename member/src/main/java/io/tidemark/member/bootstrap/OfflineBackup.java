@@ -1,6 +1,6 @@
 package io.tidemark.member.bootstrap;
 
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.member.datadir.MemberMetadata;
 import io.tidemark.member.datadir.MetadataFile;
 import io.tidemark.member.datadir.StorageOpener;
@@ -86,7 +86,7 @@ public final class OfflineBackup {
       LogReplayer.replay(log, replica, 0);
       try (ReadView view = replica.view()) {
         writer.write(view);
-        AppliedPosition last = view.applied();
+        LogPosition last = view.applied();
         return new Result(view.revision(), last.term(), last.index());
       }
     }

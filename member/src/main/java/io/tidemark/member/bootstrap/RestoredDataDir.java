@@ -3,7 +3,7 @@ package io.tidemark.member.bootstrap;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.common.io.DurableFiles;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.datadir.MemberMetadata;
@@ -38,7 +38,7 @@ public final class RestoredDataDir {
    * member that was not restored receives a snapshot instead of replaying the log on an empty
    * store.
    */
-  private static final AppliedPosition RESTORED_POSITION = new AppliedPosition(1, 1);
+  private static final LogPosition RESTORED_POSITION = new LogPosition(1, 1);
 
   private RestoredDataDir() {}
 

@@ -7,7 +7,7 @@ import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.common.concurrent.Futures;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.common.metrics.BucketHistogram;
 import io.tidemark.common.metrics.LabeledMetric;
 import io.tidemark.common.metrics.OperationHistograms;
@@ -283,12 +283,12 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
   }
 
   @Override
-  public AppliedPosition checkpoint(Path target) {
+  public LogPosition checkpoint(Path target) {
     return store.checkpoint(target);
   }
 
   @Override
-  public AppliedPosition applied() {
+  public LogPosition applied() {
     return store.applied();
   }
 

@@ -2,7 +2,7 @@ package io.tidemark.member.store;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.model.MvccLimits;
 import java.io.IOException;
@@ -25,7 +25,7 @@ class StoreDirectoryTest {
     received = Files.createDirectories(snapshots).resolve("checkpoint-1_7");
     try (MvccStore leader = MvccStore.open(directory.resolve("leader"), MvccLimits.defaults())) {
       leader.advance(1, 7);
-      assertEquals(new AppliedPosition(1, 7), leader.checkpoint(received));
+      assertEquals(new LogPosition(1, 7), leader.checkpoint(received));
     }
   }
 
@@ -39,7 +39,7 @@ class StoreDirectoryTest {
       }
     }
     try (MvccStore live = storeDirectory(directory.resolve("none")).open()) {
-      assertEquals(new AppliedPosition(1, 8), live.applied());
+      assertEquals(new LogPosition(1, 8), live.applied());
     }
   }
 
@@ -49,11 +49,11 @@ class StoreDirectoryTest {
       old.advance(1, 3);
     }
     try (MvccStore live = storeDirectory(snapshots).open()) {
-      assertEquals(new AppliedPosition(1, 7), live.applied());
+      assertEquals(new LogPosition(1, 7), live.applied());
       live.advance(2, 9);
     }
     try (MvccStore live = storeDirectory(snapshots).open()) {
-      assertEquals(new AppliedPosition(2, 9), live.applied());
+      assertEquals(new LogPosition(2, 9), live.applied());
     }
   }
 

@@ -1,6 +1,6 @@
 package io.tidemark.mvcc.rocksdb;
 
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.schema.StoreState;
 import java.nio.charset.StandardCharsets;
@@ -31,7 +31,7 @@ public final class StoreMetadata {
    *
    * @throws StorageException if the checkpoint cannot be read
    */
-  public static AppliedPosition readPosition(Path directory) {
+  public static LogPosition readPosition(Path directory) {
     try {
       return StoreState.decode(read(directory, StoreState.key())).applied();
     } catch (RocksDBException e) {

@@ -1,6 +1,6 @@
 package io.tidemark.mvcc.schema;
 
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.mvcc.model.StorageException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +49,7 @@ public record StoreState(
     return row;
   }
 
-  public AppliedPosition applied() {
-    return new AppliedPosition(term, index);
+  public LogPosition applied() {
+    return new LogPosition(term, index);
   }
 }

@@ -7,7 +7,7 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.io.DurableFiles;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.raftcore.CheckpointSource;
 import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.RaftEventListener;
@@ -479,9 +479,9 @@ public final class RatisNode {
   }
 
   /** Returns the last entry of the log or of a snapshot, or (0, 0). */
-  public AppliedPosition lastEntry() {
+  public LogPosition lastEntry() {
     TermIndex last = control.lastEntry();
-    return new AppliedPosition(last.getTerm(), last.getIndex());
+    return new LogPosition(last.getTerm(), last.getIndex());
   }
 
   /** Returns the view of the Raft configuration and of follower progress. */

@@ -4,7 +4,7 @@ import static com.google.common.base.Preconditions.checkState;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.common.failpoint.Failpoint;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.raftcore.CheckpointSource;
 import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.RaftEventListener;
@@ -187,7 +187,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
     super.initialize(server, group, raftStorage);
     storage.init(raftStorage);
     storage.publishAtStart(store, stagingDir);
-    AppliedPosition position = store.applied();
+    LogPosition position = store.applied();
     LogRecovery.recover(raftStorage, position.index(), retainedLogBytes);
     loadConfState(position.index());
     setLastAppliedTermIndex(TermIndex.valueOf(position.term(), position.index()));
@@ -382,7 +382,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
       SnapshotFiles.SnapshotDir snapshot = storage.loadInstalled();
       stateMachine().restore(snapshot.directory(), snapshot.position().index());
       loadConfState(snapshot.position().index());
-      AppliedPosition position = store.applied();
+      LogPosition position = store.applied();
       setLastAppliedTermIndex(TermIndex.valueOf(position.term(), position.index()));
 
       transitionToRunning();

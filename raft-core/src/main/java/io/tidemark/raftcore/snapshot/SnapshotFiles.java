@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.snapshot;
 
 import io.tidemark.common.io.DurableFiles;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -32,9 +32,9 @@ public final class SnapshotFiles {
   private SnapshotFiles() {}
 
   /** A snapshot on disk. */
-  public record SnapshotDir(Path directory, AppliedPosition position) {}
+  public record SnapshotDir(Path directory, LogPosition position) {}
 
-  static String name(AppliedPosition position) {
+  static String name(LogPosition position) {
     return "checkpoint-" + position.term() + "_" + position.index();
   }
 
@@ -56,8 +56,8 @@ public final class SnapshotFiles {
     if (!matcher.matches() || !Files.isDirectory(child)) {
       return Optional.empty();
     }
-    AppliedPosition position =
-        new AppliedPosition(Long.parseLong(matcher.group(1)), Long.parseLong(matcher.group(2)));
+    LogPosition position =
+        new LogPosition(Long.parseLong(matcher.group(1)), Long.parseLong(matcher.group(2)));
     return Optional.of(new SnapshotDir(child, position));
   }
 

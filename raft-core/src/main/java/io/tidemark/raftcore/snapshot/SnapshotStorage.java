@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.snapshot;
 
 import io.tidemark.common.io.DurableFiles;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.raftcore.CheckpointSource;
 import java.io.File;
 import java.io.IOException;
@@ -69,7 +69,7 @@ public final class SnapshotStorage implements StateMachineStorage {
     if (store.applied().index() < 0) {
       return;
     }
-    AppliedPosition position = store.checkpoint(stagingDir);
+    LogPosition position = store.checkpoint(stagingDir);
     Path target = directory().resolve(SnapshotFiles.name(position));
     // A snapshot of this name may lack files, if a power failure has interrupted its deletion.
     SnapshotFiles.delete(target);
@@ -85,7 +85,7 @@ public final class SnapshotStorage implements StateMachineStorage {
    *     a follower needs more; {@link RaftLog#INVALID_LOG_INDEX} if there is no previous snapshot
    *     or the checkpoint is not newer
    */
-  public synchronized long publish(Path checkpoint, AppliedPosition position) throws IOException {
+  public synchronized long publish(Path checkpoint, LogPosition position) throws IOException {
     SnapshotInfo previous = latest;
     if (previous != null && position.index() <= previous.getIndex()) {
       return RaftLog.INVALID_LOG_INDEX;

@@ -2,7 +2,7 @@ package io.tidemark.raftcore.snapshot;
 
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.common.failpoint.Failpoint;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.raftcore.CheckpointSource;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
@@ -163,7 +163,7 @@ public final class Snapshotter {
           .addKeyValue("local-member-applied-index", store.applied().index())
           .log("triggering snapshot");
       SnapshotFiles.delete(stagingDir);
-      AppliedPosition position = store.checkpoint(stagingDir);
+      LogPosition position = store.checkpoint(stagingDir);
       Failpoint.BEFORE_PUBLISH.hit();
       long purgeIndex = storage.publish(stagingDir, position);
       metrics.recordSaved(Duration.ofNanos(System.nanoTime() - startNanos));

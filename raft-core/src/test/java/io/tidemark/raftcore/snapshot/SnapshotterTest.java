@@ -3,7 +3,7 @@ package io.tidemark.raftcore.snapshot;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.codahale.metrics.MetricRegistry;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.raftcore.CheckpointSource;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
@@ -103,12 +103,12 @@ class SnapshotterTest {
     private long index;
 
     @Override
-    public AppliedPosition applied() {
-      return new AppliedPosition(1, index);
+    public LogPosition applied() {
+      return new LogPosition(1, index);
     }
 
     @Override
-    public AppliedPosition checkpoint(Path target) {
+    public LogPosition checkpoint(Path target) {
       try {
         Files.createDirectory(target);
       } catch (IOException e) {

@@ -6,7 +6,7 @@ import com.google.common.base.Joiner;
 import com.google.common.base.Splitter;
 import com.google.protobuf.ByteString;
 import io.tidemark.common.failpoint.Failpoint;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.raftcore.CheckpointSource;
 import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.ReplicatedStateMachine;
@@ -38,7 +38,7 @@ public final class ToyStateMachine implements ReplicatedStateMachine, Checkpoint
   private final Path directory;
   private final List<String> lines = new ArrayList<>();
   private final AppliedIndexTracker appliedIndex;
-  private volatile AppliedPosition applied = AppliedPosition.INITIAL;
+  private volatile LogPosition applied = LogPosition.INITIAL;
   private final boolean bootstraps;
   private final ObjLongConsumer<ConfState> onApplied;
   private ConfState confState;
@@ -110,7 +110,7 @@ public final class ToyStateMachine implements ReplicatedStateMachine, Checkpoint
   public synchronized void advance(long term, long index) {
     checkState(index == applied.index() + 1, "entry %s follows %s", index, applied);
     onApplied.accept(confState, index);
-    applied = new AppliedPosition(term, index);
+    applied = new LogPosition(term, index);
     appliedIndex.advance(index);
   }
 
@@ -132,12 +132,12 @@ public final class ToyStateMachine implements ReplicatedStateMachine, Checkpoint
   }
 
   @Override
-  public AppliedPosition applied() {
+  public LogPosition applied() {
     return applied;
   }
 
   @Override
-  public synchronized AppliedPosition checkpoint(Path target) {
+  public synchronized LogPosition checkpoint(Path target) {
     flush(); // the log before a checkpoint may be purged
     save(target);
     return applied;
@@ -164,7 +164,7 @@ public final class ToyStateMachine implements ReplicatedStateMachine, Checkpoint
   /** Saves the state of a member that was restored from a backup, and has no log yet. */
   synchronized void restoreBackup(List<String> backup) {
     lines.addAll(backup);
-    applied = new AppliedPosition(1, 1);
+    applied = new LogPosition(1, 1);
     onApplied.accept(confState, 1);
     flush();
   }
@@ -193,7 +193,7 @@ public final class ToyStateMachine implements ReplicatedStateMachine, Checkpoint
       lines.clear();
       confState = parse(content.get(2));
       lines.addAll(content.subList(3, content.size()));
-      applied = new AppliedPosition(Long.parseLong(content.get(0)), Long.parseLong(content.get(1)));
+      applied = new LogPosition(Long.parseLong(content.get(0)), Long.parseLong(content.get(1)));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -10,7 +10,7 @@ import io.tidemark.api.etcdserverpb.AuthRoleGrantPermissionRequest;
 import io.tidemark.api.etcdserverpb.AuthRoleRevokePermissionRequest;
 import io.tidemark.api.etcdserverpb.AuthUserAddRequest;
 import io.tidemark.api.etcdserverpb.AuthUserChangePasswordRequest;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.KeyRange;
 import java.util.ArrayList;
@@ -289,8 +289,7 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     String issued = change.tokenPrefix() + "." + index;
     lastToken = issued;
     tokenEvents.add(
-        listener ->
-            listener.onTokenIssued(issued, change.user(), new AppliedPosition(term, index)));
+        listener -> listener.onTokenIssued(issued, change.user(), new LogPosition(term, index)));
     return Optional.empty();
   }
 

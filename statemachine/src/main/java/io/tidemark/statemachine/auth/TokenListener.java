@@ -1,6 +1,6 @@
 package io.tidemark.statemachine.auth;
 
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 
 /**
  * Is notified when applied entries issue or invalidate simple tokens. Called on the apply thread;
@@ -11,7 +11,7 @@ import io.tidemark.common.log.AppliedPosition;
  */
 public interface TokenListener {
   /** Called when a user has authenticated, with the token as the log has it, and its entry. */
-  default void onTokenIssued(String token, String user, AppliedPosition entry) {}
+  default void onTokenIssued(String token, String user, LogPosition entry) {}
 
   /** Called when all tokens of a user become invalid. */
   default void onUserTokensInvalidated(String user) {}

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.ratis.replication;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -28,7 +28,7 @@ public final class AppliedPositionFile implements AutoCloseable {
   private static final int FILE_BYTES = 2 * Long.BYTES + Integer.BYTES;
 
   private final Path path;
-  private final AppliedPosition atStart;
+  private final LogPosition atStart;
 
   /** Not a FileChannel, which would be closed if the log worker were interrupted. */
   @GuardedBy("this")
@@ -43,17 +43,17 @@ public final class AppliedPositionFile implements AutoCloseable {
     byte[] stored =
         Arrays.copyOf(Files.exists(path) ? Files.readAllBytes(path) : new byte[0], FILE_BYTES);
     ByteBuffer fields = ByteBuffer.wrap(stored);
-    AppliedPosition position = new AppliedPosition(fields.getLong(), fields.getLong());
-    this.atStart = Arrays.equals(stored, encode(position)) ? position : AppliedPosition.INITIAL;
+    LogPosition position = new LogPosition(fields.getLong(), fields.getLong());
+    this.atStart = Arrays.equals(stored, encode(position)) ? position : LogPosition.INITIAL;
   }
 
   /** Returns the position that an earlier process has recorded. */
-  public AppliedPosition atStart() {
+  public LogPosition atStart() {
     return atStart;
   }
 
   /** Records a position, unless the store is still replaying the entries up to {@link #atStart}. */
-  public synchronized void advance(AppliedPosition position) {
+  public synchronized void advance(LogPosition position) {
     if (closed || position.index() <= atStart.index()) {
       return;
     }
@@ -68,7 +68,7 @@ public final class AppliedPositionFile implements AutoCloseable {
     }
   }
 
-  private static byte[] encode(AppliedPosition position) {
+  private static byte[] encode(LogPosition position) {
     ByteBuffer bytes =
         ByteBuffer.allocate(FILE_BYTES).putLong(position.term()).putLong(position.index());
     CRC32C checksum = new CRC32C();

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.ratis.replication;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.raftcore.ratis.rpc.RaftRpcHeaders;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DivergenceDetector {
   private final LeaderHistory history;
-  private final Supplier<AppliedPosition> applied;
-  private final AppliedPosition appliedBeforeStart;
+  private final Supplier<LogPosition> applied;
+  private final LogPosition appliedBeforeStart;
   private final Consumer<String> stop;
 
   /**
@@ -35,8 +35,8 @@ public final class DivergenceDetector {
    */
   public DivergenceDetector(
       LeaderHistory history,
-      Supplier<AppliedPosition> applied,
-      AppliedPosition appliedBeforeStart,
+      Supplier<LogPosition> applied,
+      LogPosition appliedBeforeStart,
       Consumer<String> stop) {
     this.history = history;
     this.applied = applied;
@@ -59,7 +59,7 @@ public final class DivergenceDetector {
   public @Nullable String findConflict(
       RaftServer.Division local, AppendEntriesRequestProto request) {
     // Read the position first: the term is then at least that in which the entry was committed.
-    AppliedPosition last = lastApplied(local);
+    LogPosition last = lastApplied(local);
     if (request.getLeaderTerm() < local.getInfo().getCurrentTerm()) {
       return null; // a deposed leader may lack committed entries, and Ratis rejects it
     }
@@ -84,15 +84,15 @@ public final class DivergenceDetector {
     return null;
   }
 
-  static String replaced(long index, long term, AppliedPosition last) {
+  static String replaced(long index, long term, LogPosition last) {
     return ("the leader has replaced the applied entry %d with one of term %d; this member has"
             + " applied up to entry %d of term %d")
         .formatted(index, term, last.index(), last.term());
   }
 
   /** Returns the last entry that this process or an earlier one has applied. */
-  private AppliedPosition lastApplied(RaftServer.Division local) {
-    AppliedPosition current = applied.get();
+  private LogPosition lastApplied(RaftServer.Division local) {
+    LogPosition current = applied.get();
     if (current.index() >= appliedBeforeStart.index()) {
       return current;
     }
@@ -102,7 +102,7 @@ public final class DivergenceDetector {
   }
 
   private static boolean differs(
-      RaftServer.Division local, long index, long term, AppliedPosition last) {
+      RaftServer.Division local, long index, long term, LogPosition last) {
     if (index > last.index()) {
       return false;
     }

@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.ratis.replication;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -78,7 +78,7 @@ public final class LeaderHistory {
    *
    * @param applied the last entry that this member has applied
    */
-  Optional<String> merge(ByteString encoded, AppliedPosition applied) {
+  Optional<String> merge(ByteString encoded, LogPosition applied) {
     NavigableMap<Long, Term> received = decode(encoded.asReadOnlyByteBuffer());
     NavigableMap<Long, Term> known = terms;
     for (Map.Entry<Long, Term> entry : received.entrySet()) {

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AuthenticateResponse;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.member.monitor.StatusReporter;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.server.request.Authenticator;
@@ -66,7 +66,7 @@ public final class AuthenticationManager implements AutoCloseable {
       Config config,
       LocalStore store,
       StatusReporter statusReporter,
-      AppliedPosition lastLogEntry)
+      LogPosition lastLogEntry)
       throws IOException {
     this.statusReporter = statusReporter;
     this.jwt =

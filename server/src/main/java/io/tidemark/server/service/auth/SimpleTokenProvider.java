@@ -4,7 +4,7 @@ import com.google.common.collect.Interner;
 import com.google.common.collect.Interners;
 import com.google.common.hash.Hashing;
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.server.request.AuthenticationResult;
 import io.tidemark.server.request.TokenProvider;
 import io.tidemark.statemachine.auth.AuthInfo;
@@ -40,7 +40,7 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
   private final long maxTokens;
   private final LongSupplier clockNanos;
   private final LongSupplier appliedIndex;
-  private final AppliedPosition lastEntryAtStartup;
+  private final LogPosition lastEntryAtStartup;
   private final ConcurrentHashMap<String, Session> sessions = new ConcurrentHashMap<>();
 
   /** The tokens of a user share its name, which can be as long as a request. */
@@ -75,7 +75,7 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
       long maxBytes,
       LongSupplier clockNanos,
       LongSupplier appliedIndex,
-      AppliedPosition lastEntryAtStartup) {
+      LogPosition lastEntryAtStartup) {
     this.maxTokens = maxBytes / TOKEN_BYTES;
     this.ttlNanos = ttl.toNanos();
     this.clockNanos = clockNanos;
@@ -113,7 +113,7 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
   }
 
   @Override
-  public void onTokenIssued(String token, String user, AppliedPosition entry) {
+  public void onTokenIssued(String token, String user, LogPosition entry) {
     // After a crash, the log is applied again from the last flush. Its tokens may have expired long
     // ago.
     if (!entry.isAfter(lastEntryAtStartup)) {

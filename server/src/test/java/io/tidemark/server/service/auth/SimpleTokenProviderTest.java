@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.common.log.AppliedPosition;
+import io.tidemark.common.log.LogPosition;
 import io.tidemark.server.request.AuthenticationResult;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthStore;
@@ -30,10 +30,10 @@ final class SimpleTokenProviderTest {
           MAX_TOKENS * SimpleTokenProvider.TOKEN_BYTES,
           nanos::get,
           applied::get,
-          new AppliedPosition(3, 5));
+          new LogPosition(3, 5));
 
   private void issue(String token, String user) {
-    tokens.onTokenIssued(SimpleTokenProvider.hash(token), user, new AppliedPosition(3, 6));
+    tokens.onTokenIssued(SimpleTokenProvider.hash(token), user, new LogPosition(3, 6));
   }
 
   private AuthenticationResult authenticate(String token) {
@@ -58,7 +58,7 @@ final class SimpleTokenProviderTest {
   @CsvSource({"2, 4, false", "3, 4, false", "3, 5, false", "3, 6, true", "4, 5, true"})
   void ignoresTokensThatWereInTheLogAtStartup(long term, long index, boolean valid) {
     String token = "secret." + index;
-    tokens.onTokenIssued(SimpleTokenProvider.hash(token), "ann", new AppliedPosition(term, index));
+    tokens.onTokenIssued(SimpleTokenProvider.hash(token), "ann", new LogPosition(term, index));
     assertEquals(valid ? ANN : INVALID, authenticate(token));
   }
 
