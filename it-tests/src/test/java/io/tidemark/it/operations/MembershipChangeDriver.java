@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.etcdserverpb.MemberAddResponse;
 import io.tidemark.api.etcdserverpb.MemberListResponse;
 import io.tidemark.checker.EventLog;
 import io.tidemark.it.operations.MembershipChangeTimings.Kind;
@@ -32,6 +33,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
@@ -60,6 +62,9 @@ final class MembershipChangeDriver {
   private final List<KvOperation> history = new ArrayList<>();
   private final MembershipChangeTimings timings = new MembershipChangeTimings();
   private int workloadCount;
+
+  /** The value of {@code --initial-cluster} for the member that was added last. */
+  private String initialCluster = "";
 
   MembershipChangeDriver(ProcessCluster cluster) {
     this.cluster = cluster;
@@ -106,7 +111,7 @@ final class MembershipChangeDriver {
         kind,
         () -> requestAdd(kind, newMember, viaMember, kill),
         () -> {
-          cluster.join(newMember, initialCluster(newMember));
+          cluster.join(newMember, initialCluster);
           (learner ? learners : voters).add(newMember);
           awaitServing(newMember);
           awaitRestarted(kill);
@@ -114,18 +119,31 @@ final class MembershipChangeDriver {
     return newMember;
   }
 
+  /**
+   * Takes the member list from the response, as etcdctl does. A cluster that grows from one voter
+   * to two has no quorum for a linearizable list until the new member runs.
+   */
   private void requestAdd(Kind kind, int newMember, int viaMember, @Nullable ScheduledKill kill) {
     URI url = cluster.member(newMember).spec().peerUrl();
     boolean learner = kind == Kind.ADD_LEARNER;
+    AtomicReference<@Nullable List<Member>> acknowledged = new AtomicReference<>();
     retryUntilApplied(
         kind + " of m" + newMember,
         viaMember,
         kill,
-        client -> client.memberAdd(url, learner),
-        () -> findByPeerUrl(url).isPresent());
-    Member added = findByPeerUrl(url).orElseThrow();
+        client -> {
+          CallResult<MemberAddResponse> result = client.memberAdd(url, learner);
+          if (result.isSuccess()) {
+            acknowledged.set(result.orThrow().getMembersList());
+          }
+          return result;
+        },
+        () -> acknowledged.get() != null || findByPeerUrl(memberList(), url).isPresent());
+    List<Member> members = Objects.requireNonNullElseGet(acknowledged.get(), this::memberList);
+    Member added = findByPeerUrl(members, url).orElseThrow();
     assertEquals(learner, added.getIsLearner());
     ids.put(newMember, added.getID());
+    initialCluster = initialCluster(members, newMember);
   }
 
   /**
@@ -149,7 +167,7 @@ final class MembershipChangeDriver {
           requestAdd(Kind.REPLACE, newMember, viaMember, null);
         },
         () -> {
-          cluster.join(newMember, initialCluster(newMember));
+          cluster.join(newMember, initialCluster);
           voters.add(newMember);
           awaitServing(newMember);
         });
@@ -235,7 +253,7 @@ final class MembershipChangeDriver {
                 viaMember,
                 null,
                 client -> client.memberUpdate(id, url),
-                () -> findByPeerUrl(url).isPresent()),
+                () -> findByPeerUrl(memberList(), url).isPresent()),
         () -> {
           MemberSpec spec = cluster.member(member).spec();
           List<String> flags = new ArrayList<>(spec.flags());
@@ -349,8 +367,8 @@ final class MembershipChangeDriver {
     return memberList().stream().filter(m -> m.getID() == id).findFirst();
   }
 
-  private Optional<Member> findByPeerUrl(URI peerUrl) {
-    return memberList().stream()
+  private static Optional<Member> findByPeerUrl(List<Member> members, URI peerUrl) {
+    return members.stream()
         .filter(m -> m.getPeerURLsList().contains(peerUrl.toString()))
         .findFirst();
   }
@@ -359,9 +377,9 @@ final class MembershipChangeDriver {
     return Objects.requireNonNull(ids.get(member), () -> "m" + member + " was never added");
   }
 
-  private String initialCluster(int newMember) {
+  private String initialCluster(List<Member> members, int newMember) {
     String name = cluster.member(newMember).spec().name();
-    return memberList().stream()
+    return members.stream()
         .map(m -> (m.getName().isEmpty() ? name : m.getName()) + "=" + m.getPeerURLs(0))
         .collect(Collectors.joining(","));
   }
