@@ -28,6 +28,11 @@ public final class MessageCursor {
      */
     void read(long remainingBytes, Consumer<ByteString> onRead);
 
+    /** Returns the heap that this source keeps, which the cursor charges to the pool. */
+    default long heapBytes() {
+      return 0;
+    }
+
     /** Does not block. */
     @Override
     void close();
@@ -88,6 +93,7 @@ public final class MessageCursor {
       held = first;
       heldBytes.set(first.size());
     } else {
+      heldBytes.set(source.heapBytes());
       cached = cache(first);
     }
     memory.execute(this::sendNext);

@@ -444,12 +444,21 @@ public final class ReadHandler {
       Function<ReadView, @Nullable ByteString> reader,
       ByteString response,
       Responder responder) {
-    if (reader instanceof RepeatableRead repeatable && !isSentWhole(reader, response, responder)) {
-      long size = repeatable.size(response);
-      responder.sendInParts(
-          response, size, newSource(view, repeatable, size, responder), responder::complete);
-    } else {
+    if (!(reader instanceof RepeatableRead read) || isSentWhole(reader, response, responder)) {
       responder.sendAndClose(response);
+      return;
+    }
+    long size = read.size(response);
+    long sourceBytes = read.heapBytes(responder.requestHeapBytes());
+    long capacity = CallAttributes.memory(responder.attributes()).pool().capacity();
+    if (size == response.size() && size <= sourceBytes) {
+      // With many operations, the means to read a response again are larger than the response.
+      responder.sendAndClose(response);
+    } else if (sourceBytes > capacity) {
+      throw new ResponseTooLargeException(capacity);
+    } else {
+      responder.sendInParts(
+          response, size, newSource(view, read, size, responder), responder::complete);
     }
   }
 
@@ -477,7 +486,6 @@ public final class ReadHandler {
     private final long readBytes;
     private final Responder responder;
     private final ConnectionMemory memory;
-    private final Charge kept;
 
     /** Stands for the read's own cache. */
     @GuardedBy("this")
@@ -489,9 +497,12 @@ public final class ReadHandler {
       this.readBytes = readBytes;
       this.responder = responder;
       this.memory = CallAttributes.memory(responder.attributes());
-      this.kept = memory.newCharge();
-      kept.set(read.heapBytes(responder.requestHeapBytes()));
       updateCache();
+    }
+
+    @Override
+    public long heapBytes() {
+      return read.heapBytes(responder.requestHeapBytes());
     }
 
     @Override
@@ -518,7 +529,6 @@ public final class ReadHandler {
     @Override
     public void close() {
       pin.close();
-      kept.release();
       updateCache();
     }
   }

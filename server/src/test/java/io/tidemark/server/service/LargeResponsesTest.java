@@ -28,10 +28,14 @@ import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
 import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.server.flow.MemoryPool;
+import io.tidemark.server.rpc.CallAttributes;
+import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.server.testing.Conditions;
 import io.tidemark.server.testing.FakeServerCall;
 import io.tidemark.server.testing.ServiceFixture;
 import io.tidemark.server.testing.SingleMemberCluster;
+import io.tidemark.statemachine.request.AdmissionValidator;
+import io.tidemark.statemachine.request.RequestLimits;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -45,6 +49,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests that responses with key-values arrive whole, although they far exceed the read limit. */
 @Timeout(60)
@@ -73,6 +79,7 @@ final class LargeResponsesTest {
     kv = KVGrpc.newBlockingStub(server.channel);
     services = new ServiceFixture(server.member);
     services.pool = pool;
+    services.validator = new AdmissionValidator(new RequestLimits(100_000, 2 * MIB));
     services.heap = new MemoryBudget.Heap(8 * MIB, services.heap.threads());
     new KvService(services.newContext(), MIB).register(services.methodRegistry);
 
@@ -231,6 +238,64 @@ final class LargeResponsesTest {
     assertReadingWrite(revision, call);
     call.listener.onComplete();
     Conditions.await(() -> pool.usedBytes() <= idleBytes && services.store.pinnedViews() == 0);
+  }
+
+  /** The pool has no room to describe so many operations, and their response needs far less. */
+  @ParameterizedTest
+  @EnumSource(
+      value = RequestOp.RequestCase.class,
+      names = {"REQUEST_PUT", "REQUEST_RANGE", "REQUEST_DELETE_RANGE"})
+  void manyOperationsHoldOnlyTheirShortResponse(RequestOp.RequestCase kind) throws Exception {
+    TxnRequest.Builder txn = TxnRequest.newBuilder().addSuccess(put(END, END));
+    for (int i = 1; i < 30_000; i++) {
+      ByteString key = ByteString.copyFromUtf8("absent" + i);
+      txn.addSuccess(
+          switch (kind) {
+            case REQUEST_PUT -> put(key, key);
+            case REQUEST_RANGE -> op(RangeRequest.newBuilder().setKey(key).build());
+            default ->
+                RequestOp.newBuilder()
+                    .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key));
+          });
+    }
+
+    FakeServerCall call = callWithSmallPool(txn.build());
+    assertEquals(30_000, TxnResponse.parseFrom(awaitResponse(call)).getResponsesCount());
+    assertFalse(CallAttributes.memory(call.getAttributes()).isClosed());
+  }
+
+  /** The pool has room for the request or for the source of its response, but not for both. */
+  @Test
+  void responseTakesTheMemoryOfItsRequest() throws Exception {
+    FakeServerCall call = callWithSmallPool(writeThenReads(12_500));
+
+    TxnResponse response = TxnResponse.parseFrom(awaitResponse(call));
+    assertEquals(1 + 12_500, response.getResponsesCount());
+    assertRange(stored.subList(0, 1), response.getResponses(12_500).getResponseRange());
+    assertFalse(CallAttributes.memory(call.getAttributes()).isClosed());
+  }
+
+  @Test
+  void responseThatCanNeverFitFailsOnlyItsCall() throws Exception {
+    long revision = services.store.revision();
+    FakeServerCall call = callWithSmallPool(writeThenReads(20_000));
+
+    assertEquals(RpcStatus.RESPONSE_TOO_LARGE, call.closed.get());
+    assertEquals(revision + 1, services.store.revision());
+    assertFalse(CallAttributes.memory(call.getAttributes()).isClosed());
+  }
+
+  private FakeServerCall callWithSmallPool(TxnRequest txn) {
+    services.pool = new MemoryPool(16 * MIB, MIB);
+    return services.call(KVGrpc.getTxnMethod(), txn);
+  }
+
+  private TxnRequest writeThenReads(int reads) {
+    RequestOp read = op(RangeRequest.newBuilder().setKey(stored.get(0).getKey()).build()).build();
+    return TxnRequest.newBuilder()
+        .addSuccess(put(END, END))
+        .addAllSuccess(Collections.nCopies(reads, read))
+        .build();
   }
 
   /** Reads all keys before and after it empties the first one, and then deletes the others. */

@@ -61,7 +61,9 @@ public final class ServiceFixture implements AutoCloseable {
               (headers, attributes, requested) ->
                   classifier.classify(headers, attributes, requested)));
   public final ResponseHeaders responseHeaders = new ResponseHeaders(1, 2, () -> 3);
-  public final AdmissionValidator validator =
+
+  /** The limits of the contexts that are created afterwards. */
+  public AdmissionValidator validator =
       new AdmissionValidator(new RequestLimits(128, MAX_MESSAGE_BYTES));
 
   public final ScheduledExecutorService eventLoop = Executors.newSingleThreadScheduledExecutor();

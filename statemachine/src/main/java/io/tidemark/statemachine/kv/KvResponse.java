@@ -24,10 +24,17 @@ public final class KvResponse {
   /** The heap of a {@link Part} with its scan, without their bytes and keys. */
   private static final int PART_BYTES = 320;
 
+  /** The heap of a {@link Part} that has no scan, without its bytes. */
+  private static final int PLAIN_PART_BYTES = 96;
+
   /** Some bytes, or else a scan. */
   private record Part(ByteString bytes, @Nullable RangeScan scan) {
     long size() {
       return scan == null ? bytes.size() : scan.bytes();
+    }
+
+    long heapBytes() {
+      return scan == null ? PLAIN_PART_BYTES + bytes.size() : PART_BYTES;
     }
   }
 
@@ -142,7 +149,7 @@ public final class KvResponse {
 
   /** Returns the heap that this object needs, without the keys of its request. */
   public long heapBytes() {
-    return parts.stream().mapToLong(part -> PART_BYTES + part.bytes.size()).sum();
+    return parts.stream().mapToLong(Part::heapBytes).sum();
   }
 
   /** Returns the heap that a read may need, besides its target size. */
