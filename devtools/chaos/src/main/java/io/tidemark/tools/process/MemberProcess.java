@@ -189,7 +189,15 @@ public final class MemberProcess implements AutoCloseable {
             .run(Duration.ofMinutes(2))
             .out()
             .strip();
-    return Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1));
+    // A collector leaves gaps that are not worth compacting, and the histogram lists them as
+    // fillers.
+    long fillerBytes =
+        histogram
+            .lines()
+            .filter(line -> line.contains("jdk.internal.vm.Filler"))
+            .mapToLong(line -> Long.parseLong(line.strip().split(" +", -1)[2]))
+            .sum();
+    return Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1)) - fillerBytes;
   }
 
   /** Sends SIGKILL and waits for the process to exit. */
