@@ -111,9 +111,7 @@ final class MembershipChangeDriver {
         kind,
         () -> requestAdd(kind, newMember, viaMember, kill),
         () -> {
-          cluster.join(newMember, initialCluster);
-          (learner ? learners : voters).add(newMember);
-          awaitServing(newMember);
+          join(newMember, learner);
           awaitRestarted(kill);
         });
     return newMember;
@@ -146,6 +144,17 @@ final class MembershipChangeDriver {
     initialCluster = initialCluster(members, newMember);
   }
 
+  /** Starts the member that was added last, and checks that a linearizable list has it. */
+  private void join(int newMember, boolean learner) {
+    cluster.join(newMember, initialCluster);
+    (learner ? learners : voters).add(newMember);
+    awaitServing(newMember);
+    URI url = cluster.member(newMember).spec().peerUrl();
+    Member listed = findByPeerUrl(memberList(), url).orElseThrow();
+    assertEquals(id(newMember), listed.getID());
+    assertEquals(learner, listed.getIsLearner());
+  }
+
   /**
    * Kills a member and replaces it with a new one. Then restarts the old member, which must detect
    * its removal and exit.
@@ -166,11 +175,7 @@ final class MembershipChangeDriver {
               () -> findById(id).isEmpty());
           requestAdd(Kind.REPLACE, newMember, viaMember, null);
         },
-        () -> {
-          cluster.join(newMember, initialCluster);
-          voters.add(newMember);
-          awaitServing(newMember);
-        });
+        () -> join(newMember, false));
     cluster.member(dead).start();
     awaitRemovedExit(dead);
   }
