@@ -28,6 +28,7 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthState;
+import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.statemachine.auth.TokenListener;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.testing.TestRequests;
@@ -37,6 +38,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -46,25 +49,22 @@ final class AuthApplyTest {
   private final List<String> tokens = new ArrayList<>();
 
   AuthApplyTest() {
-    fixture
-        .authStore()
-        .setTokenListener(
-            new TokenListener() {
-              @Override
-              public void onTokenIssued(String token, String user, LogPosition entry) {
-                tokens.add(token + "=" + user);
-              }
+    recordTokensOf(fixture.authStore());
+  }
 
-              @Override
-              public void onUserTokensInvalidated(String user) {
-                tokens.add("-" + user);
-              }
+  private void recordTokensOf(AuthStore authStore) {
+    authStore.setTokenListener(
+        new TokenListener() {
+          @Override
+          public void onTokenIssued(String token, String user, LogPosition entry) {
+            tokens.add(token + "=" + user);
+          }
 
-              @Override
-              public void onAllTokensInvalidated() {
-                tokens.add("-*");
-              }
-            });
+          @Override
+          public void onTokensInvalidated(Predicate<String> users) {
+            tokens.add("-" + Stream.of("root", "u").filter(users).toList());
+          }
+        });
   }
 
   @AfterEach
@@ -257,9 +257,39 @@ final class AuthApplyTest {
     applyOk(userAdd("u", "h"));
     addRootAndEnableAuth();
     applyOk(asRoot(changePassword("u", "g")), asRoot(userDelete("u")), asRoot(disable()));
-    assertEquals(List.of("-u", "-u", "-*"), tokens);
-    fixture.reopen();
-    assertEquals("-*", tokens.get(3), "loading a store invalidates all tokens");
+    assertEquals(List.of("-[u]", "-[u]", "-[root, u]"), tokens);
+  }
+
+  /** A member that installs a snapshot has not applied the entries before it. */
+  @Test
+  void loadingAStoreInvalidatesTheTokensThatItsEntriesDid() {
+    applyOk(userAdd("u", "h"));
+    addRootAndEnableAuth();
+    assertEquals("-[]", invalidatedBySkipping());
+    assertEquals("-[]", invalidatedBySkipping(userAdd("other", "h")));
+    assertEquals("-[u]", invalidatedBySkipping(changePassword("u", "g")));
+    assertEquals("-[u]", invalidatedBySkipping(userDelete("u"), userAdd("u", "f")));
+    assertEquals("-[u]", invalidatedBySkipping(userDelete("u"), userWithoutPassword("u")));
+    assertEquals("-[u]", invalidatedBySkipping(userDelete("u")));
+    assertEquals("-[root, u]", invalidatedBySkipping(disable()));
+  }
+
+  private String invalidatedBySkipping(Command... skipped) {
+    AuthStore lagging = new AuthStore();
+    load(lagging);
+    for (Command command : skipped) {
+      applyOk(asRoot(command));
+    }
+    tokens.clear();
+    recordTokensOf(lagging);
+    load(lagging);
+    return String.join(" ", tokens);
+  }
+
+  private void load(AuthStore authStore) {
+    try (ReadView view = fixture.store().view()) {
+      authStore.load(view);
+    }
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.tidemark.it.security;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -9,16 +10,19 @@ import io.tidemark.api.etcdserverpb.AuthRoleGetRequest;
 import io.tidemark.api.etcdserverpb.AuthRoleListRequest;
 import io.tidemark.api.etcdserverpb.AuthStatusRequest;
 import io.tidemark.api.etcdserverpb.AuthStatusResponse;
+import io.tidemark.api.etcdserverpb.AuthUserChangePasswordRequest;
 import io.tidemark.api.etcdserverpb.AuthUserGetRequest;
 import io.tidemark.api.etcdserverpb.AuthUserListRequest;
 import io.tidemark.api.etcdserverpb.AuthenticateRequest;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.tools.client.CallResult;
 import io.tidemark.tools.client.MemberClient;
+import io.tidemark.tools.client.WatchProbe;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.harness.ReplicaStates;
 import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.Product;
 import io.tidemark.tools.process.TimeoutScale;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -162,6 +166,52 @@ class AuthReplicationIT {
         }
       }
     }
+  }
+
+  /** A stream keeps its token, so a client could create no more watchers if that were forgotten. */
+  @Test
+  @Tag("long")
+  void aSnapshotInvalidatesOnlyTheTokensOfChangedPasswords() {
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "peer proxies are not supported with etcd");
+    ProcessCluster cluster =
+        clustersExtension.start(
+            ClusterSpec.of(3)
+                .withPeerProxies()
+                .flags("--bcrypt-cost=4", "--snapshot-count=20", "--snapshot-catchup-entries=1"));
+    int leader = cluster.awaitLeader();
+    int follower = cluster.otherThan(leader);
+    setUp(cluster.client(leader));
+    MemberClient root = login(cluster.client(leader), "root");
+    MemberClient alice = login(cluster.client(follower), "alice");
+    MemberClient bob = login(cluster.client(follower), "bob");
+    assertEquals(Status.Code.PERMISSION_DENIED, errorStatus(bob.get("k")).getCode());
+    WatchProbe watch = clustersExtension.register(alice.watch().create("k1", "", 0));
+    assertEquals("", watch.awaitCreated(0).getCancelReason());
+
+    cluster.links().isolate(follower);
+    var changed =
+        root.auth()
+            .userChangePassword(
+                AuthUserChangePasswordRequest.newBuilder()
+                    .setName("bob")
+                    .setPassword("new")
+                    .build());
+    long lastIndex = root.status().orThrow().getRaftIndex();
+    // The log is purged in whole segments. Either of the other members may send the snapshot.
+    String value = "x".repeat(256 * 1024);
+    for (int member : cluster.allBut(follower)) {
+      Await.until(
+          "a purged log",
+          TIMEOUT,
+          () ->
+              root.put("k", value).isSuccess()
+                  && cluster.metrics(member).get("tidemark_raft_log_start_index") > lastIndex);
+    }
+    cluster.links().heal();
+
+    Await.until("a read with the old token", TIMEOUT, () -> alice.get("k").isSuccess());
+    assertEquals("", watch.create("k2", "", 0).awaitCreated(1).getCancelReason());
+    assertEquals("UNAUTHENTICATED etcdserver: invalid auth token", bob.get("k").describe());
   }
 
   /**

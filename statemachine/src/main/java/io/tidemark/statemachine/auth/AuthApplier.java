@@ -94,7 +94,7 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
       return Optional.empty();
     }
     state = state.withStatus(false, state.revision());
-    tokenEvents.add(TokenListener::onAllTokensInvalidated);
+    tokenEvents.add(listener -> listener.onTokensInvalidated(user -> true));
     return bumpRevision();
   }
 
@@ -132,7 +132,7 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     }
     state = state.withUser(name, null);
     AuthSchema.deleteUser(txn, name);
-    tokenEvents.add(listener -> listener.onUserTokensInvalidated(name));
+    tokenEvents.add(listener -> listener.onTokensInvalidated(name::equals));
     return bumpRevision();
   }
 
@@ -151,7 +151,7 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
       return Optional.of(EtcdError.AUTH_FAILED);
     }
     put(user.toBuilder().setPassword(hash).build());
-    tokenEvents.add(listener -> listener.onUserTokensInvalidated(request.getName()));
+    tokenEvents.add(listener -> listener.onTokensInvalidated(request.getName()::equals));
     return bumpRevision();
   }
 

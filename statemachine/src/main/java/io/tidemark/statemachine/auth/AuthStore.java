@@ -1,8 +1,10 @@
 package io.tidemark.statemachine.auth;
 
+import io.tidemark.api.authpb.User;
 import io.tidemark.mvcc.ReadView;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds this member's current {@link AuthState}. Reads are thread-safe.
@@ -39,13 +41,24 @@ public final class AuthStore {
   }
 
   /**
-   * Replaces the state with the one in {@code view}, at startup or after a snapshot install, and
-   * invalidates all simple tokens. Must be called on the apply thread.
+   * Replaces the state with the one in {@code view}, at startup or after a snapshot install. Must
+   * be called on the apply thread.
+   *
+   * <p>A simple token stays valid if the password for which it was issued still is. Clients depend
+   * on that, because an open watch stream keeps its token for the watchers that it creates later.
    */
   public void load(ReadView view) {
-    state = AuthSchema.load(view);
-    listener.onAllTokensInvalidated();
+    AuthState before = state;
+    AuthState loaded = AuthSchema.load(view);
+    state = loaded;
+    listener.onTokensInvalidated(
+        name -> !loaded.isEnabled() || !haveSamePassword(before.user(name), loaded.user(name)));
     changeListener.run();
+  }
+
+  /** Each hash has a random salt, so even a password that was set again has another one. */
+  private static boolean haveSamePassword(@Nullable User before, @Nullable User after) {
+    return before != null && after != null && before.getPassword().equals(after.getPassword());
   }
 
   /** Publishes a new state and notifies the listeners. Must be called on the apply thread. */

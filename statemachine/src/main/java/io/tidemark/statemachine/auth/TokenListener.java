@@ -1,6 +1,7 @@
 package io.tidemark.statemachine.auth;
 
 import io.tidemark.common.log.LogPosition;
+import java.util.function.Predicate;
 
 /**
  * Is notified when applied entries issue or invalidate simple tokens. Called on the apply thread;
@@ -13,9 +14,6 @@ public interface TokenListener {
   /** Called when a user has authenticated, with the token as the log has it, and its entry. */
   default void onTokenIssued(String token, String user, LogPosition entry) {}
 
-  /** Called when all tokens of a user become invalid. */
-  default void onUserTokensInvalidated(String user) {}
-
-  /** Called when all tokens become invalid. */
-  default void onAllTokensInvalidated() {}
+  /** Called when all tokens of the users with a matching name become invalid. */
+  default void onTokensInvalidated(Predicate<String> users) {}
 }

@@ -20,6 +20,7 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
  * Holds the simple tokens that this member has applied, like etcd's {@code tokenSimple}. A token
@@ -128,13 +129,8 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
   }
 
   @Override
-  public void onUserTokensInvalidated(String user) {
-    sessions.values().removeIf(session -> session.user.equals(user));
-  }
-
-  @Override
-  public void onAllTokensInvalidated() {
-    sessions.clear();
+  public void onTokensInvalidated(Predicate<String> users) {
+    sessions.values().removeIf(session -> users.test(session.user));
   }
 
   /** Returns the number of stored tokens. Visible for testing. */

@@ -87,11 +87,11 @@ final class SimpleTokenProviderTest {
     issue("a.1", "ann");
     issue("b.2", "ann");
     issue("c.3", "bob");
-    tokens.onUserTokensInvalidated("ann");
+    tokens.onTokensInvalidated("ann"::equals);
     assertEquals(INVALID, authenticate("a.1"));
     assertEquals(INVALID, authenticate("b.2"));
     assertEquals(AuthenticationResult.of(new AuthInfo("bob", 1)), authenticate("c.3"));
-    tokens.onAllTokensInvalidated();
+    tokens.onTokensInvalidated(user -> true);
     assertEquals(INVALID, authenticate("c.3"));
   }
 
