@@ -19,7 +19,7 @@ final class TimelineSvg {
   private static final int LEFT = 110;
   private static final int WIDTH = 860;
   private static final int COLUMNS = WIDTH / 2;
-  private static final int TOP = 110;
+  private static final int TOP = 140;
   private static final int PANEL = 165;
   private static final int DECADE = 20;
 
@@ -67,7 +67,7 @@ final class TimelineSvg {
       left += 105;
     }
     for (FaultRecord fault : run.faults()) {
-      int y = 50 + (fault.scheduled().number() - 1) % 2 * 30;
+      int y = 50 + (fault.scheduled().number() - 1) % 3 * 30;
       double x = x(fault.startNanos());
       rect("fault", x, y - 13, x(fault.healedNanos()), bottom - y + 13);
       // The labels of a long run would overlap.
@@ -127,16 +127,11 @@ final class TimelineSvg {
         from = to;
       }
     }
+    // A short label fits even when there are several. The summary says how long each restore took.
     for (ChaosResult.Restore restore : result.restores(member)) {
       double x = x(restore.nanos());
       rect("unsynced", x - 0.5, y + 4, x + 0.5, 118);
-      text(
-          "unsynced",
-          Math.max(LEFT + 340, Math.min(x - 180, 570)),
-          y,
-          format(
-              "snapshot restored: %d or more watchers unsynced, all synced in %s",
-              restore.unsynced(), seconds(restore.syncedNanos() - restore.nanos())));
+      text("unsynced", Math.min(x + 4, 875), y + 14, "snapshot restored");
     }
   }
 
