@@ -70,8 +70,9 @@ import org.slf4j.LoggerFactory;
  * or component that it needs. Comparable to etcd's {@code EtcdServer}.
  *
  * <p>Thread-safe. Several members may run in one JVM. Only {@link #start}, {@link #awaitReady} and
- * {@link #stop} block. A disk error or corruption is reported once to the {@link
- * FatalErrorHandler}; the member then rejects all requests until it is stopped.
+ * {@link #stop} block. A thread that meets a disk error or corruption cuts the member off from its
+ * peers and clients before it goes on. The error is then reported once to the {@link
+ * FatalErrorHandler}.
  *
  * <p>Each component is built from those before it, and they are closed in reverse order. The log
  * starts last, so its threads see them all.
@@ -89,7 +90,9 @@ public final class RaftMember implements AutoCloseable {
 
   private final RaftMemberConfig config;
   private final FatalErrorHandler errorHandler;
+  private final Runnable disconnectClients;
   private final ResourceCloser resources;
+  private final PeerTransport transport;
   private final MemberStorage storage;
   private final LocalReplica replica;
   private final MemberExecutors executors;
@@ -120,16 +123,18 @@ public final class RaftMember implements AutoCloseable {
       RaftMemberConfig config,
       MemberEnvironment environment,
       FatalErrorHandler errorHandler,
+      Runnable disconnectClients,
       MetricRegistry registry,
       ResourceCloser resources)
       throws IOException {
     this.config = config;
     this.errorHandler = errorHandler;
+    this.disconnectClients = disconnectClients;
     this.resources = resources;
     // Run the steps that a wrong flag can fail before writing the metadata record, which all later
     // starts must match.
     StorageOpener.probePeerPort(config);
-    PeerTransport transport =
+    this.transport =
         resources.add("peer transport", new PeerTransport(config.name(), config.peerTls()));
 
     SnapshotMetrics snapshotMetrics = new SnapshotMetrics(registry);
@@ -274,6 +279,8 @@ public final class RaftMember implements AutoCloseable {
    *
    * @param environment the clock for leases and the peer address mapping
    * @param errorHandler notified once if the member fails
+   * @param disconnectClients run by each thread that meets a fatal error. It must not block, and no
+   *     response may reach a client after it returns.
    * @param metrics the registry for the metrics of this member and its Ratis server
    * @throws UncheckedIOException if the data directory or the peer port cannot be used
    */
@@ -281,10 +288,12 @@ public final class RaftMember implements AutoCloseable {
       RaftMemberConfig config,
       MemberEnvironment environment,
       FatalErrorHandler errorHandler,
+      Runnable disconnectClients,
       MetricRegistry metrics) {
     ResourceCloser resources = new ResourceCloser();
     try {
-      RaftMember member = new RaftMember(config, environment, errorHandler, metrics, resources);
+      RaftMember member =
+          new RaftMember(config, environment, errorHandler, disconnectClients, metrics, resources);
       member.startComponents();
       member.publish();
       return member;
@@ -553,8 +562,9 @@ public final class RaftMember implements AutoCloseable {
     terminate("removed", () -> errorHandler.onRemoved(config.name()));
   }
 
-  /** Rejects requests first, because recording the fence waits for the disk. */
+  /** Disconnects first, because recording the fence waits for the disk. */
   private void terminateAfterFence(String operation, IOException error) {
+    disconnect();
     terminate(
         "fenced",
         () -> {
@@ -568,7 +578,17 @@ public final class RaftMember implements AutoCloseable {
   }
 
   private void onFatalError(String operation, Throwable cause) {
+    disconnect();
     terminate("fault", () -> errorHandler.onFatalError(config.name(), operation, cause));
+  }
+
+  /**
+   * Ensures that the member acknowledges nothing more. Its components go on until it is stopped,
+   * and what they say may depend on the write that has failed.
+   */
+  private void disconnect() {
+    transport.sockets().close();
+    disconnectClients.run();
   }
 
   private void terminate(String role, Runnable notification) {

@@ -14,7 +14,8 @@ public interface RaftEventListener {
   void onGroupClosed();
 
   /**
-   * Called when Ratis, the log or the store has failed and the member must stop.
+   * Called when Ratis, the log or the store has failed and the member must stop. Ratis goes on
+   * after many failures, so this method must close the transport's sockets before it returns.
    *
    * @param operation the failed operation, such as "writing the log"
    */

@@ -40,8 +40,10 @@ import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -123,7 +125,14 @@ public final class Member implements AutoCloseable {
     RocksDbLibrary.load(config.dataDir()); // RocksDB would leave a copy in java.io.tmpdir
     RaftMemberConfig raftConfig =
         MemberBootstrap.resolve(config, configured, options.environment());
-    this.raft = RaftMember.start(raftConfig, options.environment(), termination, metrics);
+    Runnable disconnectClients =
+        () ->
+            Stream.of(transport, metricsTransport)
+                .filter(Objects::nonNull)
+                .forEach(TransportServer::disconnect);
+    this.raft =
+        RaftMember.start(
+            raftConfig, options.environment(), termination, disconnectClients, metrics);
     resources.add("replica", () -> raft.stop(SHUTDOWN_TIMEOUT));
     if (config.corruption().initialCheck()) {
       MemberBootstrap.runInitialCorruptCheck(raft.backgroundTasks());

@@ -251,6 +251,7 @@ final class DamagedFileTest {
             config, StartupMode.STATIC, false, PeerAddressMapper.fromSystemProperty()),
         TestCluster.ENVIRONMENT,
         (name, operation, cause) -> fatalErrors.add(cause),
+        () -> {},
         new MetricRegistry());
   }
 

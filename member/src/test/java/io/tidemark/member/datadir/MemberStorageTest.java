@@ -71,6 +71,7 @@ class MemberStorageTest {
         (name, operation, cause) -> {
           throw new AssertionError(operation, cause);
         },
+        () -> {},
         new MetricRegistry());
   }
 

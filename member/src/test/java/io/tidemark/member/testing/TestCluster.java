@@ -209,7 +209,11 @@ public final class TestCluster extends LocalCluster {
 
     RaftMember member =
         RaftMember.start(
-            config, ENVIRONMENT, new RecordingErrorHandler(config.memberId()), newMetrics(i));
+            config,
+            ENVIRONMENT,
+            new RecordingErrorHandler(config.memberId()),
+            () -> {},
+            newMetrics(i));
     members.set(i, member);
     return member;
   }

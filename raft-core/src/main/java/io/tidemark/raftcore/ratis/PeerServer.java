@@ -17,6 +17,7 @@ import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.net.ConnectionQuota;
 import io.tidemark.common.net.EventLoops;
+import io.tidemark.common.net.SocketGroup;
 import io.tidemark.common.net.TlsAcceptor;
 import io.tidemark.raftcore.config.RaftNodeConfig;
 import io.tidemark.raftcore.ratis.handler.RaftService;
@@ -56,6 +57,7 @@ import org.jspecify.annotations.Nullable;
 final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
   private final List<URI> urls;
   private final boolean unix;
+  private final SocketGroup sockets;
   private final PeerConnectionLimiter connectionLimiter;
   private final PeerCompression compression;
   private final EventLoopGroup eventLoop;
@@ -71,7 +73,9 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     this.urls = config.listenPeerUrls();
     this.unix = Urls.isUnix(urls.get(0));
     UUID group = RatisNode.group(config.clusterId());
-    this.connectionLimiter = new PeerConnectionLimiter(tlsByListener(transport), quota, group);
+    this.sockets = transport.sockets();
+    this.connectionLimiter =
+        new PeerConnectionLimiter(tlsByListener(transport), quota, group, sockets);
     this.compression = new PeerCompression(group);
     this.eventLoop = EventLoops.create("tidemark-" + id + "-peer-io", 1);
     this.blockingExecutor = DaemonThreads.cachedPool("tidemark-" + id + "-peer");
@@ -200,7 +204,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
   }
 
   private ServerChannel newListener() {
-    return unix ? new EpollServerDomainSocketChannel() : EventLoops.newTcpListener();
+    return sockets.add(unix ? new EpollServerDomainSocketChannel() : EventLoops.newTcpListener());
   }
 
   private NettyServerBuilder withEventLoop(NettyServerBuilder builder) {

@@ -320,8 +320,22 @@ public final class RatisNode {
           flushTracker.onFlushStarted();
           appliedPositionFile.advance(store.applied());
         });
+    restoreTermOfLastEntry();
     peerServer.start();
     electionManager.start();
+  }
+
+  /**
+   * After a failed write of its term, Ratis stays in that term, and may append entries before the
+   * member stops. A member must never be in an older term than its last entry.
+   */
+  private void restoreTermOfLastEntry() {
+    long lastTerm = control.lastEntry().getTerm();
+    synchronized (division) {
+      if (lastTerm > term()) {
+        control.setHardState(lastTerm, null);
+      }
+    }
   }
 
   private void onConfigurationCommitted(LogEntryProto entry) {

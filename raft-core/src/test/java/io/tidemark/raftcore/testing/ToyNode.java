@@ -107,6 +107,7 @@ final class ToyNode implements RaftEventListener {
 
   @Override
   public void onFatalError(String operation, Throwable cause) {
+    transport.sockets().close();
     LoggerFactory.getLogger(ToyNode.class).error("fatal error while {}", operation, cause);
     fatalErrors.accept(log.node().id() + " " + operation + ": " + cause);
   }

@@ -6,7 +6,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
-import io.netty.channel.group.ChannelGroup;
 import io.netty.handler.codec.http.DefaultHttpHeadersFactory;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpObjectAggregator;
@@ -14,6 +13,7 @@ import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.ssl.OptionalSslHandler;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
+import io.tidemark.common.net.SocketGroup;
 import io.tidemark.common.net.TlsAcceptor;
 import io.tidemark.server.flow.ClientConnection;
 import io.tidemark.server.flow.IncompleteFrameBuffer;
@@ -42,7 +42,7 @@ final class MultiProtocolNegotiator {
 
   private final TransportConfig config;
   private final ListenerMode mode;
-  private final ChannelGroup connections;
+  private final SocketGroup connections;
   private final MemoryPool pool;
   private final Supplier<TransportServer.Handlers> handlers;
 
@@ -51,7 +51,7 @@ final class MultiProtocolNegotiator {
       boolean tlsOptional,
       TransportConfig config,
       ListenerMode mode,
-      ChannelGroup connections,
+      SocketGroup connections,
       MemoryPool pool,
       Supplier<TransportServer.Handlers> handlers) {
     this.tls = tls;

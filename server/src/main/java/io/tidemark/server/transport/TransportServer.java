@@ -7,21 +7,20 @@ import io.grpc.Server;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
-import io.netty.channel.group.ChannelGroup;
-import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.handler.ssl.ApplicationProtocolNames;
-import io.netty.util.concurrent.GlobalEventExecutor;
 import io.tidemark.clusterconfig.tls.CertificateReloader;
 import io.tidemark.clusterconfig.tls.LoggingReloadListener;
 import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.common.net.ConnectionQuota;
 import io.tidemark.common.net.EventLoops;
+import io.tidemark.common.net.SocketGroup;
 import io.tidemark.common.net.TlsAcceptor;
 import io.tidemark.server.flow.ConnectionLimiter;
 import io.tidemark.server.flow.MemoryPool;
@@ -82,9 +81,7 @@ public final class TransportServer implements AutoCloseable {
    */
   private final List<ServerChannel> listenerChannels = new CopyOnWriteArrayList<>();
 
-  private final ChannelGroup connections =
-      new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
-
+  private final SocketGroup connections = new SocketGroup();
   private final MemoryPool pool;
   private final ConnectionQuota quota;
   private final ConnectionLimiter limiter;
@@ -207,13 +204,22 @@ public final class TransportServer implements AutoCloseable {
   }
 
   /**
+   * Closes all sockets without a word to the clients, as the end of the process would. Nothing that
+   * is written afterwards reaches a client. Thread-safe; does not block.
+   */
+  public void disconnect() {
+    connections.close();
+    listenerChannels.stream().filter(Channel::isOpen).forEach(EventLoops::closeNow);
+  }
+
+  /**
    * Closes all connections and blocks until the event loops have terminated, for a few seconds at
    * most.
    */
   @Override
   public void close() {
     servers.forEach(Server::shutdownNow);
-    var unused = connections.close();
+    connections.close();
     boolean interrupted = false;
     for (Server server : servers) {
       try {

@@ -130,7 +130,7 @@ final class PeerChannel extends ManagedChannel {
             .intercept(addressBook.timelineHeader().sender())
             .executor(CALLBACKS)
             .eventLoopGroup(eventLoop)
-            .channelFactory(() -> newSocket(scheme))
+            .channelFactory(() -> transport.sockets().add(newSocket(scheme)))
             .proxyDetector(address -> null)
             .disableRetry()
             .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)

@@ -20,6 +20,7 @@ import io.tidemark.common.concurrent.ThreadCounts;
 import io.tidemark.common.io.FileDescriptorLimits;
 import io.tidemark.common.net.ConnectionQuota;
 import io.tidemark.common.net.EventLoops;
+import io.tidemark.common.net.SocketGroup;
 import io.tidemark.common.net.TlsAcceptor;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.RaftLimits;
@@ -67,6 +68,7 @@ public final class PeerTransport implements AutoCloseable {
   private final @Nullable TlsAcceptor acceptor;
   private final EventLoopGroup eventLoops;
   private final Set<PeerChannel> channels = ConcurrentHashMap.newKeySet();
+  private final SocketGroup sockets = new SocketGroup();
   private volatile boolean closed;
 
   /**
@@ -130,6 +132,11 @@ public final class PeerTransport implements AutoCloseable {
     return openChannel(addressBook, "url");
   }
 
+  /** Returns the member's peer listeners, and its incoming and outgoing peer connections. */
+  public SocketGroup sockets() {
+    return sockets;
+  }
+
   void onShutdown(PeerChannel channel) {
     channels.remove(channel);
   }
@@ -151,7 +158,7 @@ public final class PeerTransport implements AutoCloseable {
     Optional<TlsAcceptor> tls = serverTls(listenUrl);
     ConnectionQuota quota =
         new ConnectionQuota("peer", FileDescriptorLimits.ofProcess().peerConnections());
-    return new PeerConnectionLimiter(listener -> tls, quota, group)
+    return new PeerConnectionLimiter(listener -> tls, quota, group, sockets)
         .install(NettyServerBuilder.forAddress(address))
         .channelFactory(EventLoops::newTcpListener)
         .bossEventLoopGroup(eventLoop)

@@ -17,6 +17,7 @@ import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.AsciiString;
 import io.tidemark.common.net.ConnectionQuota;
 import io.tidemark.common.net.EventLoops;
+import io.tidemark.common.net.SocketGroup;
 import io.tidemark.common.net.TlsAcceptor;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -89,6 +90,7 @@ public final class PeerConnectionLimiter {
 
   private final Function<SocketAddress, Optional<TlsAcceptor>> tls;
   private final ConnectionQuota quota;
+  private final SocketGroup sockets;
   private final String groupName;
   private final ByteBuf groupBytes;
   private final Set<Connection> identified = new HashSet<>();
@@ -105,9 +107,14 @@ public final class PeerConnectionLimiter {
    * Creates the limiter of one member.
    *
    * @param tls returns the TLS acceptor for the address of a listener, or none for plaintext
+   * @param sockets receives each connection
    */
   public PeerConnectionLimiter(
-      Function<SocketAddress, Optional<TlsAcceptor>> tls, ConnectionQuota quota, UUID group) {
+      Function<SocketAddress, Optional<TlsAcceptor>> tls,
+      ConnectionQuota quota,
+      UUID group,
+      SocketGroup sockets) {
+    this.sockets = sockets;
     this.tls = tls;
     this.quota = quota;
     this.groupName = group.toString();
@@ -138,7 +145,7 @@ public final class PeerConnectionLimiter {
     return new ChannelInboundHandlerAdapter() {
       @Override
       public void handlerAdded(ChannelHandlerContext ctx) {
-        Connection connection = new Connection(ctx.channel());
+        Connection connection = new Connection(sockets.add(ctx.channel()));
         grpc.decoder().frameListener(new FrameInspector(grpc, connection));
         ChannelHandler plaintext = InternalProtocolNegotiators.serverPlaintext().newHandler(grpc);
         Optional<TlsAcceptor> acceptor = tls.apply(ctx.channel().parent().localAddress());

@@ -17,6 +17,7 @@ import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ServerCalls;
 import io.tidemark.common.net.ConnectionQuota;
+import io.tidemark.common.net.SocketGroup;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Arrays;
@@ -51,7 +52,10 @@ final class PeerConnectionLimiterTest {
         };
     var limiter =
         new PeerConnectionLimiter(
-            listener -> Optional.empty(), new ConnectionQuota("peer", 4), UUID.randomUUID());
+            listener -> Optional.empty(),
+            new ConnectionQuota("peer", 4),
+            UUID.randomUUID(),
+            new SocketGroup());
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     Server server =
         limiter
