@@ -164,6 +164,11 @@ public final class ConnectionMemory {
     state = State.CLOSED;
   }
 
+  /** Closes the connection. On its event loop, nothing that is queued is sent any more. */
+  public void disconnect() {
+    disconnect.run();
+  }
+
   void evict() {
     if (leavePool()) {
       client.recordRejection(Limit.CLIENT_MEMORY);

@@ -77,7 +77,7 @@ public final class MemoryPool {
   /**
    * Opens the account of a connection, which must be {@linkplain ConnectionMemory#close closed}.
    *
-   * @param disconnect closes the connection; runs on its event loop if it is evicted
+   * @param disconnect closes the connection; may run on any thread
    */
   public ConnectionMemory open(
       ClientAccount client, ScheduledExecutorService eventLoop, Runnable disconnect) {

@@ -486,7 +486,13 @@ public final class Responder extends CallStageTimer {
   @GuardedBy("lock")
   private void writeMessage(ByteString message) {
     sendHeadersOnce(message);
-    call.sendMessage(message);
+    try {
+      call.sendMessage(message);
+    } catch (OutOfMemoryError noBuffer) {
+      // gRPC has queued the status CANCELLED, at which etcd's Go client would repeat a write.
+      memory.disconnect();
+      throw noBuffer;
+    }
     countSent(message.size());
   }
 

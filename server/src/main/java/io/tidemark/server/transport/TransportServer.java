@@ -218,8 +218,9 @@ public final class TransportServer implements AutoCloseable {
    */
   @Override
   public void close() {
+    disconnect(); // first, or gRPC would cancel the open calls, and clients would repeat their
+    // writes
     servers.forEach(Server::shutdownNow);
-    connections.close();
     boolean interrupted = false;
     for (Server server : servers) {
       try {
