@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.count.CountKeyCodec;
-import io.tidemark.mvcc.count.CountRollupFloor;
 import io.tidemark.mvcc.count.CountRollupRowWriter;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
@@ -95,12 +94,10 @@ class KeyCountTest {
       assertTrue(CountIndexChecker.check(store) > 1);
       if (round == 1) {
         reopen();
-      } else if (round == 2) {
-        assertTrue(CountRollupFloor.raise(store.backend()));
       } else if (round == 3) {
         compact();
       } else if (round == 4) {
-        assertTrue(CountRollupFloor.raise(store.backend()));
+
         store.flush();
         store.closeWithoutFlush();
         open();

@@ -2,7 +2,7 @@ package io.tidemark.mvcc.compaction;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.compaction.EventGarbageCollector.Garbage;
-import io.tidemark.mvcc.count.CountRollupFloor;
+import io.tidemark.mvcc.count.CountKeyCodec;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.SystemTable;
@@ -132,7 +132,7 @@ public final class CompactionBatchRunner {
     superseded.forEach((key, revisions) -> deleteVersions(batch, key, revisions));
     removedVersions.addAndGet(versions);
     if (!next.isInProgress()) {
-      CountRollupFloor.deleteRollups(backend, batch, state.targetRevision());
+      deleteRollups(batch, state);
       deleteRevisionRows(batch, state);
     }
     batch.put(ColumnFamily.META, CompactionState.key(), next.encode());
@@ -176,6 +176,25 @@ public final class CompactionBatchRunner {
         resumeKey == null ? target : KeyCodec.mainRevision(resumeKey),
         resumeKey == null ? 0 : KeyCodec.subRevision(resumeKey),
         state.removedBytes() + removedBytes);
+  }
+
+  /**
+   * Deletes the rollups that start at or below the target, because a count needs only the changes
+   * after its revision. A range tombstone begins at the first row that it deletes: if all began at
+   * revision 0, RocksDB would need quadratic memory for them.
+   */
+  private void deleteRollups(RowBatch batch, CompactionState state) {
+    for (int level = 0; level <= backend.countIndexConfig().levels(); level++) {
+      // The builder of the higher levels may have written behind the previous compaction.
+      byte[] from = CountKeyCodec.rollupKey(level, level == 0 ? state.finishedRevision() + 1 : 0);
+      byte[] end = CountKeyCodec.rollupKey(level, state.targetRevision() + 1);
+      try (RowIterator rows = backend.newIterator(ColumnFamily.COUNT, null, from, end, false)) {
+        if (rows.isValid()) {
+          long first = CountKeyCodec.rollupStartRevision(rows.key());
+          batch.deleteRange(ColumnFamily.COUNT, CountKeyCodec.rollupKey(level, first), end);
+        }
+      }
+    }
   }
 
   /**

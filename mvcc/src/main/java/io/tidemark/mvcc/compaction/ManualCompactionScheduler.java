@@ -3,7 +3,6 @@ package io.tidemark.mvcc.compaction;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.common.concurrent.DaemonThreads;
-import io.tidemark.mvcc.count.CountRollupFloor;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.schema.ColumnFamily;
@@ -210,9 +209,9 @@ final class ManualCompactionScheduler implements AutoCloseable {
   }
 
   /**
-   * Limits the copies of values and of keys, which only make reads faster. Values are not copied
-   * while that would take much of the free space. The rows of {@code values} and the older rollups
-   * are deleted once the disk may lack the space to compact them.
+   * Limits the copies of values, which only make reads faster. Values are not copied while that
+   * would take much of the free space. The rows of {@code values} are deleted once the disk may
+   * lack the space to compact them.
    */
   private void dropCopiesIfDue() {
     long available = backend.availableDiskBytes();
@@ -221,9 +220,6 @@ final class ManualCompactionScheduler implements AutoCloseable {
     if (exceeds(ColumnFamily.VALUES, available / 2)) {
       backend.deleteAllRows(ColumnFamily.VALUES);
       rewriteAfterOpenViews(ColumnFamily.VALUES);
-    }
-    if (exceeds(ColumnFamily.COUNT, available / 16) && CountRollupFloor.raise(backend)) {
-      rewriteAfterOpenViews(ColumnFamily.COUNT);
     }
     reclaimHeldRows();
   }

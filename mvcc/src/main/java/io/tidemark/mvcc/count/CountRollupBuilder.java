@@ -108,9 +108,7 @@ public final class CountRollupBuilder implements AutoCloseable {
       deleteIncompleteRollups();
       while (awaitRevisions()) {
         long newest = storeRevision.getAsLong();
-        long floor =
-            CountRollupFloor.decode(backend.get(ColumnFamily.META, CountRollupFloor.key()));
-        build(newest, Math.max(floor, compactedRevision.getAsLong()));
+        build(newest, compactedRevision.getAsLong());
         synchronized (lock) {
           builtRevision = newest;
           lock.notifyAll();

@@ -2,7 +2,6 @@ package io.tidemark.mvcc.read;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.tidemark.mvcc.count.CountRollupFloor;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.mvcc.model.StorageException;
@@ -151,26 +150,12 @@ public record StoreReader(
     if (range.isSingle()) {
       return findRow(range.key(), resolved) == null ? 0 : 1;
     }
-    if (resolved < state.revision()
-        && resolved < CountRollupFloor.decode(get(ColumnFamily.META, CountRollupFloor.key()))) {
-      return countByScanning(range, resolved);
-    }
     byte[] from = range.key().toByteArray();
     byte[] end = range.isUnbounded() ? null : range.rangeEnd().toByteArray();
     long now = CurrentKeyCounter.count(this, from, end);
     return resolved >= state.revision()
         ? now
         : now - HistoricalKeyCounter.deltaSince(this, from, end, resolved);
-  }
-
-  private long countByScanning(KeyRange range, long resolved) {
-    long keys = 0;
-    try (KeyValueCursor cursor = new HistoricalCursor(withoutCaching(), range, resolved, false)) {
-      while (cursor.next()) {
-        keys++;
-      }
-    }
-    return keys;
   }
 
   /** Opens an iterator like {@link RocksDbBackend#newIterator}, on this reader's snapshot. */
