@@ -317,20 +317,6 @@ tests:
 
   - interval: 1m
     input_series:
-      - {series: 'tidemark_snapshot_checkpoint_failures_total{job="a", instance="1"}', values: '0x4 1x30'}
-      - {series: 'tidemark_snapshot_checkpoint_failures_total{job="a", instance="2"}', values: '3x30'}
-    alert_rule_test:
-      - {alertname: TidemarkSnapshotsFailing, eval_time: 4m, exp_alerts: []}
-      - alertname: TidemarkSnapshotsFailing
-        eval_time: 5m
-        exp_alerts:
-          - exp_labels: {severity: warning, job: a, instance: '1'}
-            exp_annotations:
-              summary: Member 1 failed to save a Raft snapshot.
-              runbook: docs/operations/monitoring.md#tidemarksnapshotsfailing
-
-  - interval: 1m
-    input_series:
       - {series: 'jvm_gc_collection_seconds_sum{job="a", instance="1"}', values: '0+30x30'}
       - {series: 'jvm_gc_collection_seconds_sum{job="a", instance="2"}', values: '0+3x30'}
       - {series: 'jvm_gc_collection_seconds_sum{job="other", instance="1"}', values: '0+30x30'}

@@ -182,13 +182,6 @@ groups:
           summary: More than 1% of the fsyncs of member {{ $labels.instance }} take over 0.5 s.
           runbook: docs/operations/monitoring.md#tidemarkslowfsync
 
-      - alert: TidemarkSnapshotsFailing
-        expr: increase(tidemark_snapshot_checkpoint_failures_total[30m]) > 0
-        labels: {severity: warning}
-        annotations:
-          summary: Member {{ $labels.instance }} failed to save a Raft snapshot.
-          runbook: docs/operations/monitoring.md#tidemarksnapshotsfailing
-
       - alert: TidemarkHighGcTime
         expr: |
           sum by (cluster, namespace, job, instance) (rate(jvm_gc_collection_seconds_sum[5m])) > 0.2

@@ -72,15 +72,7 @@ public record MemberConfig(
 
   /** Returns a copy with another initial cluster, given as peer URLs by member name. */
   public MemberConfig withInitialCluster(Map<String, List<URI>> cluster) {
-    return withBootstrap(cluster, bootstrap.forceNewCluster());
-  }
 
-  /** Returns a copy without {@code --force-new-cluster}, which must take effect only once. */
-  public MemberConfig forRestart() {
-    return withBootstrap(bootstrap.initialCluster(), false);
-  }
-
-  private MemberConfig withBootstrap(Map<String, List<URI>> cluster, boolean forceNewCluster) {
     BootstrapConfig changed =
         new BootstrapConfig(
             cluster,
@@ -92,7 +84,7 @@ public record MemberConfig(
             bootstrap.autopilot(),
             bootstrap.readReplica(),
             bootstrap.instanceId(),
-            forceNewCluster,
+            bootstrap.forceNewCluster(),
             bootstrap.srvDomain(),
             bootstrap.srvName());
     return with(changed, limits);

@@ -1,7 +1,6 @@
 package io.tidemark.member;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.common.concurrent.OnDemandTimer;
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.member.apply.ApplyLatencyRecorder;
 import io.tidemark.member.apply.ApplyListener;
@@ -26,7 +25,6 @@ record ApplyDispatcher(
     Proposer proposer,
     Snapshotter snapshotter,
     BackgroundTasks backgroundTasks,
-    OnDemandTimer diskSpaceTimer,
     ApplyLatencyRecorder applyLatency,
     CompactionMetrics compactionMetrics)
     implements ApplyListener {
@@ -57,7 +55,6 @@ record ApplyDispatcher(
       membership.propagate();
     }
 
-    diskSpaceTimer.arm();
     backgroundTasks.watchAlarms();
   }
 

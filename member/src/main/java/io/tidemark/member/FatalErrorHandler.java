@@ -4,9 +4,9 @@ package io.tidemark.member;
  * Callback for errors from which a member cannot recover: a disk failure, corrupt data, or Ratis
  * closing the Raft group.
  *
- * <p>Called at most once, after the member has stopped serving. The member never exits the process
- * itself; that is left to {@code main} or to the embedding application. May be called on any thread
- * and must not block on the member.
+ * <p>Called at most once, after the member has closed its sockets. The member never exits the
+ * process itself; that is left to {@code main} or to the embedding application. May be called on
+ * any thread and must not block on the member.
  */
 @FunctionalInterface
 public interface FatalErrorHandler {

@@ -22,7 +22,6 @@ import io.tidemark.member.maintenance.BackgroundTasks;
 import io.tidemark.member.membership.ClusterAdmin;
 import io.tidemark.member.membership.MemberChangeProposer;
 import io.tidemark.member.membership.MembershipManager;
-import io.tidemark.member.monitor.DiskSpaceMonitor;
 import io.tidemark.member.monitor.LeaderContactMonitor;
 import io.tidemark.member.monitor.PeerProber;
 import io.tidemark.member.monitor.StatusReporter;
@@ -111,7 +110,7 @@ public final class RaftMember implements AutoCloseable {
   private final StatusReporter statusReporter;
   private final BackgroundTasks backgroundTasks;
   private final LeaderContactMonitor leaderContact;
-  private final DiskSpaceMonitor diskSpace;
+
   private final CompactionMetrics compactionMetrics;
   private final ApplyLatencyRecorder applyLatency;
   private final AtomicBoolean terminated = new AtomicBoolean();
@@ -154,11 +153,6 @@ public final class RaftMember implements AutoCloseable {
                 config.memory().heap().threads().clientEventLoops(),
                 fatal("serving watchers")));
     replica.authStore().setChangeListener(watchableStore::permissionsChanged);
-    replica.initializeStores(
-        store -> {
-          store.setCompactionHandler(watchableStore::onCompaction);
-          store.setPrevKvWatched(watchableStore::isPrevKvWatched);
-        });
     this.appliedIndex = new AppliedIndexTracker(replica.applied().index(), executors.completion);
 
     TimelineHeader timelineHeader = new TimelineHeader(() -> storage.metadata().get().timeline());
@@ -269,7 +263,7 @@ public final class RaftMember implements AutoCloseable {
 
     this.leaderContact =
         new LeaderContactMonitor(config.name(), config.electionTimeout().multipliedBy(3));
-    this.diskSpace = new DiskSpaceMonitor(config, replica, proposer, node.snapshotter());
+
     this.compactionMetrics = new CompactionMetrics(registry);
     this.applyLatency = new ApplyLatencyRecorder(writeMetrics, config.slowApplyThreshold());
   }
@@ -434,7 +428,7 @@ public final class RaftMember implements AutoCloseable {
 
   /**
    * Cancels the store's background work so that it does not delay the exit of a process in which
-   * this member is still closing. The store accepts no writes afterwards.
+   * this member has not been closed. The store accepts no writes afterwards.
    */
   public void cancelBackgroundWork() {
     replica.store().cancelBackgroundWork();
@@ -470,6 +464,13 @@ public final class RaftMember implements AutoCloseable {
   }
 
   private void startComponents() throws IOException {
+    replica.initializeStores(
+        store -> {
+          store.setCompactionHandler(watchableStore::onCompaction);
+          store.setPrevKvWatched(watchableStore::isPrevKvWatched);
+          store.setReclaimHandler(node.snapshotter()::replaceLatest);
+          store.onFailure(fatal("flushing or compacting the store"));
+        });
     if (replica.store().resumedCompaction()) {
       compactionMetrics.onScheduled(replica.store(), replica.compactRevision());
     }
@@ -495,8 +496,7 @@ public final class RaftMember implements AutoCloseable {
     executors.schedulePeriodic(
         config.electionTimeout().toMillis() / 2,
         () -> log.maintainConnections(membership.peerIds()));
-    MemberExecutors.schedulePeriodic(
-        executors.disk, DiskSpaceMonitor.INTERVAL.toMillis(), diskSpace::tick);
+
     executors.schedule(DEFERRED_WORK_DELAY, this::startDeferredWork);
   }
 
@@ -510,7 +510,6 @@ public final class RaftMember implements AutoCloseable {
             proposer,
             node.snapshotter(),
             backgroundTasks,
-            new OnDemandTimer(executors.disk, DiskSpaceMonitor.WRITE_DELAY, diskSpace::tick),
             applyLatency,
             compactionMetrics);
     PeerRpcHandler peerHandler =
@@ -546,14 +545,12 @@ public final class RaftMember implements AutoCloseable {
   }
 
   /**
-   * Starts the work that was deferred because it would compete with startup for disk and CPU:
-   * RocksDB auto-compaction and pruning of old snapshots. Called once the member serves.
-   * Thread-safe; does not block.
+   * Starts RocksDB's auto-compaction, which would compete with startup for disk and CPU. Called
+   * once the member serves. Thread-safe; does not block.
    */
   private void startDeferredWork() {
     if (deferredWorkStarted.compareAndSet(false, true)) {
       executors.background.execute(() -> replica.store().enableAutoCompaction());
-      executors.background.execute(node::pruneSnapshots);
     }
   }
 

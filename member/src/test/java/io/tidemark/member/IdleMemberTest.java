@@ -39,7 +39,7 @@ class IdleMemberTest {
       for (RaftMember member : cluster.runningMembers()) {
         MemberExecutors executors = member.executors();
         awaitOnlyPeriodicTasks("lease", executors.lease, 0);
-        awaitOnlyPeriodicTasks("disk", executors.disk, 1);
+
         awaitOnlyPeriodicTasks("prober", executors.prober, 1);
         // These sample the leadership and maintain the connections.
         awaitOnlyPeriodicTasks("timer", executors.timer, 2);

@@ -133,7 +133,7 @@ public final class BulkLoader implements AutoCloseable {
   private void commit(boolean withinRevision) {
     txn.load(records, withinRevision);
     txn.commit();
-    store.checkDiskSpace();
+
     txn = store.beginLoad();
     records.clear();
     bytes = 0;

@@ -1,6 +1,7 @@
 package io.tidemark.mvcc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.log.LogPosition;
 import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.compaction.CompactionListener;
@@ -27,6 +28,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -51,14 +53,6 @@ public final class MvccStore implements AutoCloseable {
   private static final long EMPTY_STORE_BYTES = 16 * 1024;
 
   private static final long DELETION_BATCH_BYTES = 1 << 20;
-
-  /** With less free disk space, writes slow down while space is being reclaimed. */
-  private static final long LOW_DISK_BYTES = 256L << 20;
-
-  /** Writes never stop for this, because the deletions that would free space are writes too. */
-  private static final double MAX_DISK_PRESSURE = 0.99;
-
-  private volatile double diskPressure;
 
   private final Path directory;
   private final MemoryBudget.Heap heap;
@@ -86,7 +80,9 @@ public final class MvccStore implements AutoCloseable {
   private boolean closed;
 
   private volatile StoreState state;
-  private volatile @Nullable Throwable failure;
+
+  /** Completed by the first background thread that fails. */
+  private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
 
   // The fields below are confined to the apply thread.
   private final CountBucketWriter bucketWriter;
@@ -290,6 +286,22 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /**
+   * Adds a handler for the first failure of a background thread, after which the store is unusable.
+   * That thread calls it, or this one if the store has already failed. It must not block.
+   */
+  public void onFailure(Consumer<Throwable> handler) {
+    Futures.logFailure(failure.thenAccept(handler));
+  }
+
+  /**
+   * Sets what a background thread calls when it has rewritten files to reclaim their space, which
+   * an earlier {@link #checkpoint} still holds. It must not block.
+   */
+  public void setReclaimHandler(Runnable handler) {
+    compactor.setReclaimHandler(handler);
+  }
+
+  /**
    * Sets what each transaction asks whether to read the larger values that it replaces, which it
    * does by default; see {@link io.tidemark.mvcc.model.RevisionBatch#lacksPrevKv}.
    */
@@ -401,17 +413,6 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
-  /**
-   * Reclaims space in the background, if obsolete rows and copies of values are too large for the
-   * disk space that is free now. Until the next call, raises {@link #compactionPressure} if writes
-   * could fill the disk before that work ends. Blocks on the file system.
-   */
-  public void checkDiskSpace() {
-    double free = (double) (backend.availableDiskBytes() - unflushedBytes()) / LOW_DISK_BYTES;
-    diskPressure = compactor.isReclaiming() ? Math.min(MAX_DISK_PRESSURE, 1 - free) : 0;
-    compactor.checkDiskSpace();
-  }
-
   /** Reads the applied position of a {@linkplain #checkpoint checkpoint} without modifying it. */
   public static LogPosition positionOf(Path checkpointDirectory) {
     return StoreMetadata.readPosition(checkpointDirectory);
@@ -438,7 +439,7 @@ public final class MvccStore implements AutoCloseable {
    * 1 (they must stop). The store never delays a write for this; the caller must. Does not block.
    */
   public double compactionPressure() {
-    return Math.max(flushScheduler.compactionPressure(), diskPressure);
+    return flushScheduler.compactionPressure();
   }
 
   /**
@@ -447,11 +448,6 @@ public final class MvccStore implements AutoCloseable {
    */
   public long longKeyBytes() {
     return Math.max(backend.fileBoundaries().longKeyBytes(), backend.longKeys().expectedBytes());
-  }
-
-  /** Returns the uncompressed bytes that the next flushes will write to disk. Does not block. */
-  public long unflushedBytes() {
-    return flushScheduler.unflushedBytes();
   }
 
   /** Returns RocksDB's statistics, which are 0 if the store is closed. May block briefly. */
@@ -569,7 +565,7 @@ public final class MvccStore implements AutoCloseable {
     try {
       if (!flush) {
         backend.avoidFlushDuringShutdown();
-      } else if (failure == null) {
+      } else if (!failure.isDone()) {
         backend.flush();
       }
     } finally {
@@ -608,9 +604,8 @@ public final class MvccStore implements AutoCloseable {
 
   private void write(
       StoreState next, TxnBatchWriter writer, int commands, boolean hasDeferredDeletions) {
-    Throwable previousFailure = failure;
-    if (previousFailure != null) {
-      throw new StorageException("the store is unusable after an earlier failure", previousFailure);
+    if (failure.isDone()) {
+      throw new StorageException("the store is unusable after an earlier failure", failure.join());
     }
     flushScheduler.awaitCapacity(writer.sizeBytes());
     pins.onWrite(writer.sizeBytes());
@@ -684,7 +679,7 @@ public final class MvccStore implements AutoCloseable {
 
   private void onBackgroundFailure(Throwable e) {
     LOG.atError().addKeyValue("path", directory).setCause(e).log("background storage task failed");
-    failure = e;
+    failure.complete(e);
   }
 
   /** Must be called on the apply thread. */

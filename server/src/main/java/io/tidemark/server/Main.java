@@ -25,7 +25,6 @@ import java.security.Security;
 import java.util.List;
 import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sun.misc.Signal;
@@ -38,18 +37,12 @@ import sun.misc.Signal;
  * configuration, 3 when the heap is exhausted, and 128 + n after any other signal n. On a signal,
  * the member transfers leadership before it exits.
  *
- * <p>A member whose disk is full is closed, and started again in the same process when there is
- * space.
+ * <p>After a fatal error, the process exits without closing the member, and the next start recovers
+ * as after a crash. Starting it again is left to a supervisor.
  */
 public final class Main {
   private static final int EXIT_FAILURE = 1;
   private static final int EXIT_BAD_CONFIG = 2;
-
-  /** Stands for an exit status when the process goes on. */
-  private static final int DISK_FULL = -1;
-
-  /** A member that does not close in this time may still hold its files, so the process exits. */
-  private static final long CLOSE_TIMEOUT_MILLIS = 30_000;
 
   /** Matches the exit status of {@code -XX:+ExitOnOutOfMemoryError}. */
   private static final int EXIT_OUT_OF_MEMORY = 3;
@@ -157,7 +150,8 @@ public final class Main {
         LoggingConfigurator.configure(valid.config().logging());
       } catch (IOException e) {
         System.err.println("tidemark: error verifying flags, " + e.getMessage());
-        return EXIT_BAD_CONFIG;
+        // A supervisor does not try a bad configuration again.
+        return RecoveryAdvice.isDiskFull(e) ? EXIT_FAILURE : EXIT_BAD_CONFIG;
       }
       Logger log = LoggerFactory.getLogger(Main.class);
       LoggingConfigurator.onOutOfMemory(Main::haltOnOutOfMemory);
@@ -222,41 +216,21 @@ public final class Main {
   }
 
   private static int run(MemberConfig config, Logger log) {
-    DiskSpaceWaiter space = new DiskSpaceWaiter(config);
-    AtomicBoolean hasStarted = new AtomicBoolean();
-    try {
-      startFailpointControllers();
-      while (true) {
-        int status = runMember(hasStarted.get() ? config.forRestart() : config, hasStarted, log);
-        if (status != DISK_FULL) {
-          return status;
-        }
-        space.await();
-      }
-    } catch (IOException | InterruptedException e) {
-      printToStderr("failed to start: " + e.getMessage());
-      return EXIT_FAILURE;
-    }
-  }
-
-  private static int runMember(MemberConfig config, AtomicBoolean hasStarted, Logger log) {
     ExitHandler exitHandler = new ExitHandler(log);
     boolean dataDirExisted = Files.exists(config.dataDir(), LinkOption.NOFOLLOW_LINKS);
     Member member;
     try {
+      startFailpointControllers();
       loadNativeLibraries(config);
       EmbeddingOptions options = EmbeddingOptions.defaults().withFatalErrorHandler(exitHandler);
-      member = Member.start(config, options, /* ownsJvm= */ !hasStarted.get());
-      hasStarted.set(true);
+      member = Member.start(config, options, /* ownsJvm= */ true);
     } catch (IOException | RuntimeException e) {
       // The message of an IOException is meant for the operator, and a stack trace would bury it.
       log.atError()
           .setCause(e instanceof IOException && !log.isDebugEnabled() ? null : e)
           .log("member {} failed to start: {}", config.name(), e.getMessage());
       printToStderr("failed to start: " + e.getMessage());
-      if (RecoveryAdvice.isDiskFull(e)) {
-        return DISK_FULL;
-      }
+
       if (!dataDirExisted) {
         // The directory was created for the native libraries. File.delete() removes it only if it
         // is empty.
@@ -267,19 +241,7 @@ public final class Main {
     Thread hook = new Thread(() -> stop(member, exitHandler, log), "tidemark-stop");
     Runtime.getRuntime().addShutdownHook(hook);
     announceWhenReady(member, config, log);
-    int status = exitHandler.exitStatus.join();
-    if (status != DISK_FULL) {
-      return status;
-    }
-    return close(member, CLOSE_TIMEOUT_MILLIS) && removeShutdownHook(hook) ? status : EXIT_FAILURE;
-  }
-
-  private static boolean removeShutdownHook(Thread hook) {
-    try {
-      return Runtime.getRuntime().removeShutdownHook(hook);
-    } catch (IllegalStateException exiting) {
-      return false;
-    }
+    return exitHandler.exitStatus.join();
   }
 
   private static void announceWhenReady(Member member, MemberConfig config, Logger log) {
@@ -317,8 +279,8 @@ public final class Main {
     private final CompletableFuture<Integer> exitStatus = new CompletableFuture<>();
 
     /**
-     * Set when closing the member has timed out. Later fatal errors are ignored, because they come
-     * from work that the exiting process has abandoned.
+     * Set when the process exits without closing the member. Later fatal errors are ignored,
+     * because they come from work that the exiting process has abandoned.
      */
     private volatile boolean exiting;
 
@@ -331,9 +293,10 @@ public final class Main {
       if (exiting) {
         return;
       }
+      exiting = true;
       log.error("member {} failed: {}", member, what, cause);
       printToStderr("fatal error: " + what + ": " + RecoveryAdvice.forFailure(cause));
-      exitStatus.complete(RecoveryAdvice.isDiskFull(cause) ? DISK_FULL : EXIT_FAILURE);
+      exitStatus.complete(EXIT_FAILURE);
     }
 
     @Override
@@ -348,36 +311,37 @@ public final class Main {
   }
 
   /**
-   * Closes the member from the shutdown hook. The wait is bounded, so the process exits even if a
-   * component hangs.
+   * Closes the member from the shutdown hook, unless it has failed. The wait is bounded, so the
+   * process exits even if a component hangs.
    */
   private static void stop(Member member, ExitHandler exitHandler, Logger log) {
     if (!exitHandler.exitStatus.isDone()) {
       log.info("received signal; shutting down");
     }
-    log.atInfo().addKeyValue("name", member.name()).log("closing etcd server");
-
-    if (!close(member, SHUTDOWN_TIMEOUT_MILLIS)) {
-      log.atInfo()
-          .addKeyValue("name", member.name())
-          .log("shutdown timed out; exiting, the next start recovers from the Raft log");
+    if (exitHandler.exiting || !close(member, log)) {
       exitHandler.exiting = true;
-      member.cancelBackgroundWork();
-    } else {
-      log.atInfo().addKeyValue("name", member.name()).log("closed etcd server");
+      member.prepareForExit();
     }
     LoggingConfigurator.flush();
   }
 
   /** Closes the member, which transfers its leadership, and returns whether that ended in time. */
-  private static boolean close(Member member, long timeoutMillis) {
+  private static boolean close(Member member, Logger log) {
+    log.atInfo().addKeyValue("name", member.name()).log("closing etcd server");
     Thread closeThread = DaemonThreads.create("tidemark-" + member.name() + "-stop", member::close);
     closeThread.start();
     try {
-      closeThread.join(timeoutMillis);
+      closeThread.join(SHUTDOWN_TIMEOUT_MILLIS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    return !closeThread.isAlive();
+    boolean closed = !closeThread.isAlive();
+    log.atInfo()
+        .addKeyValue("name", member.name())
+        .log(
+            closed
+                ? "closed etcd server"
+                : "shutdown timed out; exiting, the next start recovers from the Raft log");
+    return closed;
   }
 }

@@ -71,6 +71,7 @@ public final class Member implements AutoCloseable {
   private final String name;
   private final ResourceCloser resources;
   private final TerminationListener termination;
+  private final @Nullable BoundedLogWriter auditWriter;
   private final TransportServer transport;
   private final RaftMember raft;
   private final Authorizer authorizer;
@@ -90,7 +91,7 @@ public final class Member implements AutoCloseable {
     // Closed last, after the calls that the shutdown cancels.
     AuditLogConfig audit = config.logging().audit();
     Counter auditDropped = metrics.counter("tidemark_audit_dropped_total");
-    BoundedLogWriter auditWriter =
+    this.auditWriter =
         audit == null
             ? null
             : resources.add("audit log", AuditLog.openWriter(audit, auditDropped, name));
@@ -313,10 +314,14 @@ public final class Member implements AutoCloseable {
   }
 
   /**
-   * Cancels the store's background work so that it cannot delay the exit of a process whose {@link
-   * #close} has not returned. The member is unusable afterwards.
+   * Prepares the exit of a process that has not closed this member: writes the queued audit
+   * records, and cancels the store's background work, which would delay the exit. The member is
+   * unusable afterwards.
    */
-  public void cancelBackgroundWork() {
+  void prepareForExit() {
+    if (auditWriter != null) {
+      auditWriter.close();
+    }
     raft.cancelBackgroundWork();
   }
 

@@ -9,7 +9,6 @@ import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.PutResponse;
-import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.tools.client.CallResult;
@@ -17,7 +16,6 @@ import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.harness.TmpfsDisk;
-import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
 import java.io.IOException;
@@ -42,7 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DiskSpaceIT {
   private static final String NO_SPACE =
       "RESOURCE_EXHAUSTED etcdserver: mvcc: database space exceeded";
-  private static final String STOPPED = "the disk is full; this member has stopped";
+  private static final String STOPPED = "the disk is full: free up space or enlarge the volume";
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
@@ -101,7 +99,7 @@ class DiskSpaceIT {
 
   @Test
   @Tag("long")
-  void memberWithoutRoomForASnapshotWaitsForSpace() throws IOException {
+  void memberWithoutRoomForASnapshotExits() throws IOException {
     ProcessCluster cluster =
         clusters.start(ClusterSpec.of(3).smallDisks(Set.of(0)).flags("--snapshot-count=10"));
     cluster.kill(0);
@@ -117,7 +115,7 @@ class DiskSpaceIT {
 
   @Test
   @Tag("long")
-  void memberThatIsStartedOnAFullDiskWaitsForSpace() throws IOException {
+  void memberThatIsStartedOnAFullDiskExits() throws IOException {
     ProcessCluster cluster = clusters.start(ClusterSpec.of(1).smallDisks(Set.of(0)));
     MemberProcess member = cluster.member(0);
     put(cluster.client(0), "key", 1).orThrow();
@@ -128,15 +126,23 @@ class DiskSpaceIT {
     assertResumes(cluster, 0, filler);
   }
 
-  /**
-   * The keys are overwritten six times, on a volume as large as the five log files that etcd keeps.
-   */
+  /** The keys are overwritten six times. */
   @ParameterizedTest
-  @CsvSource({"400, 40000", "4000, 10000", "100000, 800"})
+  @CsvSource({
+    "400, 40000, 320",
+    "4000, 10000, 320",
+    "100000, 800, 320",
+    "400, 375000, 1024",
+    "4000, 37500, 1024",
+    "30000, 5000, 1024"
+  })
   @Tag("long")
-  void logSnapshotsAndObsoleteValuesFitBesideTheData(int valueBytes, int keys) throws IOException {
+  void logSnapshotsAndObsoleteValuesFitBesideTheData(int valueBytes, int keys, int mebibytes)
+      throws IOException {
     ProcessCluster cluster = clusters.start(ClusterSpec.of(1).smallDisks(Set.of(0)));
-    TmpfsDisk.resize(cluster.member(0).spec().dataDir(), 320);
+    TmpfsDisk.resize(cluster.member(0).spec().dataDir(), mebibytes);
+    cluster.kill(0);
+    cluster.restart(0); // a member reads the size of its volume when it starts
     MemberClient client = cluster.client(0);
     int keysPerTxn = Math.min(100, 500_000 / valueBytes);
     for (int txn = 1; txn <= 7 * keys / keysPerTxn; txn++) {
@@ -152,52 +158,6 @@ class DiskSpaceIT {
       }
     }
     assertHasEveryAcknowledgedWrite(client);
-  }
-
-  /** Two copies of the values would not fit. */
-  @Test
-  @Tag("long")
-  void smallValuesAreStoredOnceOnASmallDisk() throws IOException {
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(1).smallDisks(Set.of(0)));
-    TmpfsDisk.resize(cluster.member(0).spec().dataDir(), 400);
-    MemberClient client = cluster.client(0);
-    for (int txn = 0; txn < 4_000; txn++) {
-      TxnRequest.Builder puts = TxnRequest.newBuilder();
-      for (int i = 0; i < 100; i++) {
-        puts.addSuccessBuilder().setRequestPut(request("key" + txn + "/" + i, 500));
-      }
-      client.txn(puts.build()).orThrow();
-      PutRequest sample = puts.getSuccess(0).getRequestPut();
-      acknowledged.put(sample.getKey().toStringUtf8(), sample.getValue());
-    }
-    assertHasEveryAcknowledgedWrite(client);
-  }
-
-  /** The keys do not compress, and would not fit with their copies in the rollups of the counts. */
-  @Test
-  @Tag("long")
-  void longKeysFitWithoutCompaction() throws IOException {
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(1).smallDisks(Set.of(0)));
-    TmpfsDisk.resize(cluster.member(0).spec().dataDir(), 588);
-    // The size of the store's files follows that of the volume at the start.
-    cluster.kill(0);
-    cluster.restart(0);
-    MemberClient client = cluster.client(0);
-    byte[] key = new byte[200];
-    for (int txn = 0; txn < 10_000; txn++) {
-      TxnRequest.Builder puts = TxnRequest.newBuilder();
-      for (int i = 0; i < 100; i++) {
-        random.nextBytes(key);
-        puts.addSuccessBuilder().getRequestPutBuilder().setKey(ByteString.copyFrom(key));
-      }
-      client.txn(puts.build()).orThrow();
-    }
-    ByteString zero = ByteString.copyFrom(new byte[1]);
-    var count = RangeRequest.newBuilder().setKey(zero).setRangeEnd(zero).setCountOnly(true);
-    for (int txns : new int[] {10, 2_000, 9_990}) {
-      assertEquals(
-          100 * txns, client.range(count.setRevision(1 + txns).build()).orThrow().getCount());
-    }
   }
 
   @Test
@@ -230,7 +190,8 @@ class DiskSpaceIT {
   }
 
   private static void awaitStop(MemberProcess member) {
-    Await.until("the member to stop", TIMEOUT, () -> member.recentOutput().contains(STOPPED));
+    assertEquals(1, member.awaitExit(TIMEOUT));
+    member.output().awaitLine("the cause", line -> line.contains(STOPPED), TIMEOUT);
   }
 
   private static Path leave(Path directory, int freeBytes) throws IOException {
@@ -240,7 +201,7 @@ class DiskSpaceIT {
 
   private void assertResumes(ProcessCluster cluster, int member, Path filler) throws IOException {
     Files.delete(filler);
-    cluster.awaitServing(member);
+    cluster.restart(member);
     MemberClient client = cluster.client(member);
     put(client, "after", 1).orThrow();
     assertEquals(List.of(), alarms(client));

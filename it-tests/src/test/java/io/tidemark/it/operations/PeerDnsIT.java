@@ -5,23 +5,21 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidemark.api.etcdserverpb.StatusResponse;
 import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.it.support.PreloadedLibrary;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.PowerLossSimulator;
 import io.tidemark.tools.process.Await;
-import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.PortAllocator;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -63,7 +61,7 @@ class PeerDnsIT {
   void followsDnsChangesAndSurvivesHangingLookup() throws IOException {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "etcd doesn't resolve through libc");
     assumeTrue(PowerLossSimulator.isAvailable(), "no C compiler for the preloaded resolver");
-    compileResolver();
+    PreloadedLibrary.compile(PeerDnsIT.class, "fakedns", directory);
     for (int i = 0; i < 3; i++) {
       members.add(
           clustersExtension.register(new MemberProcess(Product.TIDEMARK, spec(i, "127.0.0.1"))));
@@ -166,19 +164,5 @@ class PeerDnsIT {
         "lookups of m" + member,
         THREE_LOOKUPS_TIMEOUT,
         () -> lookups.toFile().length() >= before + 3);
-  }
-
-  private void compileResolver() throws IOException {
-    Path source = directory.resolve("fakedns.c");
-    try (InputStream in = PeerDnsIT.class.getResourceAsStream("fakedns.c")) {
-      Files.copy(Objects.requireNonNull(in), source);
-    }
-    assertEquals(
-        0,
-        ExternalCommand.of(
-                "gcc", "-shared", "-fPIC", "-o", directory.resolve("fakedns.so").toString())
-            .withArgs(source.toString(), "-ldl")
-            .run(TIMEOUT)
-            .exitCode());
   }
 }

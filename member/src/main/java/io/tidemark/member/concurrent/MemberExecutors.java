@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
  * waiting caller or awaited entry. {@code timer} runs timed tasks and handles leadership events;
  * its tasks must not block. {@code lease} runs the {@code Lessor}; its queue holds one task per
  * request and per applied entry that changes leases. {@code background} runs long tasks one at a
- * time. {@code hash} hashes the store in slices; its queue holds one task. {@code disk} checks the
- * free disk space. {@code prober} probes the peers, and may fsync the timeline that they agree on.
+ * time. {@code hash} hashes the store in slices; its queue holds one task. {@code prober} probes
+ * the peers, and may fsync the timeline that they agree on.
  *
  * <p>An {@link Error} thrown by a task is passed to the error handler, because it would otherwise
  * go unnoticed and silently cancel a periodic task. Any other exception is logged as an error.
@@ -44,7 +44,7 @@ public final class MemberExecutors implements AutoCloseable {
   public final ExecutorService background;
   public final ScheduledThreadPoolExecutor lease;
   public final ScheduledThreadPoolExecutor hash;
-  public final ScheduledThreadPoolExecutor disk;
+
   public final ScheduledThreadPoolExecutor prober;
 
   private final Consumer<Error> errorHandler;
@@ -62,7 +62,7 @@ public final class MemberExecutors implements AutoCloseable {
     this.lease = newScheduledExecutor(threadFactory(member, "lease"));
     this.lease.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     this.hash = newScheduledExecutor(threadFactory(member, "hash"));
-    this.disk = newScheduledExecutor(threadFactory(member, "disk"));
+
     this.prober = newScheduledExecutor(threadFactory(member, "prober"));
     this.background = newSingleThreadExecutor(threadFactory(member, "background"));
   }
@@ -112,7 +112,7 @@ public final class MemberExecutors implements AutoCloseable {
   public void close() {
     timer.shutdownNow();
     lease.shutdownNow();
-    disk.shutdownNow();
+
     prober.shutdownNow();
     hash.shutdown(); // the queued task must still run to close its view
     background.shutdown();

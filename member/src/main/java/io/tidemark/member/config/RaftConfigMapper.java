@@ -84,9 +84,7 @@ public final class RaftConfigMapper {
         Duration.ofMillis(config.raft().electionTimeoutMillis()),
         config.limits().warningApplyDuration(),
         memory,
-        RaftLimits.defaults(memory.heap())
-            .withSnapshotEntries(
-                config.raft().snapshotCount(), config.raft().snapshotCatchupEntries()),
+        raftLimits(config, memory),
         MvccLimits.defaults(memory.heap())
             .withMemoryBytes(memory.blockCacheBytes(), memory.memtableBytes())
             .withCompactionBatches(
@@ -103,6 +101,15 @@ public final class RaftConfigMapper {
             config.corruption().checkInterval(),
             config.bootstrap().autoPromoteLearners(),
             config.bootstrap().autopilot() ? autopilot(config) : null));
+  }
+
+  private static RaftLimits raftLimits(MemberConfig config, MemoryBudget memory) {
+    RaftLimits limits =
+        RaftLimits.defaults(memory.heap())
+            .withSnapshotEntries(
+                config.raft().snapshotCount(), config.raft().snapshotCatchupEntries());
+    // The backup catches up from the log, and unlike for a follower, no snapshot can close a gap.
+    return config.backup() == null ? limits : limits.withLongestLog();
   }
 
   private static AutopilotConfig autopilot(MemberConfig config) {

@@ -5,7 +5,6 @@ import io.tidemark.common.io.DurableFiles;
 import io.tidemark.common.io.ResourceCloser;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.store.LocalReplica;
-import io.tidemark.member.store.StoreDirectory;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.ratis.RatisNode;
 import java.io.IOException;
@@ -106,12 +105,6 @@ public final class MemberStorage implements AutoCloseable {
     } catch (RuntimeException e) {
       throw RecoveryAdvice.openFailure("the store", member.resolve("kv"), e);
     }
-  }
-
-  /** Frees the space of the Raft snapshots that a member which is not running does not need. */
-  public static void deleteUnneededSnapshots(Path dataDirectory) throws IOException {
-    Path member = dataDirectory.resolve("member");
-    RatisNode.deleteUnneededSnapshots(member, StoreDirectory.storedIndex(member.resolve("kv")));
   }
 
   public LocalReplica replica() {

@@ -180,16 +180,8 @@ public final class StoreDirectory {
     }
   }
 
-  /** Returns the applied index that the live store has on disk, without modifying it. */
-  public static long storedIndex(Path root) throws IOException {
-    return MvccStore.positionOf(currentPath(root)).index();
-  }
-
   private Path currentPath() throws IOException {
-    return currentPath(root);
-  }
 
-  private static Path currentPath(Path root) throws IOException {
     Path file = root.resolve(CURRENT);
     String name = Files.readString(file, StandardCharsets.ISO_8859_1).trim();
     if (!name.matches(STORE_PREFIX + "\\d{1,18}")) {

@@ -39,7 +39,7 @@ class MemberExecutorsTest {
         };
     List<Runnable> submissions = new ArrayList<>(oneOffSubmissions(failing));
     submissions.add(() -> executors.schedulePeriodic(1, failing));
-    submissions.add(() -> MemberExecutors.schedulePeriodic(executors.disk, 1, failing));
+    submissions.add(() -> MemberExecutors.schedulePeriodic(executors.prober, 1, failing));
     submissions.add(new OnDemandTimer(executors.lease, Duration.ofMillis(1), failing)::arm);
     for (Runnable submission : submissions) {
       submission.run();

@@ -49,6 +49,7 @@ class CorruptDataDirTest {
             4096,
             4096,
             1,
+            small.minSnapshotBytes(),
             small.snapshotBytes(),
             15,
             0,

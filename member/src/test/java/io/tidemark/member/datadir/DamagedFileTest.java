@@ -278,6 +278,7 @@ final class DamagedFileTest {
             segmentBytes,
             1,
             SNAPSHOT_BYTES,
+            SNAPSHOT_BYTES,
             0,
             0,
             defaults.batchBytes(),

@@ -478,7 +478,7 @@ class ProposerTest {
   }
 
   private Proposer start(Duration timeout, long entryBytes) {
-    RaftLimits limits = new RaftLimits(1, 1, 1, 1, 0, 0, 1000, 8, 100_000);
+    RaftLimits limits = new RaftLimits(1, 1, 1, 1, 1, 0, 0, 1000, 8, 100_000);
     Proposer created =
         new Proposer(
             "p",

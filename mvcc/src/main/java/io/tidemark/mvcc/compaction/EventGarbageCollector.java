@@ -22,9 +22,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
-import java.util.function.LongPredicate;
-import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import org.rocksdb.CompactRangeOptions;
 
 /**
@@ -39,9 +36,6 @@ final class EventGarbageCollector {
   private static final byte[] ROW_PREFIX = "garbage/".getBytes(StandardCharsets.US_ASCII);
   private static final int KEY_BYTES = KeyCodec.EVENT_KEY_BYTES;
   private static final int ENTRY_BYTES = KEY_BYTES + Integer.BYTES;
-
-  /** About one flushed file, which is rewritten whole. */
-  private static final long MIN_PART_BYTES = 16L << 20;
 
   private final RocksDbBackend backend;
   private final RemovalListener pins;
@@ -156,70 +150,33 @@ final class EventGarbageCollector {
 
   /**
    * Rewrites the SST files of the deleted values, unless a view can still read those, for which
-   * RocksDB would copy them. They stay listed if the rewrite fails or is cancelled, so that it is
-   * repeated.
+   * RocksDB would copy them. They stay listed if the rewrite is cancelled, so that it is repeated.
    *
    * @param despiteViews whether to rewrite even then, which frees the values that no view can read.
    *     The others remain pending.
-   * @param logicalBytes the size of the store without its garbage
-   * @param awaitSpace waits for the supplied bytes of free disk space, and returns false if it
-   *     gives up
-   * @return false if the rewrite failed
+   * @return whether the files were rewritten
    */
-  boolean reclaim(
-      boolean despiteViews,
-      CompactRangeOptions options,
-      LongSupplier logicalBytes,
-      Predicate<LongSupplier> awaitSpace) {
+  boolean reclaim(boolean despiteViews, CompactRangeOptions options) {
     boolean held = backend.hasSnapshotBefore(deletedSequence);
     if (!isPending() || (held && !despiteViews)) {
-      return true;
+      return false;
     }
 
     // RocksDB may have merged the first tombstones into the last level, and kept the values for a
     // view. A manual compaction rewrites that level only where newer rows overlap it.
     writeTombstones();
     backend.flush();
-    // Files that are mostly garbage can be rewritten on an almost full disk.
-    LongPredicate awaitSpaceToRewrite =
-        fileBytes ->
-            awaitSpace.test(() -> held ? fileBytes : Math.min(fileBytes, logicalBytes.getAsLong()));
-    boolean rewritten =
-        rewrite(backend, oldestRevision, newestRevision + 1, options, awaitSpaceToRewrite);
-    if (rewritten && held) {
-      return true;
-    }
-    if (rewritten) {
+    byte[] from = KeyCodec.eventKey(oldestRevision, 0);
+    byte[] to = KeyCodec.eventKey(newestRevision + 1, 0);
+    boolean rewritten = backend.compactRange(ColumnFamily.EVENTS, from, to, options);
+    if (rewritten && !held) {
       try (RowBatch unlisting = backend.newBatch()) {
         pendingRows.forEach(key -> unlisting.delete(ColumnFamily.META, key.array()));
         backend.write(unlisting);
       }
+      pendingRows.clear();
     }
-    pendingRows.clear();
     return rewritten;
-  }
-
-  /**
-   * Rewrites the files of the revisions in {@code [from, end)}, in parts, because checkpoints keep
-   * the old files on disk for a while.
-   */
-  private static boolean rewrite(
-      RocksDbBackend backend,
-      long from,
-      long end,
-      CompactRangeOptions options,
-      LongPredicate awaitSpace) {
-    byte[] fromKey = KeyCodec.eventKey(from, 0);
-    byte[] endKey = KeyCodec.eventKey(end, 0);
-    long bytes = backend.approximateFileBytes(ColumnFamily.EVENTS, fromKey, endKey);
-    long room = Math.max(MIN_PART_BYTES, backend.availableDiskBytes() / 4);
-    if (bytes > Math.min(RocksDbBackend.MAX_EVENTS_COMPACTION_BYTES, room) && end - from > 1) {
-      long middle = from + (end - from) / 2;
-      return rewrite(backend, from, middle, options, awaitSpace)
-          && rewrite(backend, middle, end, options, awaitSpace);
-    }
-    return awaitSpace.test(bytes)
-        && backend.compactRange(ColumnFamily.EVENTS, fromKey, endKey, options);
   }
 
   private static RowIterator openList(RocksDbBackend backend) {

@@ -215,14 +215,9 @@ public final class HistoryCompactor implements AutoCloseable {
     return whenCompacted(revision).thenCompose(compacted -> manualCompactions.collectGarbage());
   }
 
-  /** See {@code MvccStore#checkDiskSpace}. */
-  public void checkDiskSpace() {
-    manualCompactions.request();
-  }
-
-  /** Returns whether work that frees disk space is in progress. */
-  public boolean isReclaiming() {
-    return state.isInProgress() || manualCompactions.isBusy();
+  /** See {@code MvccStore#setReclaimHandler}. */
+  public void setReclaimHandler(Runnable handler) {
+    manualCompactions.setReclaimHandler(handler);
   }
 
   static CancellationException closedException() {

@@ -3,7 +3,6 @@ package io.tidemark.mvcc.compaction;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.common.concurrent.DaemonThreads;
-import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import java.util.EnumSet;
@@ -28,11 +27,8 @@ import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
  * during a compaction are coalesced into one.
  */
 final class ManualCompactionScheduler implements AutoCloseable {
-  /** Long enough for a member that is short of space to replace its checkpoints. */
-  private static final int SPACE_TIMEOUT_SECONDS = 60;
-
-  /** However little space is free, less than this is not worth a rewrite. */
-  private static final long MIN_RECLAIMED_BYTES = 4L << 20;
+  /** On a small volume, obsolete rows are reclaimed when they take this fraction of it. */
+  private static final int VOLUME_FRACTION = 8;
 
   private final RocksDbBackend backend;
   private final EventGarbageCollector garbage;
@@ -47,7 +43,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
   /** The bytes that physical compaction has deleted since their space was last reclaimed. */
   private final AtomicLong freedBytes = new AtomicLong();
 
-  private volatile boolean busy;
+  private volatile Runnable reclaimHandler = () -> {};
 
   /** RocksDB's sequence number at the end of the last physical compaction. */
   private volatile long compactedSequence;
@@ -59,6 +55,9 @@ final class ManualCompactionScheduler implements AutoCloseable {
   private final EnumSet<ColumnFamily> heldFamilies = EnumSet.noneOf(ColumnFamily.class);
 
   private long heldSequence;
+
+  /** Whether the current run has rewritten files. Confined to the thread. */
+  private boolean rewritten;
 
   /** The size of the deleted rows of {@code events} whose files have not been rewritten since. */
   private long deletedBytes;
@@ -99,19 +98,14 @@ final class ManualCompactionScheduler implements AutoCloseable {
   void onCompacted(long historyBytes) {
     compactedSequence = backend.latestSequence();
     freedBytes.addAndGet(historyBytes);
-    request();
-  }
-
-  /** Reclaims what is due, which depends on the free disk space. */
-  void request() {
     synchronized (lock) {
       requested = true;
       lock.notifyAll();
     }
   }
 
-  boolean isBusy() {
-    return busy;
+  void setReclaimHandler(Runnable handler) {
+    reclaimHandler = handler;
   }
 
   /** Returns a future that completes when the garbage that is now listed has been collected. */
@@ -134,21 +128,21 @@ final class ManualCompactionScheduler implements AutoCloseable {
     try {
       while (awaitRequest()) {
         running = takeForced();
-        busy = true;
-        dropCopiesIfDue();
         reclaimLongKeysIfDue(running != null);
-        boolean collected = collectGarbageIfDue(running != null);
-        if (running != null && collected) {
-          running.complete(null);
-        } else if (running != null) {
-          running.completeExceptionally(
-              new StorageException(
-                  "failed to rewrite the files of compacted values; check that the disk has free space, and defragment again"));
-        }
+        collectGarbageIfDue(running != null);
         reclaimHeldRows();
         reclaimIfDue();
+        if (options.canceled()) {
+          break;
+        }
+        if (rewritten) {
+          rewritten = false;
+          reclaimHandler.run();
+        }
+        if (running != null) {
+          running.complete(null);
+        }
         backend.flushTombstones(ColumnFamily.HISTORY);
-        busy = false;
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -184,12 +178,10 @@ final class ManualCompactionScheduler implements AutoCloseable {
     }
   }
 
-  /** Returns false if a collection was due and did not finish. */
-  private boolean collectGarbageIfDue(boolean force) {
+  private void collectGarbageIfDue(boolean force) {
     // Collecting rewrites the live values. Waiting until the garbage is as large bounds both the
     // bytes rewritten per written byte and the wasted space.
-    long minGarbageBytes =
-        force ? 1 : tolerated(Math.max(thresholdBytes, logicalBytes.getAsLong()));
+    long minGarbageBytes = force ? 1 : tolerated(logicalBytes.getAsLong());
     long undeletedBytes = garbage.readList();
     boolean due = undeletedBytes >= minGarbageBytes;
     // Most views close at once. One that stays open must not keep much more than it is charged for.
@@ -200,57 +192,12 @@ final class ManualCompactionScheduler implements AutoCloseable {
       garbage.delete();
     }
     deletedBytes = despiteViews ? 0 : deletedBytes;
-    return garbage.reclaim(despiteViews, options, logicalBytes, this::awaitSpace);
+    rewritten |= garbage.reclaim(despiteViews, options);
   }
 
-  /** Limits the size of obsolete rows to a quarter of the free disk space. */
+  /** Returns the size at which obsolete rows are reclaimed, given their share of the store. */
   private long tolerated(long bytes) {
-    return Math.min(bytes, Math.max(MIN_RECLAIMED_BYTES, backend.availableDiskBytes() / 4));
-  }
-
-  /**
-   * Limits the copies of values, which only make reads faster. Values are not copied while that
-   * would take much of the free space. The rows of {@code values} are deleted once the disk may
-   * lack the space to compact them.
-   */
-  private void dropCopiesIfDue() {
-    long available = backend.availableDiskBytes();
-    long bytes = backend.fileBytes(ColumnFamily.VALUES);
-    backend.setKeepsCopies(available / 4 > Math.max(bytes, logicalBytes.getAsLong()));
-    if (exceeds(ColumnFamily.VALUES, available / 2)) {
-      backend.deleteAllRows(ColumnFamily.VALUES);
-      rewriteAfterOpenViews(ColumnFamily.VALUES);
-    }
-    reclaimHeldRows();
-  }
-
-  private boolean exceeds(ColumnFamily family, long bytes) {
-    return !heldFamilies.contains(family)
-        && backend.fileBytes(family) >= Math.max(MIN_RECLAIMED_BYTES, bytes);
-  }
-
-  private void rewriteAfterOpenViews(ColumnFamily family) {
-    heldFamilies.add(family);
-    heldSequence = backend.latestSequence();
-  }
-
-  /** Waits until {@code bytes} can be written and half of the free disk space remains. */
-  private boolean awaitSpace(LongSupplier bytes) {
-    for (int second = 0; backend.availableDiskBytes() / 2 < bytes.getAsLong(); second++) {
-      dropCopiesIfDue();
-      synchronized (lock) {
-        if (stopped || second == SPACE_TIMEOUT_SECONDS) {
-          return false;
-        }
-        try {
-          TimeUnit.SECONDS.timedWait(lock, 1);
-        } catch (InterruptedException e) {
-          Thread.currentThread().interrupt();
-          return false;
-        }
-      }
-    }
-    return true;
+    return Math.min(Math.max(thresholdBytes, bytes), backend.volumeBytes() / VOLUME_FRACTION);
   }
 
   /**
@@ -259,7 +206,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
    */
   private void reclaimIfDue() {
     long freed = freedBytes.get();
-    if (freed >= tolerated(thresholdBytes)) {
+    if (freed >= tolerated(logicalBytes.getAsLong() / 4)) {
       freedBytes.addAndGet(-freed);
       rewrite(
           EnumSet.of(ColumnFamily.HISTORY, ColumnFamily.COUNT),
@@ -302,6 +249,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
       heldSequence = heldFamilies.isEmpty() ? sequence : heldSequence;
       heldFamilies.addAll(families);
     }
+    rewritten = true;
     options.setBottommostLevelCompaction(lastLevel);
     families.forEach(family -> backend.compactRange(family, null, null, options));
     options.setBottommostLevelCompaction(BottommostLevelCompaction.kIfHaveCompactionFilter);

@@ -15,8 +15,8 @@ import java.time.Duration;
  * @param compactionBatchRows rows scanned per batch of physical compaction
  * @param compactionSleepInterval pause between batches of physical compaction; no pause unless
  *     positive
- * @param reclaimThresholdBytes bytes deleted that trigger a manual RocksDB compaction to reclaim
- *     disk space
+ * @param reclaimThresholdBytes the fewest deleted bytes that trigger a manual RocksDB compaction to
+ *     reclaim disk space; a larger store waits for more
  * @param backgroundBytesPerSecond maximum combined write rate of RocksDB flushes and compactions;
  *     the rate limit is kept as low as possible, down to 1/20 of this, to leave disk bandwidth for
  *     the Raft log
@@ -73,7 +73,7 @@ public record MvccLimits(
         50_000,
         500,
         Duration.ZERO,
-        128 * MIB,
+        32 * MIB,
         256 * MIB,
         MAX_OPEN_FILES,
         heap);

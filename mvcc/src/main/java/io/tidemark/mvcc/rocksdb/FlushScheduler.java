@@ -10,7 +10,8 @@ import java.util.function.Consumer;
 /**
  * Flushes the memtables in the background after a configured number of bytes or commands, which
  * bounds the Raft log replay after a restart. It also applies the rate limit that {@link
- * RateLimitController} computes, and measures the {@link FileBoundaries}.
+ * RateLimitController} computes, measures the {@link FileBoundaries}, and looks for failures of
+ * RocksDB's own threads, once a second.
  *
  * <p>Thread-safe. Owns the thread {@code tidemark-<member>-flush}.
  */
@@ -106,13 +107,6 @@ public final class FlushScheduler implements AutoCloseable {
   /** Returns {@link RateLimitController#pressure}, as of about a second ago. Never blocks. */
   public double compactionPressure() {
     return compactionPressure;
-  }
-
-  /** Returns the bytes of the writes that are not yet in a file. */
-  public long unflushedBytes() {
-    synchronized (lock) {
-      return unflushedBytes + flushingBytes;
-    }
   }
 
   /**
@@ -231,6 +225,7 @@ public final class FlushScheduler implements AutoCloseable {
         }
         due = isFlushDue();
       }
+      backend.checkBackgroundErrors();
       backend.fileBoundaries().measure();
       updateRateLimit();
       if (due) {

@@ -1,13 +1,13 @@
 package io.tidemark.mvcc.rocksdb;
 
 import io.tidemark.common.io.DurableFiles;
+import io.tidemark.common.io.Volumes;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.model.StorageStats;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CountIndexConfig;
 import io.tidemark.mvcc.schema.StoreState;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,19 +27,15 @@ import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.MutableDBOptions;
-import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
-import org.rocksdb.SizeApproximationFlag;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
 import org.rocksdb.TickerType;
 import org.rocksdb.WriteOptions;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * An open RocksDB instance and its column families; the counterpart of etcd's {@code backend}. All
@@ -49,14 +45,6 @@ import org.slf4j.LoggerFactory;
  * that outlives the store never touches freed memory. Thread-safe.
  */
 public final class RocksDbBackend {
-  /**
-   * Bounds the input of one RocksDB compaction of {@code events}, and so the disk space that it
-   * needs.
-   */
-  public static final long MAX_EVENTS_COMPACTION_BYTES = 128L << 20;
-
-  private static final Logger LOG = LoggerFactory.getLogger(RocksDbBackend.class);
-
   /** Growing would copy the batch, whereas pages that are never written take no memory. */
   private static final int APPLY_BATCH_RESERVED_BYTES = 64 << 20;
 
@@ -86,8 +74,6 @@ public final class RocksDbBackend {
   /** The size of the column family that {@link #compactRange} is compacting, or 0. */
   private volatile long manualCompactionBytes;
 
-  private volatile boolean keepsCopies = true;
-
   private RocksDbBackend(
       RocksDbOptions options,
       CountIndexConfig indexConfig,
@@ -113,7 +99,8 @@ public final class RocksDbBackend {
    */
   public static RocksDbBackend open(
       Path directory, MvccLimits limits, CountIndexConfig indexConfig, boolean autoCompaction) {
-    RocksDbOptions options = RocksDbOptions.create(limits, volumeBytes(directory), autoCompaction);
+    RocksDbOptions options =
+        RocksDbOptions.create(limits, Volumes.sizeBytes(directory), autoCompaction);
     RocksDbBackend backend;
     boolean isNew;
     try {
@@ -146,17 +133,6 @@ public final class RocksDbBackend {
       backend.writeFormatVersion();
     }
     return backend;
-  }
-
-  /** Returns the size of the file system that holds or will hold a directory, or the maximum. */
-  private static long volumeBytes(Path directory) {
-    for (Path path = directory.toAbsolutePath(); path != null; path = path.getParent()) {
-      if (Files.exists(path)) {
-        long bytes = path.toFile().getTotalSpace();
-        return bytes == 0 ? Long.MAX_VALUE : bytes;
-      }
-    }
-    return Long.MAX_VALUE;
   }
 
   private void writeFormatVersion() {
@@ -522,7 +498,7 @@ public final class RocksDbBackend {
    * Runs a manual compaction of a key range, whose bounds are inclusive or null, which drops
    * deleted rows. Blocks the caller, but not concurrent reads and writes.
    *
-   * @return false if the compaction was cancelled or has failed
+   * @return false if the compaction was cancelled
    */
   public boolean compactRange(
       ColumnFamily family, byte @Nullable [] from, byte @Nullable [] to, CompactRangeOptions opts) {
@@ -532,50 +508,11 @@ public final class RocksDbBackend {
       return true;
     } catch (RocksDBException e) {
       if (!opts.canceled()) {
-        // Only log the error. The usual cause is a disk too full to rewrite a file, which damages
-        // nothing, and after a more serious error the next write fails anyway.
-        LOG.warn(
-            "RocksDB compactRange failed; disk space will be reclaimed at the next compaction", e);
+        throw storageException("compaction", e);
       }
       return false;
     } finally {
       manualCompactionBytes = 0;
-    }
-  }
-
-  /** Returns the approximate size of the key range {@code [from, end)} in the SST files. */
-  public long approximateFileBytes(ColumnFamily family, byte[] from, byte[] end) {
-    try (Slice start = new Slice(from);
-        Slice limit = new Slice(end)) {
-      return db.getApproximateSizes(
-              handle(family),
-              List.of(new Range(start, limit)),
-              SizeApproximationFlag.INCLUDE_FILES)[0];
-    }
-  }
-
-  /** Returns whether to write copies of values, which only make reads faster. */
-  public boolean keepsCopies() {
-    return keepsCopies;
-  }
-
-  public void setKeepsCopies(boolean copies) {
-    keepsCopies = copies;
-  }
-
-  /** Returns the size of a column family's current files. */
-  public long fileBytes(ColumnFamily family) {
-    return db.getColumnFamilyMetaData(handle(family)).size();
-  }
-
-  /** Deletes the rows that a column family has now, with one range deletion. */
-  public void deleteAllRows(ColumnFamily family) {
-    try (RowIterator last = newScan(family, null, new ReadOptions(), new byte[0], null, true);
-        RowBatch batch = newBatch()) {
-      if (last.isValid()) {
-        batch.deleteRange(family, new byte[0], TombstoneRange.successor(last.key()));
-        write(batch);
-      }
     }
   }
 
@@ -594,10 +531,30 @@ public final class RocksDbBackend {
     }
   }
 
-  /** Returns the free space of the store's file system, or the maximum if it reports no size. */
-  public long availableDiskBytes() {
-    File directory = new File(db.getName());
-    return directory.getTotalSpace() == 0 ? Long.MAX_VALUE : directory.getUsableSpace();
+  /** Returns the size that the store's file system had when the store was opened. */
+  public long volumeBytes() {
+    return options.volumeBytes();
+  }
+
+  /**
+   * Throws if a flush or compaction that RocksDB has started by itself has failed. It would go on
+   * after some such failures, and report others only to the next write.
+   *
+   * <p>An {@code EventListener} would tell sooner, but a call from RocksDB's threads into Java can
+   * hang the exit of the JVM.
+   */
+  void checkBackgroundErrors() {
+    try {
+      if (db.getLongProperty("rocksdb.background-errors") == 0) {
+        return;
+      }
+      db.flush(stallingFlushOptions, handleList()); // usually throws the original error
+    } catch (RocksDBException e) {
+      throw storageException("background work", e);
+    }
+    throw new StorageException(
+        "a compaction of RocksDB has failed, usually because the disk was full; see "
+            + Path.of(db.getName(), "LOG"));
   }
 
   /** Makes RocksDB discard unflushed writes when it closes, as a crash would. */

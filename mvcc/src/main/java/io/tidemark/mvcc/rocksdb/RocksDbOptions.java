@@ -68,6 +68,8 @@ final class RocksDbOptions implements AutoCloseable {
   // On a small volume, both are therefore limited to this fraction of it.
   private static final int MIN_FILES_PER_VOLUME = 256;
   private static final long MIN_FILE_BYTES = 1L << 20;
+  // Bounds the input of one compaction of events, and so the disk space that it needs.
+  private static final long MAX_EVENTS_COMPACTION_BYTES = 128L << 20;
   // Neighboring index entries share their common prefix.
   private static final int INDEX_RESTART_INTERVAL = 16;
 
@@ -95,6 +97,7 @@ final class RocksDbOptions implements AutoCloseable {
   private final Cache cache;
   private final Statistics statistics;
   private final MvccLimits limits;
+  private final long volumeBytes;
   private final long maxFileBytes;
 
   @GuardedBy("this")
@@ -102,6 +105,7 @@ final class RocksDbOptions implements AutoCloseable {
 
   private RocksDbOptions(MvccLimits limits, long volumeBytes, boolean autoCompaction) {
     this.limits = limits;
+    this.volumeBytes = volumeBytes;
     maxFileBytes =
         Longs.constrainToRange(volumeBytes / MIN_FILES_PER_VOLUME, MIN_FILE_BYTES, MAX_FILE_BYTES);
     cache = register(newBlockCache(limits.blockCacheBytes()));
@@ -158,6 +162,10 @@ final class RocksDbOptions implements AutoCloseable {
     // Load the native library first, because the constructors of the option objects call into it.
     RocksDB.loadLibrary();
     return new RocksDbOptions(limits, volumeBytes, autoCompaction);
+  }
+
+  long volumeBytes() {
+    return volumeBytes;
   }
 
   DBOptions db() {
@@ -295,7 +303,7 @@ final class RocksDbOptions implements AutoCloseable {
           .setMemtableWholeKeyFiltering(true);
     }
     if (family == ColumnFamily.EVENTS) {
-      options.setMaxCompactionBytes(RocksDbBackend.MAX_EVENTS_COMPACTION_BYTES);
+      options.setMaxCompactionBytes(MAX_EVENTS_COMPACTION_BYTES);
     }
     long memtableBytes = Math.min(limits.memtableBytes(), maxFileBytes);
     return options

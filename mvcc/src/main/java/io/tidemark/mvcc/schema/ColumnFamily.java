@@ -19,8 +19,8 @@ public enum ColumnFamily {
   /** Maps a revision and sub-revision to a put with its value, or to a tombstone. */
   EVENTS("events"),
   /**
-   * Maps a key to a {@linkplain VersionedValue#isCopied copy} of its latest value. Any row may be
-   * missing.
+   * Maps a key to a {@linkplain VersionedValue#isCopied copy} of its latest value. A reader that
+   * finds no row reads {@link #EVENTS}.
    */
   VALUES("values"),
   /** The system tables. */

@@ -114,16 +114,16 @@ public record VersionedValue(
         false);
   }
 
-  /** Encodes a row of {@code keys}, with a small value if {@code copies} is true. */
-  public byte[] encodeLatestRow(boolean copies) {
-    byte[] row = new byte[rowBytes(copies && isInline())];
-    encode(row, 0, copies && isInline());
+  /** Encodes a row of {@code keys}, with a small value. */
+  public byte[] encodeLatestRow() {
+    byte[] row = new byte[rowBytes(isInline())];
+    encode(row, 0, isInline());
     return row;
   }
 
-  /** Encodes a row of {@code history}, with a small value if it is loaded and {@code copies}. */
-  public byte[] encodeHistoryRow(long supersededAt, boolean copies) {
-    boolean withValue = copies && isInline() && isValueLoaded();
+  /** Encodes a row of {@code history}, with a small value if it is loaded. */
+  public byte[] encodeHistoryRow(long supersededAt) {
+    boolean withValue = isInline() && isValueLoaded();
     byte[] row = new byte[Long.BYTES + rowBytes(withValue)];
     BigEndian.putLong(row, 0, supersededAt);
     encode(row, Long.BYTES, withValue);

@@ -109,12 +109,12 @@ public final class TxnBatchWriter {
       addedKeyWeight +=
           LongKeyCounter.weight(key) * ((newest == null ? 0 : 1) - (base == null ? 0 : 1));
       if (newest != null) {
-        batch.put(ColumnFamily.KEYS, rowKey, newest.encodeLatestRow(backend.keepsCopies()));
+        batch.put(ColumnFamily.KEYS, rowKey, newest.encodeLatestRow());
         backend.fileBoundaries().onWrite(key.size());
       } else if (base != null) {
         batch.delete(ColumnFamily.KEYS, rowKey);
       }
-      if (newest != null && newest.isCopied() && backend.keepsCopies()) {
+      if (newest != null && newest.isCopied()) {
         batch.put(ColumnFamily.VALUES, rowKey, newest.value());
       } else if (base != null && base.isCopied()) {
         batch.delete(ColumnFamily.VALUES, rowKey);
@@ -173,7 +173,7 @@ public final class TxnBatchWriter {
       batch.put(
           ColumnFamily.HISTORY,
           KeyCodec.historyKey(event.key(), previous.modRevision()),
-          previous.encodeHistoryRow(version.modRevision(), backend.keepsCopies()));
+          previous.encodeHistoryRow(version.modRevision()));
       addedKeyWeight += LongKeyCounter.weight(event.key());
     }
     batch.put(

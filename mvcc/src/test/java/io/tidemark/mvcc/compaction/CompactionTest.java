@@ -13,7 +13,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.ModelRunner;
 import io.tidemark.mvcc.MvccStore;
@@ -37,7 +36,6 @@ import java.nio.file.StandardWatchEventKinds;
 import java.nio.file.WatchKey;
 import java.nio.file.WatchService;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -331,55 +329,6 @@ class CompactionTest {
       assertTrue(sstBytes(db) > 7_500_000, "each value is stored twice");
       compact(store, 41, 41);
       awaitSstBytesAtMost(db, 500_000);
-    }
-  }
-
-  @Test
-  void readsValuesWhoseCopiesWereDropped() {
-    try (MvccStore store = MvccStore.open(directory.resolve("db"), MvccLimits.defaults())) {
-      for (int i = 1; i <= 20; i++) {
-        put(store, i, "k" + i % 10, Integer.toString(i).repeat(1000));
-      }
-      StoreInspector.backend(store).deleteAllRows(ColumnFamily.VALUES);
-      put(store, 21, "k5", "15".repeat(1000));
-      assertEquals(1, StoreInspector.rowCount(store, ColumnFamily.VALUES));
-      try (ReadView view = store.view()) {
-        List<KeyValue> listed = new ArrayList<>();
-        view.forEach(KeyRange.ALL, 0, true, listed::add);
-        assertEquals(
-            RangeResponse.newBuilder().addAllKvs(listed).build().toByteString(),
-            view.range(RangeQuery.of(KeyRange.ALL, 0)).kvs());
-        for (int i = 11; i <= 20; i++) {
-          assertEquals(utf8(Integer.toString(i).repeat(1000)), listed.get(i % 10).getValue());
-          assertEquals(listed.get(i % 10), view.get(utf8("k" + i % 10), 0));
-        }
-      }
-    }
-  }
-
-  @Test
-  void readsSmallValuesThatWereNotCopied() {
-    try (MvccStore store = MvccStore.open(directory.resolve("db"), MvccLimits.defaults())) {
-      for (int i = 0; i < 40; i++) {
-        // Each key has versions with a copy and without one, in every order.
-        StoreInspector.backend(store).setKeepsCopies((i % 8 >> (i / 8 % 3) & 1) == 0);
-        put(store, i + 1, "k" + i % 8, "value " + i);
-      }
-    }
-    try (MvccStore store = MvccStore.open(directory.resolve("db"), MvccLimits.defaults())) {
-      for (int i = 40; i < 48; i++) {
-        put(store, i + 1, "k" + i % 8, "value " + i);
-      }
-      try (ReadView view = store.view()) {
-        for (int first = 0; first < 48; first += 8) {
-          List<KeyValue> listed = new ArrayList<>();
-          view.forEach(KeyRange.ALL, first + 9, true, listed::add);
-          for (int key = 0; key < 8; key++) {
-            assertEquals(utf8("value " + (first + key)), listed.get(key).getValue());
-            assertEquals(listed.get(key), view.get(utf8("k" + key), first + 9));
-          }
-        }
-      }
     }
   }
 

@@ -10,9 +10,10 @@ import io.tidemark.common.memory.MemoryBudget;
  * @param preallocatedBytes the preallocation size of a log segment
  * @param purgeGap the minimum number of entries that one log purge removes; since an entry may be
  *     as large as the largest request, a value above 1 weakens the bound on the log size
- * @param snapshotBytes the log volume between two snapshots; the log holds two such intervals, the
- *     entries appended while a snapshot is taken, and one segment, or more while a snapshot is sent
- *     to a follower
+ * @param minSnapshotBytes the log bytes between two snapshots of a small store
+ * @param snapshotBytes the most log bytes between two snapshots; the log holds two such intervals,
+ *     the entries appended while a snapshot is taken, and one segment, or more while a snapshot is
+ *     sent to a follower
  * @param snapshotEntries the number of entries between two snapshots, or 0 to trigger on bytes only
  * @param catchUpEntries the minimum number of entries that a purge leaves before the snapshot,
  *     whatever their size
@@ -24,6 +25,7 @@ public record RaftLimits(
     long segmentBytes,
     long preallocatedBytes,
     int purgeGap,
+    long minSnapshotBytes,
     long snapshotBytes,
     long snapshotEntries,
     long catchUpEntries,
@@ -54,7 +56,7 @@ public record RaftLimits(
   /** Returns the default limits for a heap. */
   public static RaftLimits defaults(MemoryBudget.Heap heap) {
     return new RaftLimits(
-        heap.logSegmentBytes(), MIB / 4, 1, 192 * MIB, 0, 0, (int) MIB, 8, 8 * MIB);
+        heap.logSegmentBytes(), MIB / 4, 1, 32 * MIB, 192 * MIB, 0, 0, (int) MIB, 8, 8 * MIB);
   }
 
   /**
@@ -77,9 +79,25 @@ public record RaftLimits(
         byCount ? MIB : segmentBytes,
         byCount ? Math.min(preallocatedBytes, MIB) : preallocatedBytes,
         purgeGap,
+        minSnapshotBytes,
         snapshotBytes,
         byCount ? entries : snapshotEntries,
         catchUp,
+        batchBytes,
+        maxBatchesInFlight,
+        inFlightBytes);
+  }
+
+  /** Returns a copy that keeps as much of the log for a small store as for a large one. */
+  public RaftLimits withLongestLog() {
+    return new RaftLimits(
+        segmentBytes,
+        preallocatedBytes,
+        purgeGap,
+        snapshotBytes,
+        snapshotBytes,
+        snapshotEntries,
+        catchUpEntries,
         batchBytes,
         maxBatchesInFlight,
         inFlightBytes);

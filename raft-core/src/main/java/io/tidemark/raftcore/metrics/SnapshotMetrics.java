@@ -15,7 +15,7 @@ import java.util.function.LongSupplier;
 public final class SnapshotMetrics {
   private final MetricRegistry registry;
   private final Counter checkpoints;
-  private final Counter failures;
+
   private final Counter installs;
   private final AtomicInteger installing = new AtomicInteger();
   private final BucketHistogram seconds = BucketHistogram.exponential(0.001, 2, 14);
@@ -23,7 +23,7 @@ public final class SnapshotMetrics {
   public SnapshotMetrics(MetricRegistry registry) {
     this.registry = registry;
     this.checkpoints = registry.counter("tidemark_snapshot_checkpoints_total");
-    this.failures = registry.counter("tidemark_snapshot_checkpoint_failures_total");
+
     this.installs = registry.counter("tidemark_snapshot_installs_total");
     registry.register("etcd_debugging_snap_save_total_duration_seconds", seconds);
     gauge("etcd_server_snapshot_apply_in_progress_total", installing::get);
@@ -38,10 +38,6 @@ public final class SnapshotMetrics {
   public void recordSaved(Duration took) {
     checkpoints.inc();
     seconds.observe(took.toNanos() / 1e9);
-  }
-
-  public void recordSaveFailure() {
-    failures.inc();
   }
 
   /** Records that a received snapshot has begun to replace the store of the running member. */

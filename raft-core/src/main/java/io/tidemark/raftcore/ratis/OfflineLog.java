@@ -5,6 +5,7 @@ import io.tidemark.common.io.DurableFiles;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.ratis.configuration.ConfigurationEntries;
 import io.tidemark.raftcore.ratis.log.TornWriteRepair;
+import io.tidemark.raftcore.ratis.workaround.HardStateWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,7 +55,7 @@ public final class OfflineLog implements AutoCloseable {
       throw new IOException(
           "the Raft log is missing from its --wal-dir: " + Files.readSymbolicLink(current));
     }
-    Files.createDirectories(groupDir);
+    HardStateWriter.initialize(current);
     RaftStorageImpl storage =
         StorageImplUtils.newRaftStorage(
             groupDir.toFile(),

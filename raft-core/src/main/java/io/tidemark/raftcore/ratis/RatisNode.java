@@ -7,6 +7,7 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.io.DurableFiles;
+import io.tidemark.common.io.Volumes;
 import io.tidemark.common.log.LogPosition;
 import io.tidemark.raftcore.CheckpointSource;
 import io.tidemark.raftcore.ConfState;
@@ -59,7 +60,7 @@ import io.tidemark.raftcore.ratis.workaround.StateMachineUpdaterFix;
 import io.tidemark.raftcore.ratis.workaround.TruncationFlushIndexGuard;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.raftcore.readindex.ReadIndexCoordinator;
-import io.tidemark.raftcore.snapshot.SnapshotFiles;
+import io.tidemark.raftcore.snapshot.SnapshotPolicy;
 import io.tidemark.raftcore.snapshot.SnapshotReceiver;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import io.tidemark.raftcore.snapshot.Snapshotter;
@@ -103,8 +104,7 @@ import org.jspecify.annotations.Nullable;
  * Wraps the Ratis server of one member: submits entries, reports the Raft state and purges the log.
  * Comparable to etcd's {@code raftNode}.
  *
- * <p>Thread-safe. Only {@link #start}, {@link #confState}, {@link #pruneSnapshots} and {@link
- * #close} block.
+ * <p>Thread-safe. Only {@link #start}, {@link #confState} and {@link #close} block.
  */
 public final class RatisNode {
   /** The injection point at which a test delays the fsync of a term or vote. */
@@ -182,9 +182,9 @@ public final class RatisNode {
             store,
             snapshots,
             stagingDir,
-            config.limits(),
+            new SnapshotPolicy(config.limits(), Volumes.sizeBytes(logDirectory())),
             background,
-            this::purge,
+            new SnapshottedLog(),
             snapshotMetrics);
     this.snapshotFsyncExecutor = DaemonThreads.cachedPool("tidemark-" + id + "-snapshot-sync");
     this.stateMachine =
@@ -306,6 +306,7 @@ public final class RatisNode {
 
     // Ratis's copy of the last configuration is never used, but must not contradict the log.
     Files.deleteIfExists(logDirectory().resolve("raft-meta.conf"));
+    HardStateWriter.initialize(logDirectory());
     log.open(() -> threads.start(server));
     hardState =
         HardStateWriter.install(
@@ -451,19 +452,6 @@ public final class RatisNode {
   /** Returns the parent of the {@link #groupDirectory}. */
   public static Path storageDirectory(Path directory) {
     return directory.resolve("raft");
-  }
-
-  /**
-   * Deletes the snapshots that a start does not need from a {@link RaftNodeConfig#directory}, while
-   * its member is not running.
-   */
-  public static void deleteUnneededSnapshots(Path directory, long storeIndex) throws IOException {
-    SnapshotFiles.delete(directory.resolve("checkpoint"));
-    try (Stream<Path> groups = Files.list(storageDirectory(directory))) {
-      for (Path group : groups.toList()) {
-        SnapshotStorage.deleteUnneeded(group, storeIndex);
-      }
-    }
   }
 
   /** Opens a channel to a member's peer port. */
@@ -668,24 +656,23 @@ public final class RatisNode {
     return appended.get() ? SubmitResult.UNKNOWN : SubmitResult.REJECTED;
   }
 
-  /**
-   * Deletes the closed log segments up to an index, even if a follower still needs them.
-   *
-   * @param index an index that the latest snapshot covers; a negative index deletes nothing
-   */
-  private void purge(long index) {
-    if (index >= 0) {
-      LogPurger.purgeUpTo(division, index);
+  private final class SnapshottedLog implements Snapshotter.Log {
+    /** Deletes the closed segments up to an index, even if a follower still needs them. */
+    @Override
+    public void purge(long index) throws IOException {
+      if (index >= 0) {
+        LogPurger.purgeUpTo(division, index);
+      }
+    }
+
+    @Override
+    public void onFatalError(Throwable cause) {
+      stateMachine.failUnlessStopping("saving a snapshot", cause);
     }
   }
 
   public Snapshotter snapshotter() {
     return snapshotter;
-  }
-
-  /** Deletes the snapshots that are no longer needed. Blocks. */
-  public void pruneSnapshots() {
-    snapshots.prune();
   }
 
   /**

@@ -358,6 +358,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
     getLifeCycle().transition(LifeCycle.State.PAUSING);
     getLifeCycle().transition(LifeCycle.State.PAUSED);
     pauseCount.incrementAndGet();
+    snapshotter.onInstallStarted();
   }
 
   /**
@@ -384,7 +385,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
       loadConfState(snapshot.position().index());
       LogPosition position = store.applied();
       setLastAppliedTermIndex(TermIndex.valueOf(position.term(), position.index()));
-
+      snapshotter.onInstallFinished();
       transitionToRunning();
     } catch (IOException | RuntimeException | Error e) {
       events().onFatalError("installing a snapshot", e);
@@ -444,8 +445,13 @@ final class TidemarkStateMachine extends BaseStateMachine {
    */
   @Override
   public void notifyLogFailed(Throwable cause, LogEntryProto failedEntry) {
+    failUnlessStopping("writing the log", cause);
+  }
+
+  /** Reports a fatal error of work that also fails when the member closes. Thread-safe. */
+  void failUnlessStopping(String operation, Throwable cause) {
     if (!stopping) {
-      events().onFatalError("writing the log", cause);
+      events().onFatalError(operation, cause);
     }
   }
 

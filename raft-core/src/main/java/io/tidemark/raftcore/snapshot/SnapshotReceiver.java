@@ -1,12 +1,13 @@
 package io.tidemark.raftcore.snapshot;
 
+import com.google.common.base.Throwables;
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.common.io.DurableFiles;
-import java.io.File;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -17,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -65,8 +67,8 @@ public final class SnapshotReceiver {
    *
    * @param groupDir the group's storage directory
    * @param pauseCount returns how often Ratis has paused the state machine to install a snapshot
-   * @param onFatalError called if the state machine was paused but the snapshot was not moved into
-   *     place, or if the disk has no room for it
+   * @param onFatalError called if the disk fails, or if the state machine was paused but the
+   *     snapshot was not moved into place
    * @param fsyncWaitTimeout how long a chunk waits for the fsync of the previous one; must be well
    *     below the election timeout
    * @param fsyncExecutor runs the fsyncs
@@ -91,6 +93,19 @@ public final class SnapshotReceiver {
     return new Transfer();
   }
 
+  /**
+   * Handles the error with which Ratis fails a transfer. One of the file system is fatal. Ratis
+   * rejects a stale or damaged chunk with the same type, but creates that exception itself.
+   */
+  public void onTransferFailed(Throwable failure) {
+    if (Throwables.getRootCause(failure) instanceof IOException cause
+        && Stream.of(cause.getStackTrace())
+            .limit(1)
+            .anyMatch(origin -> "java.base".equals(origin.getModuleName()))) {
+      onFatalError.accept(cause);
+    }
+  }
+
   /** The chunks of one call, which arrive one at a time. */
   public final class Transfer {
     /**
@@ -110,8 +125,7 @@ public final class SnapshotReceiver {
      * Receives one request. Blocks on disk I/O.
      *
      * @param ratis lets Ratis process the request
-     * @throws UncheckedIOException if the disk failed; the call must then fail, and the sender
-     *     retries
+     * @throws UncheckedIOException if the disk failed; the call must then fail
      */
     public void receive(InstallSnapshotRequestProto request, Runnable ratis) {
       if (fsyncFailed) {
@@ -185,11 +199,7 @@ public final class SnapshotReceiver {
     if (snapshotChunk.getRequestIndex() == 0) {
       SnapshotStorage.deleteOtherTransfers(tempDir);
     }
-    File disk = tempDir.toFile();
-    if (disk.getTotalSpace() > 0 && disk.getUsableSpace() < snapshotChunk.getSerializedSize()) {
-      // Ratis would only fail the transfer, and leave the disk full of its files.
-      onFatalError.accept(new IOException("No space left on device for the leader's snapshot"));
-    } else if (pauseCount.getAsInt() != pausesBefore) {
+    if (pauseCount.getAsInt() != pausesBefore) {
       onFatalError.accept(
           new IOException("failed to move the snapshot in " + tempDir + " into place"));
     }
@@ -202,16 +212,15 @@ public final class SnapshotReceiver {
         .toList();
   }
 
-  private static void fsync(List<Path> files) {
+  private void fsync(List<Path> files) {
     for (Path file : files) {
-      // The file is missing if the chunk was rejected, or if the snapshot was fsynced and moved
-      // into place.
-      if (Files.exists(file)) {
-        try {
-          DurableFiles.fsyncFile(file);
-        } catch (IOException e) {
-          throw new UncheckedIOException(e);
-        }
+      try {
+        DurableFiles.fsyncFile(file);
+      } catch (NoSuchFileException e) {
+        // The chunk was rejected, or the snapshot was fsynced and moved into place.
+      } catch (IOException e) {
+        onFatalError.accept(e);
+        throw new UncheckedIOException(e);
       }
     }
   }

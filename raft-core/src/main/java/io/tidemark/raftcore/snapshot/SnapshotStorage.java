@@ -30,10 +30,10 @@ import org.slf4j.LoggerFactory;
  * replaces the whole directory when it installs a snapshot; a checkpoint that is published at that
  * moment either fails to move or is deleted with the old directory, and a later one replaces it.
  *
- * <p>The two newest snapshots are retained: the newest is sent to followers, and the log is kept
- * from the previous one on. Snapshots in {@link SnapshotPins}, and the log after them, are retained
- * too. Neither publishing nor pruning is fsynced: the store is durable up to every checkpoint, and
- * each start publishes a new one.
+ * <p>Only the newest snapshot is retained, because each holds files that the store has deleted.
+ * Snapshots in {@link SnapshotPins}, and the log after them, are retained too. Neither publishing
+ * nor pruning is fsynced: the store is durable up to every checkpoint, and each start publishes a
+ * new one.
  *
  * <p>{@link #publish} and {@link #prune} run on the background thread. {@link #getLatestSnapshot}
  * is thread-safe, and is called in every iteration of every appender. The other methods run at
@@ -59,8 +59,8 @@ public final class SnapshotStorage implements StateMachineStorage {
   }
 
   /**
-   * Publishes a checkpoint of the current store, so that Ratis replays only later entries. Older
-   * snapshots are left to {@link #prune}, because deleting them would slow down the start.
+   * Publishes a checkpoint of the current store, so that Ratis replays only later entries. First
+   * deletes the snapshots that the store includes, which may be what has filled the disk.
    *
    * @param stagingDir the directory in which the checkpoint is built; deleted first
    */
@@ -69,10 +69,13 @@ public final class SnapshotStorage implements StateMachineStorage {
     if (store.applied().index() < 0) {
       return;
     }
+    for (SnapshotFiles.SnapshotDir old : SnapshotFiles.list(directory())) {
+      if (old.position().index() <= store.applied().index()) {
+        SnapshotFiles.delete(old.directory());
+      }
+    }
     LogPosition position = store.checkpoint(stagingDir);
     Path target = directory().resolve(SnapshotFiles.name(position));
-    // A snapshot of this name may lack files, if a power failure has interrupted its deletion.
-    SnapshotFiles.delete(target);
     Files.move(stagingDir, target);
     latest = toSnapshotInfo(new SnapshotFiles.SnapshotDir(target, position));
   }
@@ -81,13 +84,16 @@ public final class SnapshotStorage implements StateMachineStorage {
    * Moves a finished checkpoint into the snapshot directory and makes it the latest snapshot.
    * Called on the background thread; does not wait for the apply thread or for Ratis.
    *
+   * @param maxPinnedLogBytes the size above which the log is retained for no follower
    * @return the index up to which the log may be purged: that of the previous snapshot, or less if
    *     a follower needs more; {@link RaftLog#INVALID_LOG_INDEX} if there is no previous snapshot
    *     or the checkpoint is not newer
    */
-  public synchronized long publish(Path checkpoint, LogPosition position) throws IOException {
+  public synchronized long publish(Path checkpoint, LogPosition position, long maxPinnedLogBytes)
+      throws IOException {
     SnapshotInfo previous = latest;
     if (previous != null && position.index() <= previous.getIndex()) {
+      SnapshotFiles.delete(checkpoint);
       return RaftLog.INVALID_LOG_INDEX;
     }
     Path target = directory().resolve(SnapshotFiles.name(position));
@@ -98,7 +104,7 @@ public final class SnapshotStorage implements StateMachineStorage {
     }
     Path log = directory().resolveSibling(RaftStorageDirectory.CURRENT_DIR_NAME);
     long logBytes = directorySize(log);
-    if (log.toFile().getTotalSpace() > 0 && logBytes > log.toFile().getUsableSpace()) {
+    if (logBytes > maxPinnedLogBytes) {
       pins.clear(); // a slow follower must not fill this member's disk
     }
     return pins.purgeableIndex(previous.getIndex(), position.index(), logBytes);
@@ -144,16 +150,11 @@ public final class SnapshotStorage implements StateMachineStorage {
             .sum();
   }
 
-  /** Deletes all snapshots except the two newest and the pinned ones. Thread-safe. */
-  public void prune() {
-    prune(2);
-  }
-
-  /** Like {@link #prune()}, but keeps another number of the newest. */
-  void prune(int newest) {
+  /** Deletes all snapshots except the newest and the pinned ones. */
+  void prune() {
     try {
       for (SnapshotFiles.SnapshotDir old :
-          SnapshotFiles.list(directory()).stream().skip(newest).toList()) {
+          SnapshotFiles.list(directory()).stream().skip(1).toList()) {
         if (!pins.isPinned(old.position().index())) {
           SnapshotFiles.delete(old.directory());
         }
@@ -204,22 +205,6 @@ public final class SnapshotStorage implements StateMachineStorage {
         if (Files.isDirectory(child)
             && (name.equals("tmp") || name.startsWith(snapshots.getFileName() + ".tmp"))) {
           SnapshotFiles.delete(child);
-        }
-      }
-    }
-  }
-
-  /**
-   * Deletes the partly received snapshots of a member that is not running, and those that its store
-   * includes. The next start publishes a new one.
-   */
-  public static void deleteUnneeded(Path groupDirectory, long storeIndex) throws IOException {
-    Path snapshots = groupDirectory.resolve(RaftStorageDirectory.STATE_MACHINE_DIR_NAME);
-    if (Files.isDirectory(snapshots)) {
-      deleteLeftovers(snapshots);
-      for (SnapshotFiles.SnapshotDir snapshot : SnapshotFiles.list(snapshots)) {
-        if (snapshot.position().index() <= storeIndex) {
-          SnapshotFiles.delete(snapshot.directory());
         }
       }
     }

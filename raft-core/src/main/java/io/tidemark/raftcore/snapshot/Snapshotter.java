@@ -4,35 +4,33 @@ import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.common.log.LogPosition;
 import io.tidemark.raftcore.CheckpointSource;
-import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.LongConsumer;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.ratis.statemachine.SnapshotInfo;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Takes snapshots and purges the Raft log, like etcd's {@code triggerSnapshot}.
  *
- * <p>A snapshot is triggered when enough entries or bytes have been applied since the last one, or
- * after a membership change if a new member would have many entries to apply. It is taken as a
- * checkpoint in the background and published, and the log is then purged up to the previous
- * snapshot. The entries between the last two triggers are always retained: a busy disk can delay
- * one checkpoint until the next is due, which would leave almost no log for a briefly disconnected
- * follower. etcd decides this in {@code shouldSnapshotToDisk} and {@code compactRaftLog}. A {@code
- * --snapshot-count} below 10,000 sets the number of entries, and {@code --snapshot-catchup-entries}
- * can retain more.
+ * <p>A snapshot is triggered when the {@link SnapshotPolicy} says so, or after a membership change
+ * if a new member would have many entries to apply. It is taken as a checkpoint in the background
+ * and published, and the log is then purged up to the previous snapshot. The entries between the
+ * last two triggers are always retained: a busy disk can delay one checkpoint until the next is
+ * due, which would leave almost no log for a briefly disconnected follower. etcd decides this in
+ * {@code shouldSnapshotToDisk} and {@code compactRaftLog}. A {@code --snapshot-count} below 10,000
+ * sets the number of entries, and {@code --snapshot-catchup-entries} can retain more.
  *
  * <p>Ratis's own snapshot requests are not used. They run on its apply thread, which may not get to
  * them under steady writes, so the log would never be purged.
  *
  * <p>Counting is confined to the apply thread. Checkpoints run on the background executor, one at a
- * time, and block only on disk I/O.
+ * time, and block only on disk I/O. As in etcd, a failure is fatal.
  */
 public final class Snapshotter {
   private static final Logger LOG = LoggerFactory.getLogger(Snapshotter.class);
@@ -50,49 +48,63 @@ public final class Snapshotter {
   private final CheckpointSource store;
   private final SnapshotStorage storage;
   private final Path stagingDir;
-  private final RaftLimits limits;
+  private final SnapshotPolicy policy;
   private final Executor background;
-  private final LongConsumer purge;
+  private final Log log;
   private final SnapshotMetrics metrics;
-  private final AtomicBoolean running = new AtomicBoolean();
+  private final AtomicBoolean queued = new AtomicBoolean();
+
+  /** Odd while a received snapshot replaces the store and the snapshot directory. */
+  private final AtomicInteger installPhase = new AtomicInteger();
+
   private volatile boolean forced;
-  private volatile long availableDiskBytes = Long.MAX_VALUE;
+
+  /** Whether a snapshot was skipped, because the latest one is of the same entry. */
+  private volatile boolean awaitsEntry;
+
   private long bytesSinceSnapshot;
   private long entriesSinceSnapshot;
 
-  /** Whether a snapshot was triggered and has not started yet. */
-  private boolean requested;
-
-  /** The applied index when a snapshot was last requested. */
-  private long lastTriggerIndex = Long.MAX_VALUE;
+  /** The applied index when a snapshot was last triggered, or at the start. */
+  private long lastTriggerIndex;
 
   /**
-   * The applied index at the snapshot request before the last. The log is not purged beyond it, so
-   * that lagging followers can catch up. Read by the background thread.
+   * The applied index at the trigger before the last. The log is not purged beyond it, so that
+   * lagging followers can catch up. Read by the background thread.
    */
-  private volatile long previousTriggerIndex = Long.MAX_VALUE;
+  private volatile long previousTriggerIndex = -1;
+
+  /** The log of which the snapshots are taken. Called on the background thread. */
+  public interface Log {
+    /** Purges the log up to an index, which may be negative. May block. */
+    void purge(long index) throws IOException;
+
+    /** Stops the member, unless it is stopping already. */
+    void onFatalError(Throwable cause);
+  }
 
   /**
    * Creates the snapshotter of a store.
    *
    * @param stagingDir the directory in which checkpoints are built; must be on the same file system
    *     as the snapshots
-   * @param purge purges the log up to an index; may block
+   * @param background a single thread
    */
   public Snapshotter(
       CheckpointSource store,
       SnapshotStorage storage,
       Path stagingDir,
-      RaftLimits limits,
+      SnapshotPolicy policy,
       Executor background,
-      LongConsumer purge,
+      Log log,
       SnapshotMetrics metrics) {
     this.store = store;
     this.storage = storage;
     this.stagingDir = stagingDir;
-    this.limits = limits;
+    this.policy = policy;
     this.background = background;
-    this.purge = purge;
+    this.log = log;
+    this.lastTriggerIndex = store.applied().index();
     this.metrics = metrics;
   }
 
@@ -100,87 +112,96 @@ public final class Snapshotter {
   public void onApplied(int entryBytes) {
     bytesSinceSnapshot += entryBytes + ENTRY_OVERHEAD_BYTES;
     entriesSinceSnapshot++;
-    boolean due =
-        bytesSinceSnapshot >= Math.min(limits.snapshotBytes(), affordableBytes())
-            || (limits.snapshotEntries() > 0 && entriesSinceSnapshot >= limits.snapshotEntries());
-    if (due || forced) {
+    if (forced || policy.isDue(bytesSinceSnapshot, entriesSinceSnapshot, store.logicalBytes())) {
       forced = false;
-      requestSnapshot();
+      trigger();
+    } else if (awaitsEntry) {
+      replaceLatest();
     }
-    startIfRequested();
   }
 
   /**
    * Triggers a snapshot if many entries follow the latest one, because a new member would have to
    * apply them all. Every member does this, since any of them may be the leader by then. Called on
-   * the apply thread, before {@link #onApplied} for the same entry.
+   * the apply thread.
    */
   public void onMembersChanged() {
     if (entriesSinceSnapshot >= NEW_MEMBER_MAX_ENTRIES) {
-      requestSnapshot();
+      trigger();
     }
   }
 
-  /** Makes snapshots follow each other sooner while little disk space is free. Thread-safe. */
-  public void setAvailableDiskBytes(long bytes) {
-    availableDiskBytes = bytes;
-  }
-
-  /** The log holds two intervals, and only whole segments are purged. */
-  private long affordableBytes() {
-    return Math.max(limits.segmentBytes(), availableDiskBytes / 8);
-  }
-
-  /** Makes the next applied entry trigger a snapshot. Thread-safe. */
+  /** Visible for testing: makes the next applied entry trigger a snapshot. Thread-safe. */
   public void triggerAtNextEntry() {
     forced = true;
   }
 
-  private void requestSnapshot() {
-    requested = true;
+  /** Takes no snapshot until {@link #onInstallFinished}. Thread-safe. */
+  public void onInstallStarted() {
+    installPhase.incrementAndGet();
+  }
+
+  /** Called when a received snapshot has replaced the store. Thread-safe. */
+  public void onInstallFinished() {
+    installPhase.incrementAndGet();
+  }
+
+  private void trigger() {
     bytesSinceSnapshot = 0;
     entriesSinceSnapshot = 0;
     previousTriggerIndex = lastTriggerIndex;
     lastTriggerIndex = store.applied().index();
+    replaceLatest();
   }
 
-  private void startIfRequested() {
-    if (!requested || !running.compareAndSet(false, true)) {
+  /**
+   * Replaces the latest snapshot in the background, which frees the files that the store has
+   * deleted since. This alone shortens no log. Thread-safe; does not block.
+   */
+  public void replaceLatest() {
+    awaitsEntry = false;
+    if (queued.compareAndSet(false, true)) {
+      background.execute(this::run);
+    }
+  }
+
+  private void run() {
+    queued.set(false);
+    int phase = installPhase.get();
+    SnapshotInfo latest = storage.getLatestSnapshot();
+    if (phase % 2 == 1 || store.applied().index() <= (latest == null ? -1 : latest.getIndex())) {
+      awaitsEntry = true;
       return;
     }
-    requested = false;
     try {
-      background.execute(this::takeSnapshot);
-    } catch (RejectedExecutionException e) {
-      running.set(false); // the member is stopping
+      takeSnapshot();
+    } catch (IOException | RuntimeException e) {
+      if (phase == installPhase.get()) {
+        log.onFatalError(e);
+      } else {
+        LOG.debug("abandoned a snapshot, because one from the leader has replaced the store", e);
+        awaitsEntry = true;
+      }
     }
   }
 
-  private void takeSnapshot() {
+  private void takeSnapshot() throws IOException {
     long startNanos = System.nanoTime();
-    try {
-      LOG.atInfo()
-          .addKeyValue("local-member-applied-index", store.applied().index())
-          .log("triggering snapshot");
-      SnapshotFiles.delete(stagingDir);
-      LogPosition position = store.checkpoint(stagingDir);
-      Failpoint.BEFORE_PUBLISH.hit();
-      long purgeIndex = storage.publish(stagingDir, position);
-      metrics.recordSaved(Duration.ofNanos(System.nanoTime() - startNanos));
-      LOG.atInfo()
-          .addKeyValue("snapshot-index", position.index())
-          .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
-          .log("saved snapshot to disk");
-      Failpoint.BEFORE_PURGE.hit();
-      long catchUpIndex = Math.max(-1, position.index() - limits.catchUpEntries());
-      purge.accept(Math.min(Math.min(purgeIndex, previousTriggerIndex), catchUpIndex));
-      storage.prune(affordableBytes() < limits.snapshotBytes() ? 1 : 2);
-    } catch (IOException | RuntimeException e) {
-      // Not fatal: the next snapshot is a retry, and a broken store fails on the apply thread.
-      metrics.recordSaveFailure();
-      LOG.warn("failed to save snapshot; will retry when the next one is due", e);
-    } finally {
-      running.set(false);
-    }
+    LOG.atInfo()
+        .addKeyValue("local-member-applied-index", store.applied().index())
+        .log("triggering snapshot");
+    SnapshotFiles.delete(stagingDir);
+    LogPosition position = store.checkpoint(stagingDir);
+    Failpoint.BEFORE_PUBLISH.hit();
+    long purgeIndex = storage.publish(stagingDir, position, policy.maxPinnedLogBytes());
+    metrics.recordSaved(Duration.ofNanos(System.nanoTime() - startNanos));
+    LOG.atInfo()
+        .addKeyValue("snapshot-index", position.index())
+        .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
+        .log("saved snapshot to disk");
+    storage.prune();
+    Failpoint.BEFORE_PURGE.hit();
+    long catchUpIndex = Math.max(-1, position.index() - policy.limits().catchUpEntries());
+    log.purge(Math.min(Math.min(purgeIndex, previousTriggerIndex), catchUpIndex));
   }
 }

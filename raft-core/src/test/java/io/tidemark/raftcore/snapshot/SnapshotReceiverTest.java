@@ -45,12 +45,10 @@ class SnapshotReceiverTest {
     call.accept(chunkOf("a"));
     call.accept(chunkOf("moved already"));
     call.accept(chunkOf("b"));
+    assertEquals(1, fatalErrors.size());
     assertThrows(UncheckedIOException.class, () -> call.accept(chunkOf("a")));
     call.accept(chunkOf("a"));
     assertEquals(List.of(chunkOf("a"), chunkOf("moved already"), chunkOf("b")), forwarded);
-
-    call().accept(chunkOf("a"));
-    assertEquals(4, forwarded.size());
   }
 
   /**

@@ -22,6 +22,8 @@ import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests up to which index the log is purged, without a cluster or a store. */
 class SnapshotterTest {
@@ -32,6 +34,7 @@ class SnapshotterTest {
   private final SnapshotStorage storage = new SnapshotStorage();
   private final FakeCheckpointSource fakeCheckpointSource = new FakeCheckpointSource();
   private final List<Purge> purges = new ArrayList<>();
+  private final List<Throwable> fatalErrors = new ArrayList<>();
 
   /**
    * A recorded purge.
@@ -55,13 +58,13 @@ class SnapshotterTest {
     Queue<Runnable> background = new ArrayDeque<>();
     try (RaftStorage ratis = EmptyRaftStorage.createIn(directory)) {
       Snapshotter snapshotter = everyTenEntries(ratis, background::add, 0);
-      for (long madeAt : List.of(10L, 45L, 46L, 50L)) {
+      for (long madeAt : List.of(10L, 45L, 50L, 60L)) {
         applyUpTo(snapshotter, madeAt);
         background.remove().run();
       }
     }
     assertEquals(
-        List.of(new Purge(NO_INDEX, 10), new Purge(10, 45), new Purge(30, 46), new Purge(40, 50)),
+        List.of(new Purge(NO_INDEX, 10), new Purge(10, 45), new Purge(40, 50), new Purge(50, 60)),
         purges);
   }
 
@@ -74,16 +77,93 @@ class SnapshotterTest {
         List.of(new Purge(NO_INDEX, 10), new Purge(NO_INDEX, 20), new Purge(5, 30)), purges);
   }
 
+  /** All sizes are in MiB, and so is each entry. */
+  @ParameterizedTest
+  @CsvSource({
+    "0, 100000, 32",
+    "100, 100000, 50",
+    "2000, 100000, 192",
+    "2000, 4096, 128",
+    "0, 512, 16"
+  })
+  void intervalFollowsFromTheStoreAndTheVolume(long store, long volume, long interval)
+      throws IOException {
+    fakeCheckpointSource.logicalBytes = store << 20;
+    try (RaftStorage ratis = EmptyRaftStorage.createIn(directory)) {
+      Snapshotter snapshotter =
+          create(ratis, Runnable::run, new SnapshotPolicy(RaftLimits.defaults(), volume << 20));
+      while (purges.size() < 2) {
+        fakeCheckpointSource.index++;
+        snapshotter.onApplied(1 << 20);
+      }
+    }
+    assertEquals(new Purge(interval, 2 * interval), purges.get(1));
+  }
+
+  @Test
+  void replacingTheLatestSnapshotKeepsTheLog() throws IOException {
+    try (RaftStorage ratis = EmptyRaftStorage.createIn(directory)) {
+      Snapshotter snapshotter = everyTenEntries(ratis, Runnable::run, 0);
+      applyUpTo(snapshotter, 23);
+      purges.clear();
+      snapshotter.replaceLatest();
+      snapshotter.replaceLatest(); // waits for another entry
+      applyUpTo(snapshotter, 29);
+      assertEquals(List.of(new Purge(10, 23), new Purge(10, 24)), purges);
+      assertEquals(
+          1, SnapshotFiles.list(ratis.getStorageDir().getStateMachineDir().toPath()).size());
+    }
+  }
+
+  @Test
+  void failureIsFatalUnlessAnInstallHasReplacedTheStore() throws IOException {
+    RuntimeException failure = new IllegalStateException("the store is closed");
+    try (RaftStorage ratis = EmptyRaftStorage.createIn(directory)) {
+      Snapshotter snapshotter = everyTenEntries(ratis, Runnable::run, 0);
+      fakeCheckpointSource.onCheckpoint =
+          () -> {
+            snapshotter.onInstallStarted();
+            throw failure;
+          };
+      applyUpTo(snapshotter, 25);
+      assertEquals(List.of(), fatalErrors);
+
+      snapshotter.onInstallFinished();
+      fakeCheckpointSource.onCheckpoint =
+          () -> {
+            throw failure;
+          };
+      applyUpTo(snapshotter, 26);
+      assertEquals(List.of(failure), fatalErrors);
+    }
+  }
+
   private Snapshotter everyTenEntries(RaftStorage ratis, Executor background, long catchUpEntries)
+      throws IOException {
+    RaftLimits limits = RaftLimits.defaults().withSnapshotEntries(10, catchUpEntries);
+    return create(ratis, background, new SnapshotPolicy(limits, Long.MAX_VALUE));
+  }
+
+  private Snapshotter create(RaftStorage ratis, Executor background, SnapshotPolicy policy)
       throws IOException {
     storage.init(ratis);
     return new Snapshotter(
         fakeCheckpointSource,
         storage,
         directory.resolve("building"),
-        RaftLimits.defaults().withSnapshotEntries(10, catchUpEntries),
+        policy,
         background,
-        upTo -> purges.add(new Purge(upTo, latest())),
+        new Snapshotter.Log() {
+          @Override
+          public void purge(long upTo) {
+            purges.add(new Purge(upTo, latest()));
+          }
+
+          @Override
+          public void onFatalError(Throwable cause) {
+            fatalErrors.add(cause);
+          }
+        },
         new SnapshotMetrics(new MetricRegistry()));
   }
 
@@ -101,6 +181,13 @@ class SnapshotterTest {
 
   private static final class FakeCheckpointSource implements CheckpointSource {
     private long index;
+    private long logicalBytes;
+    private Runnable onCheckpoint = () -> {};
+
+    @Override
+    public long logicalBytes() {
+      return logicalBytes;
+    }
 
     @Override
     public LogPosition applied() {
@@ -109,6 +196,7 @@ class SnapshotterTest {
 
     @Override
     public LogPosition checkpoint(Path target) {
+      onCheckpoint.run();
       try {
         Files.createDirectory(target);
       } catch (IOException e) {

@@ -137,6 +137,11 @@ public final class ToyStateMachine implements ReplicatedStateMachine, Checkpoint
   }
 
   @Override
+  public long logicalBytes() {
+    return 0;
+  }
+
+  @Override
   public synchronized LogPosition checkpoint(Path target) {
     flush(); // the log before a checkpoint may be purged
     save(target);

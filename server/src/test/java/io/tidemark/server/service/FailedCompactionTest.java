@@ -2,15 +2,12 @@ package io.tidemark.server.service;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.api.etcdserverpb.CompactionRequest;
-import io.tidemark.api.etcdserverpb.DefragmentRequest;
 import io.tidemark.api.etcdserverpb.KVGrpc;
-import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.server.testing.SingleMemberCluster;
@@ -18,10 +15,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
@@ -31,15 +27,13 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
-/**
- * Verifies that a physical compaction that encounters a malformed row fails and reports the cause.
- */
+/** Verifies that a physical compaction that encounters a malformed row is a fatal error. */
 @Timeout(60)
 final class FailedCompactionTest {
   @TempDir Path data;
 
   @Test
-  void compactAndDefragmentReportTheFailure() throws Exception {
+  void memberStopsAndReportsTheCause() throws Exception {
     MemberConfig config = SingleMemberCluster.config(data, List.of());
     try (SingleMemberCluster server = SingleMemberCluster.start(config)) {
       for (String value : List.of("first", "second", "third")) {
@@ -55,26 +49,18 @@ final class FailedCompactionTest {
     truncateFirstRevisionRow();
 
     try (SingleMemberCluster server = SingleMemberCluster.start(config)) {
-      assertFails(
-          () ->
-              KVGrpc.newBlockingStub(server.channel)
-                  .withDeadlineAfter(20, TimeUnit.SECONDS)
-                  .compact(
-                      CompactionRequest.newBuilder().setRevision(4).setPhysical(true).build()));
-      assertFails(
-          () ->
-              MaintenanceGrpc.newBlockingStub(server.channel)
-                  .withDeadlineAfter(20, TimeUnit.SECONDS)
-                  .defragment(DefragmentRequest.getDefaultInstance()));
+      CompactionRequest request =
+          CompactionRequest.newBuilder().setRevision(4).setPhysical(true).build();
+      Status status =
+          assertThrows(
+                  StatusRuntimeException.class,
+                  () -> KVGrpc.newBlockingStub(server.channel).compact(request))
+              .getStatus();
+      assertEquals(Status.Code.UNAVAILABLE, status.getCode(), status::toString);
+      Throwable failure =
+          assertThrows(ExecutionException.class, server.member.terminated()::get).getCause();
+      assertEquals("member lone failed: flushing or compacting the store", failure.getMessage());
     }
-  }
-
-  private static void assertFails(Executable call) {
-    Status status = assertThrows(StatusRuntimeException.class, call).getStatus();
-    assertEquals(Status.Code.UNKNOWN, status.getCode(), status::toString);
-    assertTrue(
-        String.valueOf(status.getDescription()).startsWith("etcdserver: internal error: "),
-        status::toString);
   }
 
   /**

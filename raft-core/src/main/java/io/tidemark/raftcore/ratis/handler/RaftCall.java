@@ -70,6 +70,9 @@ abstract class RaftCall<Q extends MessageLite, R extends MessageLite>
     readNext.run();
   }
 
+  /** Called before a call fails because Ratis has thrown an exception. */
+  void onFailure(Throwable cause) {}
+
   /** Called when the call has ended, for any reason. */
   void onEnd() {}
 
@@ -206,6 +209,9 @@ abstract class RaftCall<Q extends MessageLite, R extends MessageLite>
 
     @Override
     public synchronized void close(Status status, Metadata trailers) {
+      if (status.getCause() != null) {
+        onFailure(status.getCause());
+      }
       if (!closed) {
         closed = true;
         super.close(status, trailers);

@@ -73,6 +73,11 @@ public record SnapshotHandler(
     }
 
     @Override
+    void onFailure(Throwable cause) {
+      receiver.onTransferFailed(cause);
+    }
+
+    @Override
     void onEnd() {
       finish(false);
     }

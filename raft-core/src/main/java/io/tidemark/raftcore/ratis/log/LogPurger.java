@@ -27,12 +27,14 @@ public final class LogPurger {
   private LogPurger() {}
 
   /** Deletes the closed segments that end at or before {@code index}. Blocks on disk I/O. */
-  public static void purgeUpTo(RaftServer.Division division, long index) {
+  public static void purgeUpTo(RaftServer.Division division, long index) throws IOException {
     try {
       for (long end : LogRecovery.closedSegmentEndsUpTo(division.getRaftStorage(), index)) {
         division.getRaftLog().purge(end).get(SEGMENT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
       }
-    } catch (IOException | ExecutionException | TimeoutException e) {
+    } catch (ExecutionException e) {
+      throw new IOException("failed to purge the Raft log", e.getCause());
+    } catch (TimeoutException e) {
       LOG.atWarn()
           .addKeyValue("compact-index", index)
           .setCause(e)

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.storage.RaftStorage;
@@ -21,6 +22,7 @@ import org.apache.ratis.server.storage.RaftStorageMetadataFile;
  */
 public final class HardStateWriter implements RaftStorage, RaftStorageMetadataFile {
   private static final String FIELD = "storage";
+  private static final String TEMP_FILE = "raft-meta.tmp";
 
   private final RaftStorage storage;
   private final Consumer<IOException> onFatalError;
@@ -32,6 +34,19 @@ public final class HardStateWriter implements RaftStorage, RaftStorageMetadataFi
     this.storage = storage;
     this.onFatalError = onFatalError;
     this.stored = storage.getMetadataFile().getMetadata();
+  }
+
+  /**
+   * Writes the first term into the directory of a new log, before Ratis opens it and does so. Does
+   * nothing if the directory has other files.
+   */
+  public static void initialize(Path directory) throws IOException {
+    try (Stream<Path> files = Files.list(Files.createDirectories(directory))) {
+      if (files.allMatch(file -> file.endsWith(TEMP_FILE))) {
+        write(directory, RaftStorageMetadata.getDefault());
+        DurableFiles.fsyncDirectory(directory);
+      }
+    }
   }
 
   /**
@@ -59,14 +74,9 @@ public final class HardStateWriter implements RaftStorage, RaftStorageMetadataFi
     if (metadata.equals(stored)) {
       return;
     }
-    Path directory = getStorageDir().getCurrentDir().toPath();
-    Path temp = directory.resolve("raft-meta.tmp");
     writing = true;
     try {
-      String vote = Objects.toString(metadata.getVotedFor(), "");
-      Files.writeString(temp, "term=" + metadata.getTerm() + "\nvotedFor=" + vote + "\n");
-      DurableFiles.fsyncFile(temp);
-      Files.move(temp, directory.resolve("raft-meta"), StandardCopyOption.ATOMIC_MOVE);
+      write(getStorageDir().getCurrentDir().toPath(), metadata);
     } catch (IOException e) {
       onFatalError.accept(e);
       throw e;
@@ -74,6 +84,14 @@ public final class HardStateWriter implements RaftStorage, RaftStorageMetadataFi
       writing = false;
     }
     stored = metadata;
+  }
+
+  private static void write(Path directory, RaftStorageMetadata metadata) throws IOException {
+    Path temp = directory.resolve(TEMP_FILE);
+    String vote = Objects.toString(metadata.getVotedFor(), "");
+    Files.writeString(temp, "term=" + metadata.getTerm() + "\nvotedFor=" + vote + "\n");
+    DurableFiles.fsyncFile(temp);
+    Files.move(temp, directory.resolve("raft-meta"), StandardCopyOption.ATOMIC_MOVE);
   }
 
   /** Returns whether a write waits for the disk. Does not block. */

@@ -137,7 +137,9 @@ final class ElectionSchedule {
   private void drawLimits(int node) {
     long snapshotBytes = pick(List.of(32 << 10, 64 << 10, 1 << 20));
     cluster.setLimits(
-        node, new RaftLimits(16 << 10, 4 << 10, 1, snapshotBytes, 0, 0, 1 << 20, 8, 8 << 20));
+        node,
+        new RaftLimits(
+            16 << 10, 4 << 10, 1, snapshotBytes, snapshotBytes, 0, 0, 1 << 20, 8, 8 << 20));
   }
 
   void runRound() {

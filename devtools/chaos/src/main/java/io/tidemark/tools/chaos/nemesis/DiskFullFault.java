@@ -16,12 +16,12 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Fills a member's disk. The member must stop and say why, the others must keep taking writes, and
- * it must rejoin by itself once the space is freed.
+ * Fills a member's disk. The member must exit and say why, the others must keep taking writes, and
+ * it must start again once the space is freed.
  */
 final class DiskFullFault extends MemberFault {
   private static final Duration TIMEOUT = TimeoutScale.scale(Duration.ofSeconds(30));
-  private static final String STOPPED = "the disk is full; this member has stopped";
+  private static final String STOPPED = "the disk is full";
 
   private boolean stopped;
 
@@ -32,12 +32,6 @@ final class DiskFullFault extends MemberFault {
 
   private Path fillerFile() {
     return cluster.member(target).spec().dataDir().resolve("filler");
-  }
-
-  /** The message is newer than the last start, if the fault has been injected before. */
-  private boolean hasStopped() {
-    String output = cluster.member(target).recentOutput();
-    return output.lastIndexOf(STOPPED) > output.lastIndexOf("starting the member again");
   }
 
   @Override
@@ -51,7 +45,7 @@ final class DiskFullFault extends MemberFault {
           out.write(block);
         } catch (IOException full) {
           LockSupport.parkNanos(10_000_000);
-          stopped = hasStopped();
+          stopped = !cluster.member(target).isAlive();
         }
       }
     } catch (IOException e) {
@@ -75,7 +69,7 @@ final class DiskFullFault extends MemberFault {
 
   @Override
   public String evidence() {
-    return stopped && cluster.member(target).isAlive()
+    return stopped && cluster.member(target).recentOutput().contains(STOPPED)
         ? "stopped on a full disk, and the others took writes"
         : "";
   }
@@ -86,6 +80,9 @@ final class DiskFullFault extends MemberFault {
       Files.deleteIfExists(fillerFile());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+    if (!cluster.member(target).isAlive()) {
+      super.heal();
     }
   }
 }

@@ -50,7 +50,7 @@ public enum FaultKind {
   INSTALL,
   /** Isolates a member until it needs a snapshot, which it installs while its watches are open. */
   ISOLATE_INSTALL,
-  /** Fills a member's disk. The others must carry on, and it must rejoin once space is freed. */
+  /** Fills a member's disk. The others must carry on, and it must start once space is freed. */
   DISK_FULL,
   /** Makes a member's fsync calls fail. The member must exit, and is then restarted. */
   FSYNC_ERROR,
