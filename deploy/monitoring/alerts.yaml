@@ -155,7 +155,7 @@ groups:
       - alert: TidemarkDiskAlmostFull
         expr: |
           tidemark_disk_available_bytes < on (cluster, namespace, job, instance) group_left ()
-          2^26 + etcd_mvcc_db_total_size_in_bytes / 4
+          2^26 + etcd_mvcc_db_total_size_in_bytes
         for: 5m
         labels: {severity: critical}
         annotations:

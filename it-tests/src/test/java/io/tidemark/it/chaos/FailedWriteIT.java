@@ -196,7 +196,7 @@ class FailedWriteIT {
     ProcessCluster cluster = start(ClusterSpec.of(3));
     for (String step :
         List.of(
-            "create */tmp/snapshot-*",
+            "create */tmp/snapshot-*.sst",
             "write */tmp/snapshot-*.sst",
             "write */tmp/snapshot-*.md5*",
             "fsync */tmp/snapshot-*.sst",

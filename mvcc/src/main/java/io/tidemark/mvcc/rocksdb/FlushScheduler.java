@@ -239,7 +239,8 @@ public final class FlushScheduler implements AutoCloseable {
     long level0FileCount = backend.level0FileCount();
     // A manual compaction is optional work, so it does not throttle writes.
     double pressure =
-        RateLimitController.pressure(level0FileCount, backend.pendingAutoCompactionBytes());
+        RateLimitController.pressure(
+            level0FileCount, backend.pendingAutoCompactionBytes(), backend.volumeBytes());
     compactionPressure = pressure;
     long now = System.nanoTime();
     synchronized (lock) {

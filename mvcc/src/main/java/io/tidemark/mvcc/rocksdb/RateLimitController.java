@@ -19,11 +19,13 @@ final class RateLimitController {
   /** Reads check every L0 file, so the rate doubles for every four files above this number. */
   private static final int LEVEL0_FILE_THRESHOLD = 12;
 
-  // Writes are delayed from the first value of each pair, and rejected from the second.
+  // Writes are delayed from these values, and stop at twice as much.
   private static final long LEVEL0_SLOWDOWN_FILES = 32;
-  private static final long LEVEL0_STOP_FILES = 64;
+
   private static final long PENDING_SLOWDOWN_BYTES = 8L << 30;
-  private static final long PENDING_STOP_BYTES = 16L << 30;
+
+  /** The files that wait for a compaction take disk space, so a small volume allows fewer. */
+  private static final int PENDING_VOLUME_FRACTION = 8;
 
   private final long maxBytesPerSecond;
   private double ingestRate;
@@ -36,14 +38,15 @@ final class RateLimitController {
    * Returns how far compaction is behind: 0 while writes may proceed at full speed, rising to 1
    * when they must stop.
    */
-  static double pressure(long level0FileCount, long pendingCompactionBytes) {
+  static double pressure(long level0FileCount, long pendingCompactionBytes, long volumeBytes) {
+    long slowdownBytes = Math.min(PENDING_SLOWDOWN_BYTES, volumeBytes / PENDING_VOLUME_FRACTION);
     return Math.max(
-        fraction(level0FileCount, LEVEL0_SLOWDOWN_FILES, LEVEL0_STOP_FILES),
-        fraction(pendingCompactionBytes, PENDING_SLOWDOWN_BYTES, PENDING_STOP_BYTES));
+        excess(level0FileCount, LEVEL0_SLOWDOWN_FILES),
+        excess(pendingCompactionBytes, slowdownBytes));
   }
 
-  private static double fraction(long value, long from, long to) {
-    return Math.max(0, Math.min(1, (double) (value - from) / (to - from)));
+  private static double excess(long value, long limit) {
+    return Math.max(0, Math.min(1, (double) (value - limit) / limit));
   }
 
   /**

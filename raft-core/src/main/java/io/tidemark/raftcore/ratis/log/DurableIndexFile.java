@@ -1,6 +1,7 @@
 package io.tidemark.raftcore.ratis.log;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.tidemark.common.io.DurableFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -79,10 +80,13 @@ public final class DurableIndexFile implements AutoCloseable {
     write(index, false);
   }
 
-  /** Fsyncs the index that was last recorded. */
+  /**
+   * Fsyncs the index that was last recorded. {@code FileDescriptor.sync} would hide the cause of a
+   * failure.
+   */
   public synchronized void fsync() throws IOException {
     if (file != null && !closed) {
-      file.getFD().sync();
+      DurableFiles.fsyncFile(path);
     }
   }
 
@@ -113,7 +117,7 @@ public final class DurableIndexFile implements AutoCloseable {
     file.seek(0);
     file.write(encode(index));
     if (fsync) {
-      file.getFD().sync();
+      DurableFiles.fsyncFile(path);
     }
   }
 
