@@ -110,7 +110,6 @@ public final class RaftMember implements AutoCloseable {
   private final StatusReporter statusReporter;
   private final BackgroundTasks backgroundTasks;
   private final LeaderContactMonitor leaderContact;
-
   private final CompactionMetrics compactionMetrics;
   private final ApplyLatencyRecorder applyLatency;
   private final AtomicBoolean terminated = new AtomicBoolean();
@@ -263,7 +262,6 @@ public final class RaftMember implements AutoCloseable {
 
     this.leaderContact =
         new LeaderContactMonitor(config.name(), config.electionTimeout().multipliedBy(3));
-
     this.compactionMetrics = new CompactionMetrics(registry);
     this.applyLatency = new ApplyLatencyRecorder(writeMetrics, config.slowApplyThreshold());
   }
@@ -496,7 +494,6 @@ public final class RaftMember implements AutoCloseable {
     executors.schedulePeriodic(
         config.electionTimeout().toMillis() / 2,
         () -> log.maintainConnections(membership.peerIds()));
-
     executors.schedule(DEFERRED_WORK_DELAY, this::startDeferredWork);
   }
 

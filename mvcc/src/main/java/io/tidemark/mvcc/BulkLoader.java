@@ -133,7 +133,6 @@ public final class BulkLoader implements AutoCloseable {
   private void commit(boolean withinRevision) {
     txn.load(records, withinRevision);
     txn.commit();
-
     txn = store.beginLoad();
     records.clear();
     bytes = 0;

@@ -678,8 +678,8 @@ public final class MvccStore implements AutoCloseable {
   }
 
   private void onBackgroundFailure(Throwable e) {
-    LOG.atError().addKeyValue("path", directory).setCause(e).log("background storage task failed");
     failure.complete(e);
+    LOG.atError().addKeyValue("path", directory).setCause(e).log("background storage task failed");
   }
 
   /** Must be called on the apply thread. */

@@ -229,8 +229,7 @@ public final class Main {
       log.atError()
           .setCause(e instanceof IOException && !log.isDebugEnabled() ? null : e)
           .log("member {} failed to start: {}", config.name(), e.getMessage());
-      printToStderr("failed to start: " + e.getMessage());
-
+      printToStderr("failed to start: " + RecoveryAdvice.forFailedStart(e));
       if (!dataDirExisted) {
         // The directory was created for the native libraries. File.delete() removes it only if it
         // is empty.

@@ -43,12 +43,9 @@ final class CodingRulesTest {
   static final ArchRule PACKAGES_ARE_NULL_MARKED =
       classes().that(MainClassesImportOption.HANDWRITTEN).should(resideInANullMarkedPackage());
 
-  /** A file system has no event for freed space. */
   @ArchTest
   static final ArchRule NO_SLEEPING =
       noClasses()
-          .that()
-          .doNotHaveSimpleName("DiskSpaceWaiter")
           .should()
           .callMethodWhere(target(name("sleep")).and(target(owner(assignableTo(Thread.class)))))
           .orShould()

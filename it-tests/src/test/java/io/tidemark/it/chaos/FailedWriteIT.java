@@ -204,8 +204,9 @@ class FailedWriteIT {
             "rename */tmp/snapshot-????????-????-????-????-????????????",
             "create */kv/store-*[0-9]/CURRENT",
             "write */kv/CURRENT.new")) {
+      write(cluster, FAILING, 200); // so that the leader no longer retains its log for the member
       cluster.kill(FAILING);
-      write(cluster, HEALTHY, 600);
+      write(cluster, HEALTHY, 400);
       setRule("0 0 " + step);
       cluster.member(FAILING).start();
       assertStops(cluster, List.of(cluster.client(FAILING)));

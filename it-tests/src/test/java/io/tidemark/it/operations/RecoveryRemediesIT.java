@@ -11,6 +11,7 @@ import static io.tidemark.it.support.Remedies.failToStart;
 import static io.tidemark.it.support.Remedies.shell;
 import static io.tidemark.it.support.Remedies.startWithKey;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidemark.it.support.ClustersExtension;
@@ -20,7 +21,6 @@ import io.tidemark.tools.harness.DataDirInspector;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.harness.TmpfsDisk;
 import io.tidemark.tools.process.Await;
-import io.tidemark.tools.process.ExternalCommand.Result;
 import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.PortAllocator;
 import java.io.FileOutputStream;
@@ -28,17 +28,14 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Base64;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -197,9 +194,7 @@ class RecoveryRemediesIT {
     assertHasKey(clusters.start(ClusterSpec.of(1).restoredFrom(backup)).client(0));
   }
 
-  /** The first attempt waits a minute for free space. */
   @Test
-  @Timeout(300)
   void defragmentationSucceedsOnceTheDiskHasSpace() throws IOException {
     assumeTrue(TmpfsDisk.isAvailable(), "needs permission to mount a tmpfs");
     ProcessCluster cluster = startWithKey(clusters, ClusterSpec.of(1).smallDisks(Set.of(0)));
@@ -222,20 +217,16 @@ class RecoveryRemediesIT {
     Path filler = data.resolve("filler");
     fill(filler);
     String defrag = "defrag --command-timeout=3m";
-    CompletableFuture<Result> attempt =
-        CompletableFuture.supplyAsync(
-            () -> ctl(cluster, 0, defrag), task -> new Thread(task).start());
-    // The member frees space meanwhile, by purging its Raft log.
-    Await.until(
-        "the defragmentation to end",
-        Duration.ofMinutes(3),
-        () -> {
-          fill(filler);
-          return attempt.isDone();
-        });
-    assertFails(attempt.join(), "check that the disk has free space, and defragment again");
+    assertNotEquals(0, ctl(cluster, 0, defrag).exitCode());
+    assertEquals(1, cluster.member(0).awaitExit(TIMEOUT));
+    cluster
+        .member(0)
+        .output()
+        .awaitLine(
+            "the remedy", line -> line.contains("free up space or enlarge the volume"), TIMEOUT);
 
     Files.delete(filler);
+    cluster.restart(0);
     assertSucceeds(ctl(cluster, 0, defrag));
     for (int i = 1; i < 23; i++) {
       assertEquals(value, client.get("large" + i).orThrow().getKvs(0).getValue().toStringUtf8());

@@ -44,7 +44,6 @@ public final class MemberExecutors implements AutoCloseable {
   public final ExecutorService background;
   public final ScheduledThreadPoolExecutor lease;
   public final ScheduledThreadPoolExecutor hash;
-
   public final ScheduledThreadPoolExecutor prober;
 
   private final Consumer<Error> errorHandler;
@@ -62,7 +61,6 @@ public final class MemberExecutors implements AutoCloseable {
     this.lease = newScheduledExecutor(threadFactory(member, "lease"));
     this.lease.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     this.hash = newScheduledExecutor(threadFactory(member, "hash"));
-
     this.prober = newScheduledExecutor(threadFactory(member, "prober"));
     this.background = newSingleThreadExecutor(threadFactory(member, "background"));
   }
@@ -112,7 +110,6 @@ public final class MemberExecutors implements AutoCloseable {
   public void close() {
     timer.shutdownNow();
     lease.shutdownNow();
-
     prober.shutdownNow();
     hash.shutdown(); // the queued task must still run to close its view
     background.shutdown();

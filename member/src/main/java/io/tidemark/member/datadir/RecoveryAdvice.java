@@ -48,6 +48,14 @@ public final class RecoveryAdvice {
             : remedy(cause));
   }
 
+  /** Returns the message of a failed start, with the remedy if the disk was full. */
+  public static String forFailedStart(Exception failure) {
+    String message = String.valueOf(failure.getMessage());
+    return isDiskFull(failure) && !message.contains(FREE_SPACE_ADVICE)
+        ? message + "; " + FREE_SPACE_ADVICE
+        : message;
+  }
+
   /**
    * Wraps a failure to open a member's files in an exception whose message includes the remedy.
    *

@@ -47,7 +47,7 @@ final class ValueScanner implements ValueReader, AutoCloseable {
     return row != null && row.value(into, offset, version.valueBytes()) == version.valueBytes();
   }
 
-  /** Copies may be missing, because they are dropped when the disk is short of space. */
+  /** Returns null if {@code values} has no copy of the version. */
   private @Nullable RowIterator findCopy(byte[] key, VersionedValue version) {
     if (!version.latest() || !version.isCopied()) {
       return null;

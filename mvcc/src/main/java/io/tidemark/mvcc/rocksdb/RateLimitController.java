@@ -21,7 +21,6 @@ final class RateLimitController {
 
   // Writes are delayed from these values, and stop at twice as much.
   private static final long LEVEL0_SLOWDOWN_FILES = 32;
-
   private static final long PENDING_SLOWDOWN_BYTES = 8L << 30;
 
   /** The files that wait for a compaction take disk space, so a small volume allows fewer. */
@@ -45,8 +44,8 @@ final class RateLimitController {
         excess(pendingCompactionBytes, slowdownBytes));
   }
 
-  private static double excess(long value, long limit) {
-    return Math.max(0, Math.min(1, (double) (value - limit) / limit));
+  private static double excess(long amount, long limit) {
+    return Math.max(0, Math.min(1, (double) (amount - limit) / limit));
   }
 
   /**

@@ -15,7 +15,6 @@ import java.util.function.LongSupplier;
 public final class SnapshotMetrics {
   private final MetricRegistry registry;
   private final Counter checkpoints;
-
   private final Counter installs;
   private final AtomicInteger installing = new AtomicInteger();
   private final BucketHistogram seconds = BucketHistogram.exponential(0.001, 2, 14);
@@ -23,7 +22,6 @@ public final class SnapshotMetrics {
   public SnapshotMetrics(MetricRegistry registry) {
     this.registry = registry;
     this.checkpoints = registry.counter("tidemark_snapshot_checkpoints_total");
-
     this.installs = registry.counter("tidemark_snapshot_installs_total");
     registry.register("etcd_debugging_snap_save_total_duration_seconds", seconds);
     gauge("etcd_server_snapshot_apply_in_progress_total", installing::get);

@@ -358,7 +358,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
     getLifeCycle().transition(LifeCycle.State.PAUSING);
     getLifeCycle().transition(LifeCycle.State.PAUSED);
     pauseCount.incrementAndGet();
-    snapshotter.onInstallStarted();
+    snapshotter.pause();
   }
 
   /**
@@ -385,7 +385,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
       loadConfState(snapshot.position().index());
       LogPosition position = store.applied();
       setLastAppliedTermIndex(TermIndex.valueOf(position.term(), position.index()));
-      snapshotter.onInstallFinished();
+
       transitionToRunning();
     } catch (IOException | RuntimeException | Error e) {
       events().onFatalError("installing a snapshot", e);
@@ -484,6 +484,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
   }
 
   private void transitionToRunning() {
+    snapshotter.resume();
     getLifeCycle().transition(LifeCycle.State.STARTING);
     getLifeCycle().transition(LifeCycle.State.RUNNING);
   }

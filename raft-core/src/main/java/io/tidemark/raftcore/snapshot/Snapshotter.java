@@ -54,12 +54,12 @@ public final class Snapshotter {
   private final SnapshotMetrics metrics;
   private final AtomicBoolean queued = new AtomicBoolean();
 
-  /** Odd while a received snapshot replaces the store and the snapshot directory. */
-  private final AtomicInteger installPhase = new AtomicInteger();
+  /** Counts the calls of {@link #pause} and {@link #resume}, and is odd while this is paused. */
+  private final AtomicInteger phase = new AtomicInteger(1);
 
   private volatile boolean forced;
 
-  /** Whether a snapshot was skipped, because the latest one is of the same entry. */
+  /** Whether a snapshot was skipped, so that the next applied entry must start one. */
   private volatile boolean awaitsEntry;
 
   private long bytesSinceSnapshot;
@@ -84,7 +84,7 @@ public final class Snapshotter {
   }
 
   /**
-   * Creates the snapshotter of a store.
+   * Creates the snapshotter of a store, which is paused.
    *
    * @param stagingDir the directory in which checkpoints are built; must be on the same file system
    *     as the snapshots
@@ -136,14 +136,14 @@ public final class Snapshotter {
     forced = true;
   }
 
-  /** Takes no snapshot until {@link #onInstallFinished}. Thread-safe. */
-  public void onInstallStarted() {
-    installPhase.incrementAndGet();
+  /** Takes no snapshots while a received one replaces the store and the directory. Thread-safe. */
+  public void pause() {
+    phase.incrementAndGet();
   }
 
-  /** Called when a received snapshot has replaced the store. Thread-safe. */
-  public void onInstallFinished() {
-    installPhase.incrementAndGet();
+  /** Called when the store and the snapshot directory are ready. Thread-safe. */
+  public void resume() {
+    phase.incrementAndGet();
   }
 
   private void trigger() {
@@ -167,16 +167,16 @@ public final class Snapshotter {
 
   private void run() {
     queued.set(false);
-    int phase = installPhase.get();
+    int before = phase.get();
     SnapshotInfo latest = storage.getLatestSnapshot();
-    if (phase % 2 == 1 || store.applied().index() <= (latest == null ? -1 : latest.getIndex())) {
+    if (before % 2 == 1 || store.applied().index() <= (latest == null ? -1 : latest.getIndex())) {
       awaitsEntry = true;
       return;
     }
     try {
       takeSnapshot();
     } catch (IOException | RuntimeException e) {
-      if (phase == installPhase.get()) {
+      if (before == phase.get()) {
         log.onFatalError(e);
       } else {
         LOG.debug("abandoned a snapshot, because one from the leader has replaced the store", e);

@@ -116,19 +116,33 @@ class SnapshotterTest {
   }
 
   @Test
+  void pausedSnapshotterWaitsForAnEntry() throws IOException {
+    try (RaftStorage ratis = EmptyRaftStorage.createIn(directory)) {
+      Snapshotter snapshotter = everyTenEntries(ratis, Runnable::run, 0);
+      applyUpTo(snapshotter, 3);
+      snapshotter.pause();
+      snapshotter.replaceLatest();
+      snapshotter.resume();
+      assertEquals(NO_INDEX, latest());
+      applyUpTo(snapshotter, 5);
+      assertEquals(4, latest());
+    }
+  }
+
+  @Test
   void failureIsFatalUnlessAnInstallHasReplacedTheStore() throws IOException {
     RuntimeException failure = new IllegalStateException("the store is closed");
     try (RaftStorage ratis = EmptyRaftStorage.createIn(directory)) {
       Snapshotter snapshotter = everyTenEntries(ratis, Runnable::run, 0);
       fakeCheckpointSource.onCheckpoint =
           () -> {
-            snapshotter.onInstallStarted();
+            snapshotter.pause();
             throw failure;
           };
       applyUpTo(snapshotter, 25);
       assertEquals(List.of(), fatalErrors);
 
-      snapshotter.onInstallFinished();
+      snapshotter.resume();
       fakeCheckpointSource.onCheckpoint =
           () -> {
             throw failure;
@@ -146,25 +160,29 @@ class SnapshotterTest {
 
   private Snapshotter create(RaftStorage ratis, Executor background, SnapshotPolicy policy)
       throws IOException {
-    storage.init(ratis);
-    return new Snapshotter(
-        fakeCheckpointSource,
-        storage,
-        directory.resolve("building"),
-        policy,
-        background,
-        new Snapshotter.Log() {
-          @Override
-          public void purge(long upTo) {
-            purges.add(new Purge(upTo, latest()));
-          }
+    Snapshotter snapshotter =
+        new Snapshotter(
+            fakeCheckpointSource,
+            storage,
+            directory.resolve("building"),
+            policy,
+            background,
+            new Snapshotter.Log() {
+              @Override
+              public void purge(long upTo) {
+                purges.add(new Purge(upTo, latest()));
+              }
 
-          @Override
-          public void onFatalError(Throwable cause) {
-            fatalErrors.add(cause);
-          }
-        },
-        new SnapshotMetrics(new MetricRegistry()));
+              @Override
+              public void onFatalError(Throwable cause) {
+                fatalErrors.add(cause);
+              }
+            },
+            new SnapshotMetrics(new MetricRegistry()));
+
+    storage.init(ratis);
+    snapshotter.resume();
+    return snapshotter;
   }
 
   private void applyUpTo(Snapshotter snapshotter, long index) {
