@@ -650,7 +650,9 @@ public final class RaftMember implements AutoCloseable {
     @Override
     public void onGroupClosed() {
       onFatalError(
-          "replicating", new IllegalStateException("Ratis closed the Raft group of this member"));
+          "replicating",
+          new IllegalStateException(
+              "Ratis closed the Raft group of this member; the log has the cause"));
     }
 
     /** Called with the Ratis lock held, so the work is passed to the timer thread. */

@@ -16,6 +16,7 @@ import io.tidemark.tools.harness.PowerLossSimulator;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.Directories;
+import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.Product;
@@ -219,7 +220,11 @@ class FailedWriteIT {
     FIRST,
     FIRST_WITH_WAL_DIR_AND_AUTO_TLS,
     AFTER_CRASH,
-    FORCED
+    FORCED;
+
+    boolean hasData() {
+      return this == AFTER_CRASH || this == FORCED;
+    }
   }
 
   @Test
@@ -236,6 +241,11 @@ class FailedWriteIT {
   void startFailsAtEachOperation(Start start) throws IOException {
     ProcessCluster cluster = start(ClusterSpec.of(1));
     MemberSpec spec = cluster.member(FAILING).spec();
+    if (start.hasData()) {
+      write(cluster, FAILING, 70);
+      cluster.kill(FAILING);
+      copy(spec.dataDir(), directory.resolve("crashed"));
+    }
     cluster
         .member(FAILING)
         .setSpec(
@@ -255,11 +265,11 @@ class FailedWriteIT {
   /** Starts the member with a rule and then without, and returns whether the rule has applied. */
   private boolean failStart(ProcessCluster cluster, Start start, String rule) throws IOException {
     MemberProcess member = cluster.member(FAILING);
-    write(cluster, FAILING, 1);
     member.kill();
-    if (start == Start.FIRST || start == Start.FIRST_WITH_WAL_DIR_AND_AUTO_TLS) {
-      Directories.deleteRecursively(member.spec().dataDir());
-      acknowledged.clear();
+    // A directory that is used again would have more files, and so more operations, each time.
+    Directories.deleteRecursively(member.spec().dataDir());
+    if (start.hasData()) {
+      copy(directory.resolve("crashed"), member.spec().dataDir());
     }
     setRule(rule);
     member.start();
@@ -282,6 +292,11 @@ class FailedWriteIT {
     cluster.restart(FAILING);
     DurabilityAssertions.assertAllMembersContain(cluster, acknowledged, VALUE_BYTES);
     return applied;
+  }
+
+  private static void copy(Path from, Path to) {
+    assertEquals(
+        0, ExternalCommand.of("cp", "-a", from.toString(), to.toString()).run(TIMEOUT).exitCode());
   }
 
   private void write(ProcessCluster cluster, int member, int puts) {

@@ -7,6 +7,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmRequest;
+import io.tidemark.api.etcdserverpb.DefragmentRequest;
+import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
+import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.PutResponse;
 import io.tidemark.api.etcdserverpb.TxnRequest;
@@ -16,6 +19,7 @@ import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.harness.TmpfsDisk;
+import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
 import java.io.IOException;
@@ -157,6 +161,36 @@ class DiskSpaceIT {
       }
     }
     assertHasEveryAcknowledgedWrite(client);
+  }
+
+  /** Nothing is written after the compaction, so all snapshots are of the same entry. */
+  @ParameterizedTest
+  @ValueSource(ints = {400, 3_500, 100_000})
+  @Tag("long")
+  void defragmentationReturnsTheSpaceOfAnIdleMember(int valueBytes) {
+    ProcessCluster cluster = clusters.start(ClusterSpec.of(1));
+    MemberClient client = cluster.client(0);
+    int keysPerTxn = Math.min(100, 500_000 / valueBytes);
+    for (int txn = 0; txn < 70_000_000 / valueBytes / keysPerTxn; txn++) {
+      TxnRequest.Builder puts = TxnRequest.newBuilder();
+      for (int i = 0; i < keysPerTxn; i++) {
+        puts.addSuccessBuilder().setRequestPut(request("key" + txn + "/" + i, valueBytes));
+      }
+      client.txn(puts.build()).orThrow();
+    }
+    ByteString zero = ByteString.copyFrom(new byte[1]);
+    client.delete(DeleteRangeRequest.newBuilder().setKey(zero).setRangeEnd(zero).build()).orThrow();
+    client.compact(client.put("last", "").orThrow().getHeader().getRevision()).orThrow();
+
+    var unused =
+        MaintenanceGrpc.newBlockingStub(client.channel())
+            .defragment(DefragmentRequest.getDefaultInstance());
+
+    Await.until(
+        "the snapshot to hold no deleted files",
+        TIMEOUT,
+        () ->
+            cluster.metrics(0).get("tidemark_disk_used_bytes{component=\"snapshots\"}") < 1 << 20);
   }
 
   @Test

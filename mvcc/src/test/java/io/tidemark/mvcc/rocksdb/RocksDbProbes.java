@@ -57,12 +57,15 @@ public final class RocksDbProbes {
     return backend.sumProperty("rocksdb.current-super-version-number", "reading a property");
   }
 
-  /** Returns the tombstones in the files of a column family. */
+  /** Returns the tombstones of a column family. Those that a flush is moving may count twice. */
   public static long tombstones(RocksDbBackend backend, ColumnFamily family) {
     try {
-      return backend.db.getPropertiesOfAllTables(backend.handle(family)).values().stream()
-          .mapToLong(TableProperties::getNumDeletions)
-          .sum();
+      return backend.db.getLongProperty(
+              backend.handle(family), "rocksdb.num-deletes-active-mem-table")
+          + backend.db.getLongProperty(backend.handle(family), "rocksdb.num-deletes-imm-mem-tables")
+          + backend.db.getPropertiesOfAllTables(backend.handle(family)).values().stream()
+              .mapToLong(TableProperties::getNumDeletions)
+              .sum();
     } catch (RocksDBException e) {
       throw new IllegalStateException(e);
     }

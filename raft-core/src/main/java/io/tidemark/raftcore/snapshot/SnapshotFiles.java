@@ -20,13 +20,14 @@ import java.util.stream.Stream;
 
 /**
  * Lists, copies and deletes snapshots on disk. A snapshot is a directory {@code
- * checkpoint-<term>_<index>} that contains a RocksDB checkpoint.
+ * checkpoint-<term>_<index>} that contains a RocksDB checkpoint. One that replaces a snapshot of
+ * the same entry has a random suffix, so that a transfer never mixes the files of the two.
  *
  * <p>The MD5 files that Ratis writes next to received files are not part of a snapshot. Methods
  * block on disk I/O.
  */
 public final class SnapshotFiles {
-  private static final Pattern NAME = Pattern.compile("checkpoint-(\\d+)_(\\d+)");
+  private static final Pattern NAME = Pattern.compile("checkpoint-(\\d+)_(\\d+)(-\\p{XDigit}+)?");
   private static final String MD5_SUFFIX = ".md5";
 
   private SnapshotFiles() {}

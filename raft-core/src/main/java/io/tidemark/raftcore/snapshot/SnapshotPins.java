@@ -5,6 +5,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.util.Timestamp;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Retains the snapshot that is being sent to each follower, and the log entries that follow it.
@@ -17,6 +19,8 @@ import org.apache.ratis.util.Timestamp;
  * large. Thread-safe.
  */
 public final class SnapshotPins {
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotPins.class);
+
   /**
    * A follower's snapshot and log are retained for this long after its last response. Well above
    * the 12 s that one chunk may take.
@@ -103,7 +107,17 @@ public final class SnapshotPins {
         .reduce(upTo, Math::min);
   }
 
-  void clear() {
+  /** Drops all pins, because the log has outgrown its share of the volume. */
+  void releaseAll() {
+    byFollower.forEach(
+        (follower, pin) -> {
+          if (pin.isFollowerActive()) {
+            LOG.atWarn()
+                .addKeyValue("remote-peer-id", follower)
+                .log(
+                    "no longer keeping the Raft log for a member that is catching up, because it takes an eighth of the volume; the member needs another snapshot, and catches up only with fewer writes, a faster link or a larger volume here");
+          }
+        });
     byFollower.clear();
   }
 

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -44,6 +45,7 @@ public final class SnapshotStorage implements StateMachineStorage {
 
   private final SnapshotPins pins = new SnapshotPins();
   private volatile @Nullable SnapshotInfo latest;
+  private volatile SnapshotFiles.@Nullable SnapshotDir latestDir;
   private @Nullable Path directory;
 
   /** Creates a storage that is usable after {@link #init}. */
@@ -77,7 +79,7 @@ public final class SnapshotStorage implements StateMachineStorage {
     LogPosition position = store.checkpoint(stagingDir);
     Path target = directory().resolve(SnapshotFiles.name(position));
     Files.move(stagingDir, target);
-    latest = toSnapshotInfo(new SnapshotFiles.SnapshotDir(target, position));
+    setLatest(new SnapshotFiles.SnapshotDir(target, position));
   }
 
   /**
@@ -87,25 +89,29 @@ public final class SnapshotStorage implements StateMachineStorage {
    * @param maxPinnedLogBytes the size above which the log is retained for no follower
    * @return the index up to which the log may be purged: that of the previous snapshot, or less if
    *     a follower needs more; {@link RaftLog#INVALID_LOG_INDEX} if there is no previous snapshot
-   *     or the checkpoint is not newer
+   *     or the checkpoint is older
    */
   public synchronized long publish(Path checkpoint, LogPosition position, long maxPinnedLogBytes)
       throws IOException {
     SnapshotInfo previous = latest;
-    if (previous != null && position.index() <= previous.getIndex()) {
+    if (previous != null && position.index() < previous.getIndex()) {
       SnapshotFiles.delete(checkpoint);
       return RaftLog.INVALID_LOG_INDEX;
     }
-    Path target = directory().resolve(SnapshotFiles.name(position));
+    String suffix =
+        previous != null && position.index() == previous.getIndex()
+            ? "-" + Long.toHexString(ThreadLocalRandom.current().nextLong())
+            : "";
+    Path target = directory().resolve(SnapshotFiles.name(position) + suffix);
     Files.move(checkpoint, target);
-    latest = toSnapshotInfo(new SnapshotFiles.SnapshotDir(target, position));
+    setLatest(new SnapshotFiles.SnapshotDir(target, position));
     if (previous == null) {
       return RaftLog.INVALID_LOG_INDEX;
     }
     Path log = directory().resolveSibling(RaftStorageDirectory.CURRENT_DIR_NAME);
     long logBytes = directorySize(log);
     if (logBytes > maxPinnedLogBytes) {
-      pins.clear(); // a slow follower must not fill this member's disk
+      pins.releaseAll(); // a slow follower must not fill this member's disk
     }
     return pins.purgeableIndex(previous.getIndex(), position.index(), logBytes);
   }
@@ -132,7 +138,7 @@ public final class SnapshotStorage implements StateMachineStorage {
   /** Makes the snapshot that Ratis has just installed the latest one, and returns it. */
   public synchronized SnapshotFiles.SnapshotDir loadInstalled() throws IOException {
     SnapshotFiles.SnapshotDir newest = SnapshotFiles.list(directory()).get(0);
-    latest = toSnapshotInfo(newest);
+    setLatest(newest);
     return newest;
   }
 
@@ -150,12 +156,13 @@ public final class SnapshotStorage implements StateMachineStorage {
             .sum();
   }
 
-  /** Deletes all snapshots except the newest and the pinned ones. */
+  /** Deletes the snapshots that the latest one has replaced, unless they are pinned. */
   void prune() {
+    SnapshotFiles.SnapshotDir kept = Objects.requireNonNull(latestDir);
     try {
-      for (SnapshotFiles.SnapshotDir old :
-          SnapshotFiles.list(directory()).stream().skip(1).toList()) {
-        if (!pins.isPinned(old.position().index())) {
+      for (SnapshotFiles.SnapshotDir old : SnapshotFiles.list(directory())) {
+        long index = old.position().index(); // higher if it is being installed
+        if (!old.equals(kept) && index <= kept.position().index() && !pins.isPinned(index)) {
           SnapshotFiles.delete(old.directory());
         }
       }
@@ -183,14 +190,15 @@ public final class SnapshotStorage implements StateMachineStorage {
     return Objects.requireNonNull(directory, "not initialized");
   }
 
-  private static SnapshotInfo toSnapshotInfo(SnapshotFiles.SnapshotDir snapshot)
-      throws IOException {
+  private void setLatest(SnapshotFiles.SnapshotDir snapshot) throws IOException {
     List<FileInfo> files =
         SnapshotFiles.filesOf(snapshot.directory()).stream()
             .map(f -> new FileInfo(f, null))
             .toList();
-    return new FileListSnapshotInfo(
-        files, TermIndex.valueOf(snapshot.position().term(), snapshot.position().index()));
+    latestDir = snapshot;
+    latest =
+        new FileListSnapshotInfo(
+            files, TermIndex.valueOf(snapshot.position().term(), snapshot.position().index()));
   }
 
   /**

@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.apache.ratis.statemachine.SnapshotInfo;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,9 +57,6 @@ public final class Snapshotter {
   private final AtomicInteger phase = new AtomicInteger(1);
 
   private volatile boolean forced;
-
-  /** Whether a snapshot was skipped, so that the next applied entry must start one. */
-  private volatile boolean awaitsEntry;
 
   private long bytesSinceSnapshot;
   private long entriesSinceSnapshot;
@@ -115,8 +111,6 @@ public final class Snapshotter {
     if (forced || policy.isDue(bytesSinceSnapshot, entriesSinceSnapshot, store.logicalBytes())) {
       forced = false;
       trigger();
-    } else if (awaitsEntry) {
-      replaceLatest();
     }
   }
 
@@ -159,7 +153,6 @@ public final class Snapshotter {
    * deleted since. This alone shortens no log. Thread-safe; does not block.
    */
   public void replaceLatest() {
-    awaitsEntry = false;
     if (queued.compareAndSet(false, true)) {
       background.execute(this::run);
     }
@@ -168,9 +161,7 @@ public final class Snapshotter {
   private void run() {
     queued.set(false);
     int before = phase.get();
-    SnapshotInfo latest = storage.getLatestSnapshot();
-    if (before % 2 == 1 || store.applied().index() <= (latest == null ? -1 : latest.getIndex())) {
-      awaitsEntry = true;
+    if (before % 2 == 1 || store.applied().index() < 0) {
       return;
     }
     try {
@@ -180,7 +171,6 @@ public final class Snapshotter {
         log.onFatalError(e);
       } else {
         LOG.debug("abandoned a snapshot, because one from the leader has replaced the store", e);
-        awaitsEntry = true;
       }
     }
   }

@@ -14,8 +14,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
@@ -106,26 +109,26 @@ class SnapshotterTest {
       Snapshotter snapshotter = everyTenEntries(ratis, Runnable::run, 0);
       applyUpTo(snapshotter, 23);
       purges.clear();
-      snapshotter.replaceLatest();
-      snapshotter.replaceLatest(); // waits for another entry
-      applyUpTo(snapshotter, 29);
-      assertEquals(List.of(new Purge(10, 23), new Purge(10, 24)), purges);
-      assertEquals(
-          1, SnapshotFiles.list(ratis.getStorageDir().getStateMachineDir().toPath()).size());
+      Path snapshots = ratis.getStorageDir().getStateMachineDir().toPath();
+      Set<Path> directories = new HashSet<>();
+      for (int i = 0; i < 3; i++) {
+        snapshotter.replaceLatest();
+        assertEquals(1, SnapshotFiles.list(snapshots).size());
+        directories.add(SnapshotFiles.list(snapshots).get(0).directory());
+      }
+      assertEquals(3, directories.size());
+      assertEquals(Collections.nCopies(3, new Purge(10, 23)), purges);
     }
   }
 
   @Test
-  void pausedSnapshotterWaitsForAnEntry() throws IOException {
+  void takesNoSnapshotWhilePaused() throws IOException {
     try (RaftStorage ratis = EmptyRaftStorage.createIn(directory)) {
       Snapshotter snapshotter = everyTenEntries(ratis, Runnable::run, 0);
       applyUpTo(snapshotter, 3);
       snapshotter.pause();
       snapshotter.replaceLatest();
-      snapshotter.resume();
       assertEquals(NO_INDEX, latest());
-      applyUpTo(snapshotter, 5);
-      assertEquals(4, latest());
     }
   }
 
@@ -147,7 +150,7 @@ class SnapshotterTest {
           () -> {
             throw failure;
           };
-      applyUpTo(snapshotter, 26);
+      applyUpTo(snapshotter, 30);
       assertEquals(List.of(failure), fatalErrors);
     }
   }

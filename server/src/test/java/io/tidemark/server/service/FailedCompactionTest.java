@@ -2,6 +2,7 @@ package io.tidemark.server.service;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
@@ -57,9 +58,9 @@ final class FailedCompactionTest {
                   () -> KVGrpc.newBlockingStub(server.channel).compact(request))
               .getStatus();
       assertEquals(Status.Code.UNAVAILABLE, status.getCode(), status::toString);
-      Throwable failure =
-          assertThrows(ExecutionException.class, server.member.terminated()::get).getCause();
-      assertEquals("member lone failed: flushing or compacting the store", failure.getMessage());
+      String failure =
+          assertThrows(ExecutionException.class, server.member.terminated()::get).toString();
+      assertTrue(failure.endsWith("member lone failed: flushing or compacting the store"), failure);
     }
   }
 

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  */
 public final class DataDirInspector {
   private static final Pattern SEGMENT = Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-\\d+)?");
-  private static final Pattern SNAPSHOT = Pattern.compile("checkpoint-\\d+_(\\d+)");
+  private static final Pattern SNAPSHOT = Pattern.compile("checkpoint-\\d+_(\\d+)(-\\p{XDigit}+)?");
 
   private final Path member;
   private final Path raftDir;
