@@ -67,7 +67,7 @@ final class MetadataCommandTest {
         """
         Member ID: ffffffffffffffff
         Cluster ID: c
-        Feature level: 1 (Tidemark 0.4)
+        Feature level: 1 (Tidemark 0.5)
         Directory ID: 7
         Restored from a backup: false
         Timeline: new

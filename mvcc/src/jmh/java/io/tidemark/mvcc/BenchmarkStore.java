@@ -77,7 +77,6 @@ final class BenchmarkStore implements AutoCloseable {
     for (int i = 0; i < HISTORY_ENTRIES; i++) {
       writeHistoryEntry();
     }
-    store.rollupBuilder().awaitBuilt(store.revision());
     store.flush();
   }
 

@@ -40,7 +40,6 @@ public final class FootprintBench {
     try {
       ResourceUsage start = ResourceUsage.now();
       BenchmarkStore filled = BenchmarkStore.create(directory, keys, valueBytes);
-      filled.store.rollupBuilder().awaitBuilt(filled.store.revision());
       filled.store.flush();
       start.print("load, in order", keys);
       FootprintBench bench = new FootprintBench(filled, directory);

@@ -82,7 +82,7 @@ public final class BulkLoader implements AutoCloseable {
               .formatted(record.main(), record.sub(), lastMain, lastSub));
     }
     if (bytes >= (sameRevision ? SPLIT_FACTOR * txnBytes : txnBytes)) {
-      commit(sameRevision);
+      commit();
     }
     records.add(record);
     bytes += estimateBytes(record.kv().getKey(), record.kv().getValue());
@@ -100,7 +100,7 @@ public final class BulkLoader implements AutoCloseable {
     txn.tablePut(table, key, value);
     bytes += estimateBytes(key, value);
     if (bytes >= txnBytes) {
-      commit(false);
+      commit();
     }
   }
 
@@ -115,7 +115,7 @@ public final class BulkLoader implements AutoCloseable {
       throw new IllegalArgumentException(
           "revision " + revision + " is below the last record or the compact revision");
     }
-    commit(false);
+    commit();
     txn.skipTo(revision);
     if (compactRevision >= 0) {
       txn.compact(compactRevision);
@@ -130,8 +130,8 @@ public final class BulkLoader implements AutoCloseable {
     store.close();
   }
 
-  private void commit(boolean withinRevision) {
-    txn.load(records, withinRevision);
+  private void commit() {
+    txn.load(records);
     txn.commit();
     txn = store.beginLoad();
     records.clear();

@@ -7,7 +7,6 @@ import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.mvcc.compaction.CompactionListener;
 import io.tidemark.mvcc.compaction.HistoryCompactor;
 import io.tidemark.mvcc.count.CountBucketWriter;
-import io.tidemark.mvcc.count.CountRollupBuilder;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.model.StorageStats;
@@ -61,7 +60,6 @@ public final class MvccStore implements AutoCloseable {
   private final HistoryCompactor compactor;
   private final boolean resumedCompaction;
   private final FlushScheduler flushScheduler;
-  private final CountRollupBuilder rollupBuilder;
   private final AtomicLong openViews = new AtomicLong();
   private final PinRegistry pins;
   private final AtomicLong deletionProgress = new AtomicLong();
@@ -104,9 +102,6 @@ public final class MvccStore implements AutoCloseable {
     this.backend = backend;
     backend.longKeys().load();
     this.state = StoreState.decode(backend.get(ColumnFamily.META, StoreState.key()));
-    this.rollupBuilder =
-        new CountRollupBuilder(
-            backend, this::revision, this::compactionTarget, memberName, this::onBackgroundFailure);
     this.heap = limits.heap();
     this.bucketWriter = new CountBucketWriter(backend, heap.applyBufferBytes());
     this.recentWrites = new RecentWriteCache(heap);
@@ -167,8 +162,8 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /**
-   * Creates a store for a {@link BulkLoader}. It builds no rollups, because its current revision
-   * may be incomplete, and has no rate limit, because no Raft log competes for the disk.
+   * Creates a store for a {@link BulkLoader}. It has no rate limit, because no Raft log competes
+   * for the disk.
    */
   static MvccStore openForLoad(Path directory, MvccLimits limits, CountIndexConfig indexConfig) {
     RocksDbBackend backend = RocksDbBackend.open(directory, limits, indexConfig, true);
@@ -192,7 +187,6 @@ public final class MvccStore implements AutoCloseable {
       store.state = store.runDeferredDeletions(store.state);
       store.compactor.start(store.state.compactRevision());
       store.flushScheduler.start();
-      store.rollupBuilder.start();
       return store;
     } catch (RuntimeException e) {
       backend.release();
@@ -218,10 +212,6 @@ public final class MvccStore implements AutoCloseable {
   /** Returns the oldest readable revision, or -1 if the store was never compacted. */
   public long compactRevision() {
     return state.compactRevision();
-  }
-
-  private long compactionTarget() {
-    return Math.min(compactRevision(), compactor.state().targetRevision());
   }
 
   /**
@@ -560,7 +550,6 @@ public final class MvccStore implements AutoCloseable {
     }
     backend.disableRateLimit();
     compactor.close();
-    rollupBuilder.close();
     flushScheduler.close();
     try {
       if (!flush) {
@@ -623,9 +612,6 @@ public final class MvccStore implements AutoCloseable {
       long bytes = writer.write(next);
       state = next;
       flushScheduler.recordWrite(bytes, commands);
-    }
-    if (hasDeferredDeletions || writer.hasKeySetChanged()) {
-      rollupBuilder.onRevisionAdvanced(next.revision());
     }
     backend.tombstones().afterWrite();
   }
@@ -705,11 +691,6 @@ public final class MvccStore implements AutoCloseable {
     defaultMaxSupersededBytes = supersededBytes;
     deletionBatchBytes = batchBytes;
     onDeletionBatch = onBatch;
-  }
-
-  /** Visible for testing. */
-  CountRollupBuilder rollupBuilder() {
-    return rollupBuilder;
   }
 
   RocksDbBackend backend() {

@@ -143,14 +143,20 @@ public final class ReadView implements AutoCloseable {
   /**
    * Charges a read to {@link #limitKeys}.
    *
+   * @param revision the one that it reads. Each later revision may have created or deleted a key,
+   *     which the count of a range passes.
    * @param limit the most keys that it passes, whatever its range has
    */
-  private void reserveKeys(RevisionReader source, KeyRange range, long limit, boolean readsValues) {
+  private void reserveKeys(
+      RevisionReader source, long revision, KeyRange range, long limit, boolean readsValues) {
     if (remainingKeys == Long.MAX_VALUE) {
       return;
     }
     remainingKeys -= KEYS_PER_READ;
     if (!range.isSingle()) {
+      remainingKeys -= revision() - reader.resolve(revision);
+    }
+    if (!range.isSingle() && remainingKeys >= 0) {
       remainingKeys -= limit <= remainingKeys ? limit : source.count(range);
     }
     if (remainingKeys < 0 || (readsValues && !range.isSingle())) {
@@ -214,7 +220,12 @@ public final class ReadView implements AutoCloseable {
   private RangeScan newScan(
       RangeQuery query, EarlierWrites earlierWrites, int fieldNumber, long firstBytes) {
     RevisionReader source = source(query, earlierWrites);
-    reserveKeys(source, query.range(), query.maxPassedKeys(), query.target() == SortTarget.VALUE);
+    reserveKeys(
+        source,
+        query.revision(),
+        query.range(),
+        query.maxPassedKeys(),
+        query.target() == SortTarget.VALUE);
     return new RangeScan(source, query, earlierWrites, fieldNumber, firstBytes, maxSortBytes);
   }
 
@@ -237,7 +248,7 @@ public final class ReadView implements AutoCloseable {
   public void forEach(
       KeyRange range, long revision, boolean withValues, Predicate<KeyValue> visitor) {
     RevisionReader source = checkedReader().at(reader.resolve(revision));
-    reserveKeys(source, range, Long.MAX_VALUE, withValues);
+    reserveKeys(source, revision, range, Long.MAX_VALUE, withValues);
     source.forEach(range, withValues, visitor);
   }
 

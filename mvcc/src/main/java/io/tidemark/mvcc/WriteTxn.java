@@ -72,7 +72,6 @@ public final class WriteTxn implements AutoCloseable {
   private int nextSub;
   private int commands;
   private boolean loadsBackup;
-  private boolean splitsRevision;
   private boolean done;
 
   WriteTxn(MvccStore store, StoreReader base, long term, long index, long maxSupersededBytes) {
@@ -193,12 +192,8 @@ public final class WriteTxn implements AutoCloseable {
   /**
    * Writes the records of a backup with their own revisions and versions. The first record may
    * continue the store's current revision.
-   *
-   * @param withinRevision whether the next transaction continues the revision of the last record
    */
-  void load(List<StoredRecord> records, boolean withinRevision) {
-    splitsRevision =
-        withinRevision || (!records.isEmpty() && records.get(0).main() == baseState.revision());
+  void load(List<StoredRecord> records) {
     loadsBackup = true;
     prefetch(records.stream().map(record -> record.kv().getKey()).toList());
     for (StoredRecord record : records) {
@@ -396,7 +391,7 @@ public final class WriteTxn implements AutoCloseable {
       throw new IllegalStateException("the current command is not finished");
     }
     TxnBatchWriter writer = store.newBatchWriter();
-    writer.writeEvents(finishedEvents, splitsRevision);
+    writer.writeEvents(finishedEvents);
     writer.writeLatestVersions(keys.changed().entrySet());
     writer.writeCounts(store.bucketWriter(), keys.changed().entrySet());
     tables.writeTo(writer);

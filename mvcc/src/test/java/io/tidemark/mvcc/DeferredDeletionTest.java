@@ -78,7 +78,6 @@ class DeferredDeletionTest {
       assertSameRows(actual);
     }
     assertTrue(batches > 50, "deferred batches: " + batches);
-    actual.rollupBuilder().awaitBuilt(actual.revision());
     assertSameCounts(actual);
   }
 

@@ -6,13 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.count.CountKeyCodec;
-import io.tidemark.mvcc.count.CountRollupRowWriter;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
-import io.tidemark.mvcc.rocksdb.RowBatch;
 import io.tidemark.mvcc.rocksdb.RowIterator;
 import io.tidemark.mvcc.schema.ColumnFamily;
-import io.tidemark.mvcc.schema.CountIndexConfig;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,9 +49,9 @@ class KeyCountTest {
   }
 
   @Test
-  void heldRevisionsAreCountedAlthoughRollupsAreBuiltAfterTheirCompaction() throws Exception {
+  void heldRevisionsAreCountedAfterTheirCompaction() {
     open();
-    int keys = 20 * CountIndexConfig.DEFAULT.level1Revisions();
+    int keys = 1280;
     try (CompactionHold hold = store.holdCompaction();
         WriteTxn txn = store.begin(1, 1)) {
       for (int key = 0; key < keys; key++) {
@@ -63,7 +60,6 @@ class KeyCountTest {
       }
       txn.compact(txn.revision());
       txn.commit();
-      store.rollupBuilder().awaitBuilt(store.revision());
       try (ReadView view = store.view(hold)) {
         for (int revision = 1; revision <= keys; revision++) {
           assertEquals(revision - 1, view.count(KeyRange.ALL, revision));
@@ -89,8 +85,6 @@ class KeyCountTest {
         }
       }
       check();
-      store.rollupBuilder().awaitBuilt(store.revision());
-      check();
       assertTrue(CountIndexChecker.check(store) > 1);
       if (round == 1) {
         reopen();
@@ -111,9 +105,6 @@ class KeyCountTest {
     store.close();
   }
 
-  /**
-   * One revision creates, and another deletes, more keys than the rollup builder holds in memory.
-   */
   @Tag("large")
   @Test
   void aRevisionMayHoldVeryManyKeys() throws Exception {
@@ -133,56 +124,13 @@ class KeyCountTest {
       put("single " + i % 10);
     }
     keysByRevision.put(store.revision(), copy());
-    store.rollupBuilder().awaitBuilt(store.revision());
     check();
     deleteAll();
     for (int i = 0; i < 130; i++) {
       put("later " + i);
     }
-    store.rollupBuilder().awaitBuilt(store.revision());
     check();
     CountIndexChecker.check(store);
-    store.close();
-  }
-
-  /** Closing interrupts the rollup being built, and a partial rollup must never be used. */
-  @Test
-  @Tag("slow")
-  void closesSafelyWhileRollupsAreBuilt() throws Exception {
-    open();
-    for (int round = 0; round < 6; round++) {
-      for (int i = 0; i < 12; i++) {
-        applyRandomEntry(round);
-      }
-      keysByRevision.put(store.revision(), copy());
-      reopen();
-    }
-    store.rollupBuilder().awaitBuilt(store.revision());
-    check();
-    store.close();
-  }
-
-  /** A store that is closed while it builds a large rollup leaves such rows behind. */
-  @Test
-  void deletesRowsOfIncompleteRollup() throws Exception {
-    open();
-    for (int i = 0; i < 62; i++) {
-      put("k" + i);
-    }
-    keysByRevision.put(store.revision(), copy());
-    try (RowBatch batch = store.backend().newBatch()) {
-      CountRollupRowWriter rows =
-          new CountRollupRowWriter(1, (key, value) -> batch.put(ColumnFamily.COUNT, key, value));
-      rows.add(64, utf8("m").toByteArray(), 1);
-      rows.finish();
-      store.backend().write(batch);
-    }
-    reopen();
-    for (int i = 0; i < 70; i++) {
-      put("a" + i);
-    }
-    store.rollupBuilder().awaitBuilt(store.revision());
-    check();
     store.close();
   }
 
@@ -252,16 +200,16 @@ class KeyCountTest {
     StoreTestUtils.compact(store, ++index, at);
     store.physicalCompaction(at).get(60, TimeUnit.SECONDS);
     keysByRevision.headMap(at, false).clear();
-    try (RowIterator rollups =
+    try (RowIterator deltas =
         store
             .backend()
             .newIterator(
                 ColumnFamily.COUNT,
                 null,
-                CountKeyCodec.rollupKey(0, 0),
-                CountKeyCodec.rollupKey(0, at + 1),
+                CountKeyCodec.deltasAfter(0),
+                CountKeyCodec.deltasAfter(at),
                 false)) {
-      assertEquals(false, rollups.isValid());
+      assertEquals(false, deltas.isValid());
     }
   }
 

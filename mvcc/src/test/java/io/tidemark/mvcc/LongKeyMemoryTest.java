@@ -29,9 +29,8 @@ final class LongKeyMemoryTest {
       apply(store, txn -> txn.put(KEY, ByteString.EMPTY, 0));
     }
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
-      // Both ends of the file of keys, and one end of the file of count. Both indexes have the key
-      // too, and count half.
-      assertEquals(4, (double) store.longKeyBytes() / KEY.size(), 0.1);
+      // Both ends of the file of keys. Its index has the key too, and counts half.
+      assertEquals(2.5, (double) store.longKeyBytes() / KEY.size(), 0.1);
       apply(store, txn -> txn.delete(KEY));
       apply(
           store,

@@ -44,8 +44,8 @@ import java.util.function.Supplier;
 public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable {
   private static final ModelStep.Entry NO_COMMANDS = new ModelStep.Entry(List.of());
 
-  // Small enough that splits, merges and every rollup level occur within a few revisions.
-  static final CountIndexConfig INDEX_CONFIG = new CountIndexConfig(3, 3, 2, 2, 4);
+  // Small enough that splits and merges occur within a few revisions.
+  static final CountIndexConfig INDEX_CONFIG = new CountIndexConfig(3, 3);
 
   private final Path directory;
   private final MvccLimits limits;
@@ -182,16 +182,6 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
           }
         });
     assertEquals(expectedEvents, events);
-  }
-
-  @Override
-  public Void awaitRollups() {
-    try {
-      store.rollupBuilder().awaitBuilt(store.revision());
-    } catch (InterruptedException e) {
-      throw new AssertionError(e);
-    }
-    return null;
   }
 
   @Override

@@ -22,8 +22,6 @@ sealed interface ModelStep {
 
     R awaitCompaction();
 
-    R awaitRollups();
-
     R checkpoint();
   }
 
@@ -42,7 +40,6 @@ sealed interface ModelStep {
     REOPEN,
     CRASH,
     AWAIT_COMPACTION,
-    AWAIT_ROLLUPS,
     CHECKPOINT;
 
     @Override
@@ -53,7 +50,6 @@ sealed interface ModelStep {
         case REOPEN -> visitor.reopen();
         case CRASH -> visitor.crash();
         case AWAIT_COMPACTION -> visitor.awaitCompaction();
-        case AWAIT_ROLLUPS -> visitor.awaitRollups();
         case CHECKPOINT -> visitor.checkpoint();
       };
     }

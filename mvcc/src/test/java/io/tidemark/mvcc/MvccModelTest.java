@@ -193,8 +193,7 @@ class MvccModelTest {
                 Arbitraries.of(
                     ModelStep.Action.ADVANCE,
                     ModelStep.Action.FLUSH,
-                    ModelStep.Action.AWAIT_COMPACTION,
-                    ModelStep.Action.AWAIT_ROLLUPS)),
+                    ModelStep.Action.AWAIT_COMPACTION)),
             Tuple.of(
                 2,
                 Arbitraries.of(

@@ -38,9 +38,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks by RocksDB's own counters that a page costs the keys in its span, plus a logarithm, and
- * never the rest of its range or values that it does not return. The span reaches from the first
- * key of the page to the last, and includes the keys in between that are invisible at its revision.
+ * Checks by RocksDB's own counters that a page costs the keys in its span, and those that were
+ * created or deleted since its revision, but never the rest of its range, later overwrites or
+ * values that it does not return. The span reaches from the first key of the page to the last, and
+ * includes the keys in between that are invisible at its revision.
  *
  * <p>Until RocksDB has dropped them, a page also passes the rows of compacted keys before it.
  */
@@ -52,8 +53,8 @@ final class PageCostTest {
 
   private static final int ABSENT = -1;
 
-  /** Small buckets and rollups keep the fixed cost of a count far below that of a range. */
-  private static final CountIndexConfig INDEX_CONFIG = new CountIndexConfig(16, 16, 4, 4, 4);
+  /** Small buckets keep the fixed cost of a count far below that of a range. */
+  private static final CountIndexConfig INDEX_CONFIG = new CountIndexConfig(16, 16);
 
   private static final List<String> ROW_COUNTERS =
       List.of(
@@ -108,12 +109,11 @@ final class PageCostTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
-  void aPageCostsItsSpan(long seed) throws InterruptedException {
+  void aPageCostsItsSpan(long seed) {
     Random random = new Random(seed);
     put(0, KEYS, 1 + random.nextInt(3), random);
     for (int step = 0; step < 12; step++) {
       change(random);
-      store.rollupBuilder().awaitBuilt(store.revision());
       try (ReadView view = store.view()) {
         for (int page = 0; page < 25; page++) {
           int start = edges.get(random.nextInt(edges.size())) + random.nextInt(-30, 30);
@@ -133,7 +133,7 @@ final class PageCostTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aPageDoesNotPassCompactedKeys(boolean flushed) throws InterruptedException {
+  void aPageDoesNotPassCompactedKeys(boolean flushed) {
     int keys = 5 * KEYS;
     reopenWithDefaults(); // small buckets would leave many tombstones of their own
     put(0, keys, 1, new Random(1));
@@ -170,7 +170,7 @@ final class PageCostTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aPageDoesNotPassTheInvisibleKeysBeforeIt(boolean deleted) throws InterruptedException {
+  void aPageDoesNotPassTheInvisibleKeysBeforeIt(boolean deleted) {
     int keys = 25 * KEYS;
     reopenWithDefaults();
     put(keys / 2, keys / 2 + 10, 1, new Random(3));
@@ -183,7 +183,6 @@ final class PageCostTest {
       revision = store.revision();
       put(keys, keys + 1, 1, new Random(3));
     }
-    store.rollupBuilder().awaitBuilt(store.revision());
     try (ReadView view = store.view()) {
       checkPage(view, 0, keys, revision, 5, false);
       checkPage(view, 0, keys, revision, 20, true);
@@ -191,16 +190,15 @@ final class PageCostTest {
   }
 
   @Test
-  void aPageDoesNotCountAllKeysOfALaterDeletion() throws InterruptedException {
-    int keys = 25 * KEYS;
-    reopenWithDefaults();
+  void aPageDoesNotPassLaterOverwrites() {
+    int keys = 5 * KEYS;
     put(0, keys, 1, new Random(2));
-    store.rollupBuilder().awaitBuilt(store.revision());
-    delete(0, keys);
+    long revision = store.revision();
+    put(0, keys, 1, new Random(2));
     store.flush();
     try (ReadView view = store.view()) {
       for (int from : List.of(0, keys / 2, keys - 10)) {
-        checkPage(view, from, keys, view.revision() - 1, 5, false);
+        checkPage(view, from, keys, revision, 5, false);
       }
     }
   }
@@ -211,8 +209,7 @@ final class PageCostTest {
     keysPerSearch = DEFAULT_KEYS_PER_SEARCH;
   }
 
-  private void checkPagesAtBothEnds(int from, int end) throws InterruptedException {
-    store.rollupBuilder().awaitBuilt(store.revision());
+  private void checkPagesAtBothEnds(int from, int end) {
     try (ReadView view = store.view()) {
       for (long revision : List.of(view.compactRevision(), view.revision())) {
         checkPage(view, from, end, revision, 5, false);
@@ -224,7 +221,7 @@ final class PageCostTest {
   @Tag("long")
   @ParameterizedTest
   @MethodSource("moreSeeds")
-  void aPageCostsItsSpanInManyHistories(long seed) throws InterruptedException {
+  void aPageCostsItsSpanInManyHistories(long seed) {
     aPageCostsItsSpan(seed);
   }
 
@@ -335,7 +332,8 @@ final class PageCostTest {
     long compacted = keys.subList(0, first).stream().filter(this::mayHaveTombstones).count();
     long outside = Math.min(first, keysPerSearch + compacted) + Math.min(after, keysPerSearch);
     long span = last - first + 1 + outside;
-    long maxRows = ROWS_PER_KEY * span + ROWS_PER_PAGE;
+    long deltas = createdOrDeletedSince(revision);
+    long maxRows = ROWS_PER_KEY * span + deltas + ROWS_PER_PAGE;
 
     long superVersion = RocksDbProbes.superVersion(store.backend());
     long[] bytes = new long[2];
@@ -380,7 +378,7 @@ final class PageCostTest {
     long valueBytes = bytes[1] - bytes[0];
     assertTrue(
         bytes[0]
-                <= BYTES_PER_KEY * span
+                <= BYTES_PER_KEY * (span + deltas)
                     + BYTES_PER_INVISIBLE_KEY * (span - page.size())
                     + BYTES_PER_PAGE
             && values <= valueBytes
@@ -389,6 +387,17 @@ final class PageCostTest {
             "%d keys of [%d, %d) at revision %d read %d bytes, and %d more for %d bytes of values, after %s"
                 .formatted(
                     page.size(), from, end, revision, bytes[0], valueBytes, values, history));
+  }
+
+  private long createdOrDeletedSince(long revision) {
+    return sizes.entrySet().stream()
+        .mapToLong(
+            key ->
+                key.getValue().tailMap(revision, false).entrySet().stream()
+                    .filter(
+                        v -> v.getValue() == ABSENT || size(key.getKey(), v.getKey() - 1) == ABSENT)
+                    .count())
+        .sum();
   }
 
   private boolean mayHaveTombstones(int key) {

@@ -3,7 +3,6 @@ package io.tidemark.mvcc;
 import static io.tidemark.mvcc.StoreInspector.utf8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.model.KeyRange;
@@ -47,6 +46,11 @@ class StorageFormatTest {
   private static final String EVENT_4_0 =
       "03 0000000000000000 0000000000000000 0000000000000000 0000000000000003 00000001 00000000"
           + " 00000001 63";
+  private static final String DELTAS_ROW =
+      row(
+          "03 0000000000000004 00000000",
+          "0000000000000002 01 00000003 610062 0000000000000003 01 00000001 63"
+              + " 0000000000000004 ff 00000001 63");
 
   @TempDir Path directory;
 
@@ -87,13 +91,11 @@ class StorageFormatTest {
           ColumnFamily.COUNT,
           row("01", "0000000000000001"),
           row("02", "0000000000000001 00000001"),
-          row("10 0000000000000002 00000000 610062", "0000000000000000 01"),
-          row("10 0000000000000003 00000000 63", "0000000000000000 01"),
-          row("10 0000000000000004 00000000 63", "0000000000000000 ff"));
+          DELTAS_ROW);
       assertRows(
           store,
           ColumnFamily.META,
-          row(ascii("format"), "08"),
+          row(ascii("format"), "09"),
           row(
               ascii("state"),
               "0000000000000002 0000000000000008 0000000000000004 ffffffffffffffff"
@@ -188,7 +190,7 @@ class StorageFormatTest {
           ColumnFamily.COUNT,
           row("01", "0000000000000001"),
           row("02", "0000000000000001 00000001"),
-          row("10 0000000000000004 00000000 63", "0000000000000000 ff"));
+          DELTAS_ROW);
       assertRows(store, ColumnFamily.HISTORY, row(KEY_C_AT_3, KEY_C_AT_3_ROW));
       assertRows(
           store,
@@ -196,7 +198,7 @@ class StorageFormatTest {
           row(
               ascii("compaction"),
               "0000000000000003 0000000000000003 0000000000000003 00000000 0000000000000039"),
-          row(ascii("format"), "08"),
+          row(ascii("format"), "09"),
           row(
               ascii("garbage/") + "0000000000000002 00000000",
               "0000000000000039 0000000000000002 00000000 00000039"),
@@ -215,47 +217,37 @@ class StorageFormatTest {
     }
   }
 
-  /**
-   * Creates two keys in one revision, then creates and deletes a third, all within one level 1
-   * rollup.
-   */
+  /** One entry creates and deletes keys with a common prefix, and overwrites one. */
   @Test
-  void encodesRollupRows() throws Exception {
+  void encodesTheKeyCountDeltasOfAnEntryAsOneRow() {
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults())) {
       try (WriteTxn txn = store.begin(1, 1)) {
-        txn.put(utf8("b"), utf8(""), 0);
+        txn.put(utf8("ac"), utf8(""), 0);
         txn.put(utf8("a"), utf8(""), 0);
         txn.finishCommand();
         txn.put(utf8("ab"), utf8(""), 0);
         txn.finishCommand();
         txn.deleteRange(KeyRange.single(utf8("ab")), kv -> {});
         txn.finishCommand();
-        for (int i = 0; i < 64; i++) {
-          txn.put(utf8("b"), utf8("again"), 0);
-          txn.finishCommand();
-        }
+        txn.put(utf8("ac"), utf8("again"), 0);
+        txn.finishCommand();
         txn.commit();
       }
-      store.rollupBuilder().awaitBuilt(store.revision());
       assertRows(
           store,
           ColumnFamily.COUNT,
           row("01", "0000000000000002"),
           row("02", "0000000000000002 00000001"),
-          row("10 0000000000000002 00000000 61", "0000000000000000 01 00000001 62 01"),
-          row("10 0000000000000003 00000000 6162", "0000000000000000 01"),
-          row("10 0000000000000004 00000000 6162", "0000000000000000 ff"),
-          row("11 0000000000000000 00000000 61", "0000000000000000 01 00000001 62 01"));
-      String rollupProgress = "0000000000000040 0000000000000000 0000000000000000 0000000000000000";
-      assertTrue(
-          StoreInspector.hexRows(store, ColumnFamily.META)
-              .contains(row(ascii("rollup_progress"), rollupProgress.replace(" ", ""))));
+          row(
+              "03 0000000000000004 00000000 61",
+              "0000000000000002 01 00000002 6163 0000000000000002 01 00000001 61"
+                  + " 0000000000000003 01 00000002 6162 0000000000000004 ff 00000002 6162"));
     }
   }
 
   /** The store has none of this format's column families, which a read-write open would add. */
   @ParameterizedTest
-  @ValueSource(strings = {"00", "07", "09", "0801", "none"})
+  @ValueSource(strings = {"00", "08", "0a", "0901", "none"})
   void rejectsOtherFormatsWithoutChangingAFile(String format) throws Exception {
     RocksDB.loadLibrary();
     try (Options options = new Options().setCreateIfMissing(true);
@@ -272,7 +264,7 @@ class StorageFormatTest {
         assertThrows(
             StorageException.class, () -> MvccStore.open(directory, MvccLimits.defaults()));
     assertEquals(
-        "the store in %s has format %s, and this build reads only format 08; use the build that wrote it"
+        "the store in %s has format %s, and this build reads only format 09; use the build that wrote it"
             .formatted(directory, format),
         failure.getMessage());
     assertEquals(before, files());

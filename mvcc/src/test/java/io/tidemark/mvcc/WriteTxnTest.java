@@ -216,7 +216,7 @@ class WriteTxnTest {
           records.add(next);
         }
         try (WriteTxn txn = target.beginLoad()) {
-          txn.load(records, next != null && next.sub() > 0);
+          txn.load(records);
           txn.commit();
         }
       }

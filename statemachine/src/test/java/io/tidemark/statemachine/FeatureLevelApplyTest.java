@@ -46,7 +46,7 @@ final class FeatureLevelApplyTest {
   private static final long TTL_OVER_THE_TEST_LIMIT = 86_401;
   private static final String UNSUPPORTED =
       "the cluster is at feature level 2 (Tidemark 99.0), but this build supports only levels 1"
-          + " (Tidemark 0.4) to 1 (Tidemark 0.4); start this member with Tidemark 99.0 or a later"
+          + " (Tidemark 0.5) to 1 (Tidemark 0.5); start this member with Tidemark 99.0 or a later"
           + " release that supports level 2";
 
   private StateMachineFixture fixture = new StateMachineFixture(NEW_BUILD);
@@ -75,7 +75,7 @@ final class FeatureLevelApplyTest {
     }
     assertVersion(1, false);
     assertEquals(List.of("ok", NOT_CAPABLE), outcomes(fixture.apply(RAISE, RAISE)));
-    AppliedEntry applied = fixture.apply(RAISE, new Command.RaiseFeatureLevel(1, "0.4"));
+    AppliedEntry applied = fixture.apply(RAISE, new Command.RaiseFeatureLevel(1, "0.5"));
     assertEquals(List.of(NOT_CAPABLE, NOT_CAPABLE), outcomes(applied));
     assertFalse(applied.membersChanged());
     assertVersion(2, false);
@@ -158,8 +158,8 @@ final class FeatureLevelApplyTest {
   void aStoreBelowTheSupportedLevelsIsRefused() {
     SupportedLevels onlyLevel2 = new SupportedLevels(List.of(NEW_BUILD.max()));
     assertEquals(
-        "the cluster is at feature level 1 (Tidemark 0.4), but this build supports only levels 2"
-            + " (Tidemark 99.0) to 2 (Tidemark 99.0); start this member with Tidemark 0.4 or a later"
+        "the cluster is at feature level 1 (Tidemark 0.5), but this build supports only levels 2"
+            + " (Tidemark 99.0) to 2 (Tidemark 99.0); start this member with Tidemark 0.5 or a later"
             + " release that supports level 1",
         assertThrows(IllegalStateException.class, () -> load(fixture.store(), onlyLevel2))
             .getMessage());

@@ -120,7 +120,7 @@ class LargeProposalsTest {
     // An invalid client request must be accepted here; it is rejected individually at apply time.
     Command noKey = new Command.Put(PutRequest.getDefaultInstance());
     // A leader that has stepped down forwards its raise like any other proposal.
-    Command raise = new Command.RaiseFeatureLevel(1, "0.4");
+    Command raise = new Command.RaiseFeatureLevel(1, "0.5");
     ByteString valid =
         EntryCodec.encode(id, List.of(noKey.encode(), raise.encode(), put(1).encode()));
     Command leaderOnly = new Command.CheckpointLeases(new LeaseCheckpoints(1, List.of()));

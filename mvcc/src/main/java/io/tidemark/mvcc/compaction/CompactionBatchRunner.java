@@ -132,7 +132,7 @@ public final class CompactionBatchRunner {
     superseded.forEach((key, revisions) -> deleteVersions(batch, key, revisions));
     removedVersions.addAndGet(versions);
     if (!next.isInProgress()) {
-      deleteRollups(batch, state);
+      deleteKeyCountDeltas(batch, state);
       deleteRevisionRows(batch, state);
     }
     batch.put(ColumnFamily.META, CompactionState.key(), next.encode());
@@ -179,22 +179,15 @@ public final class CompactionBatchRunner {
   }
 
   /**
-   * Deletes the rollups that start at or below the target, because a count needs only the changes
-   * after its revision. A range tombstone begins at the first row that it deletes: if all began at
-   * revision 0, RocksDB would need quadratic memory for them.
+   * Deletes the deltas up to the target, because a count needs only those after its revision. The
+   * range starts where the previous one ended: RocksDB needs quadratic memory for range tombstones
+   * that overlap.
    */
-  private void deleteRollups(RowBatch batch, CompactionState state) {
-    for (int level = 0; level <= backend.countIndexConfig().levels(); level++) {
-      // The builder of the higher levels may have written behind the previous compaction.
-      byte[] from = CountKeyCodec.rollupKey(level, level == 0 ? state.finishedRevision() + 1 : 0);
-      byte[] end = CountKeyCodec.rollupKey(level, state.targetRevision() + 1);
-      try (RowIterator rows = backend.newIterator(ColumnFamily.COUNT, null, from, end, false)) {
-        if (rows.isValid()) {
-          long first = CountKeyCodec.rollupStartRevision(rows.key());
-          batch.deleteRange(ColumnFamily.COUNT, CountKeyCodec.rollupKey(level, first), end);
-        }
-      }
-    }
+  private static void deleteKeyCountDeltas(RowBatch batch, CompactionState state) {
+    batch.deleteRange(
+        ColumnFamily.COUNT,
+        CountKeyCodec.deltasAfter(state.finishedRevision()),
+        CountKeyCodec.deltasAfter(state.targetRevision()));
   }
 
   /**

@@ -1,26 +1,22 @@
 package io.tidemark.mvcc.count;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.schema.BigEndian;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
  * Encodes the row keys of the {@code count} column family.
  *
- * <p>The key of a bucket or group is its type code followed by its start key. The key of a rollup
- * row is one byte for type and level, the rollup's first revision, its run, and the first user key
- * in the row. The rows of a run are sorted and have running sums. A rollup has only run 0, except
- * that a revision has another for each deferred deletion.
+ * <p>The key of a bucket or group is its type code followed by its start key. The key of a row of
+ * {@link KeyCountDeltas} is its type code, the revision of its last change, and a prefix that all
+ * its keys share.
  */
 public final class CountKeyCodec {
   public static final byte BUCKET = 1;
   public static final byte GROUP = 2;
+  public static final byte DELTAS = 3;
 
-  /** The run of rows that each have one key and no running sum, because they may be replaced. */
-  public static final int UNSUMMED_RUN = -1;
-
-  static final int ROLLUP_PREFIX_BYTES = 13;
-  private static final int ROLLUP = 0x10;
+  static final int DELTAS_PREFIX_OFFSET = 1 + Long.BYTES + Integer.BYTES;
 
   private CountKeyCodec() {}
 
@@ -50,35 +46,17 @@ public final class CountKeyCodec {
     return new byte[] {(byte) (code + 1)};
   }
 
-  /** Returns the lower bound of the row keys of the rollup with this level and start revision. */
-  public static byte[] rollupKey(int level, long startRevision) {
-    byte[] out = new byte[ROLLUP_PREFIX_BYTES];
-    out[0] = (byte) (ROLLUP + level);
-    BigEndian.putLong(out, 1, startRevision);
-    return out;
+  /** Returns the lower bound of the rows with a delta whose revision is above the given one. */
+  public static byte[] deltasAfter(long revision) {
+    return deltasKey(revision + 1, 0, new byte[0]);
   }
 
-  public static byte[] rollupKey(int level, long startRevision, int run, byte[] key) {
-    byte[] out = Arrays.copyOf(rollupKey(level, startRevision), ROLLUP_PREFIX_BYTES + key.length);
-    BigEndian.putInt(out, ROLLUP_PREFIX_BYTES - Integer.BYTES, run);
-    System.arraycopy(key, 0, out, ROLLUP_PREFIX_BYTES, key.length);
-    return out;
-  }
-
-  public static int run(byte[] rollupKey) {
-    return BigEndian.getInt(rollupKey, ROLLUP_PREFIX_BYTES - Integer.BYTES);
-  }
-
-  public static boolean isSameRun(byte[] rollupKey, byte[] other) {
-    return other.length >= ROLLUP_PREFIX_BYTES
-        && Arrays.equals(rollupKey, 0, ROLLUP_PREFIX_BYTES, other, 0, ROLLUP_PREFIX_BYTES);
-  }
-
-  public static boolean hasLevel(int level, byte[] rollupKey) {
-    return rollupKey[0] == ROLLUP + level;
-  }
-
-  public static long rollupStartRevision(byte[] rollupKey) {
-    return BigEndian.getLong(rollupKey, 1);
+  static byte[] deltasKey(long main, int sub, byte[] prefix) {
+    return ByteBuffer.allocate(DELTAS_PREFIX_OFFSET + prefix.length)
+        .put(DELTAS)
+        .putLong(main)
+        .putInt(sub)
+        .put(prefix)
+        .array();
   }
 }

@@ -1,49 +1,112 @@
 package io.tidemark.mvcc.count;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.model.KeyComparator;
-import java.util.NavigableMap;
-import java.util.TreeMap;
-import java.util.function.BiConsumer;
+import io.tidemark.mvcc.rocksdb.RowBatch;
+import io.tidemark.mvcc.rocksdb.RowIterator;
+import io.tidemark.mvcc.schema.BigEndian;
+import io.tidemark.mvcc.schema.ColumnFamily;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Determines which keys each revision created or deleted, and writes them to the {@code count}
- * column family (as level 0 rollups), so that keys can be counted at a past revision. Changes must
- * be recorded in revision order. Not thread-safe.
+ * The list of the keys that were created (delta 1) or deleted (delta -1) since the compact
+ * revision, from which keys are counted at a past revision. See docs/internals/format.md for its
+ * rows.
+ *
+ * <p>An instance adds the rows of one write batch, and is not thread-safe.
  */
 public final class KeyCountDeltas {
-  private final CountRollupRowWriter rows;
-  private final NavigableMap<ByteString, Integer> deltas = new TreeMap<>(KeyComparator::compare);
-  private long revision;
+  private static final int ROW_BYTES = 8 * 1024;
+  private static final int MAX_PREFIX_BYTES = 64;
 
-  public KeyCountDeltas(int run, BiConsumer<byte[], byte[]> rows) {
-    this.rows = new CountRollupRowWriter(0, run, 0, rows);
+  // A delta begins with its revision (8), its value (1) and the length of its key (4).
+  private static final int VALUE_OFFSET = Long.BYTES;
+  private static final int LENGTH_OFFSET = VALUE_OFFSET + 1;
+  private static final int HEADER_BYTES = LENGTH_OFFSET + Integer.BYTES;
+
+  private record Delta(long main, int sub, ByteString key, int value) {}
+
+  private final RowBatch batch;
+  private final List<Delta> row = new ArrayList<>();
+  private int rowBytes;
+
+  public KeyCountDeltas(RowBatch batch) {
+    this.batch = batch;
+  }
+
+  /** Adds the creation or deletion of a key. Calls must be in the order of their revisions. */
+  public void add(long main, int sub, ByteString key, int delta) {
+    row.add(new Delta(main, sub, key, delta));
+    rowBytes += HEADER_BYTES + key.size();
+    if (rowBytes >= ROW_BYTES) {
+      finishRow();
+    }
+  }
+
+  /** Puts the deltas that are not in a row yet into the batch. */
+  public void finishRow() {
+    if (row.isEmpty()) {
+      return;
+    }
+    Delta last = row.get(row.size() - 1);
+    byte[] prefix =
+        last.key.substring(0, Math.min(last.key.size(), MAX_PREFIX_BYTES)).toByteArray();
+    int shared = prefix.length;
+    ByteBuffer value = ByteBuffer.allocate(rowBytes);
+    for (Delta delta : row) {
+      int start = value.position() + HEADER_BYTES;
+      delta.key.copyTo(value.putLong(delta.main).put((byte) delta.value).putInt(delta.key.size()));
+      int mismatch = Arrays.mismatch(prefix, 0, shared, value.array(), start, value.position());
+      shared = mismatch < 0 ? shared : mismatch;
+    }
+    byte[] key = CountKeyCodec.deltasKey(last.main, last.sub, Arrays.copyOf(prefix, shared));
+    batch.put(ColumnFamily.COUNT, key, value.array());
+    row.clear();
+    rowBytes = 0;
   }
 
   /**
-   * Records one change.
+   * Returns how the number of keys in {@code [from, end)} has changed since a revision. Reads every
+   * later row, but only the key of a row whose prefix is outside the range.
    *
-   * @param existedBefore whether the key existed at the previous revision
-   * @param existsAfter whether the key exists after the change
+   * @param rows the rows from {@link CountKeyCodec#deltasAfter} that revision on
+   * @param end null if unbounded
    */
-  public void record(long main, ByteString key, boolean existedBefore, boolean existsAfter) {
-    if (main != revision) {
-      finish();
-      revision = main;
+  public static long sumAfter(RowIterator rows, long revision, byte[] from, byte @Nullable [] end) {
+    long sum = 0;
+    for (; rows.isValid(); rows.next()) {
+      if (mayOverlap(rows.key(), from, end)) {
+        sum += sumRow(rows.smallValue(), revision, from, end);
+      }
     }
-    if (existedBefore == existsAfter) {
-      deltas.remove(key);
-    } else {
-      deltas.put(key, existsAfter ? 1 : -1);
-    }
+    return sum;
   }
 
-  /** Emits the rows of the last revision. */
-  public void finish() {
-    if (!deltas.isEmpty()) {
-      deltas.forEach((key, delta) -> rows.add(revision, key.toByteArray(), delta));
-      rows.finish();
-      deltas.clear();
+  private static boolean mayOverlap(byte[] rowKey, byte[] from, byte @Nullable [] end) {
+    int start = CountKeyCodec.DELTAS_PREFIX_OFFSET;
+    int compared = Math.min(from.length, rowKey.length - start);
+    return Arrays.compareUnsigned(rowKey, start, rowKey.length, from, 0, compared) >= 0
+        && (end == null || isBelow(rowKey, start, rowKey.length, end));
+  }
+
+  private static long sumRow(byte[] row, long revision, byte[] from, byte @Nullable [] end) {
+    long sum = 0;
+    for (int at = 0, next; at < row.length; at = next) {
+      int key = at + HEADER_BYTES;
+      next = key + BigEndian.getInt(row, at + LENGTH_OFFSET);
+      if (BigEndian.getLong(row, at) > revision
+          && !isBelow(row, key, next, from)
+          && (end == null || isBelow(row, key, next, end))) {
+        sum += row[at + VALUE_OFFSET];
+      }
     }
+    return sum;
+  }
+
+  private static boolean isBelow(byte[] bytes, int start, int end, byte[] bound) {
+    return Arrays.compareUnsigned(bytes, start, end, bound, 0, bound.length) < 0;
   }
 }

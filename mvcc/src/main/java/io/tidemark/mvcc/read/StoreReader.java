@@ -2,6 +2,8 @@ package io.tidemark.mvcc.read;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.tidemark.mvcc.count.CountKeyCodec;
+import io.tidemark.mvcc.count.KeyCountDeltas;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.mvcc.model.StorageException;
@@ -153,9 +155,13 @@ public record StoreReader(
     byte[] from = range.key().toByteArray();
     byte[] end = range.isUnbounded() ? null : range.rangeEnd().toByteArray();
     long now = CurrentKeyCounter.count(this, from, end);
-    return resolved >= state.revision()
-        ? now
-        : now - HistoricalKeyCounter.deltaSince(this, from, end, resolved);
+    if (resolved >= state.revision()) {
+      return now;
+    }
+    byte[] first = CountKeyCodec.deltasAfter(resolved);
+    try (RowIterator deltas = newScan(ColumnFamily.COUNT, first, null, false, 0)) {
+      return now - KeyCountDeltas.sumAfter(deltas, resolved, from, end);
+    }
   }
 
   /** Opens an iterator like {@link RocksDbBackend#newIterator}, on this reader's snapshot. */

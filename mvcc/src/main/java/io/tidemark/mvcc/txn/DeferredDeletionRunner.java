@@ -123,7 +123,7 @@ public final class DeferredDeletionRunner {
         }
       }
     }
-    writer.writeSortedDeletions(deletion, events);
+    writer.writeEvents(events);
     writer.writeLatestVersions(deleted);
     writer.writeCounts(bucketWriter, deleted);
     writer.writeDeferredDeletion(

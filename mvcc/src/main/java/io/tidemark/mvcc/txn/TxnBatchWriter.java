@@ -2,8 +2,6 @@ package io.tidemark.mvcc.txn;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.count.CountBucketWriter;
-import io.tidemark.mvcc.count.CountKeyCodec;
-import io.tidemark.mvcc.count.CountRollupRowWriter;
 import io.tidemark.mvcc.count.KeyCountDeltas;
 import io.tidemark.mvcc.rocksdb.LongKeyCounter;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
@@ -24,7 +22,6 @@ public final class TxnBatchWriter {
   private final RowBatch batch;
   private long addedBytes;
   private long addedKeyWeight;
-  private boolean keySetChanged;
 
   /** Creates a writer, which uses the backend's apply batch until {@link #write} returns. */
   public TxnBatchWriter(RocksDbBackend backend) {
@@ -42,62 +39,17 @@ public final class TxnBatchWriter {
     return batch.sizeBytes();
   }
 
-  /** Returns whether any key was created or deleted. */
-  public boolean hasKeySetChanged() {
-    return keySetChanged;
-  }
-
-  /**
-   * Writes the events, and the versions that they supersede.
-   *
-   * @param splitsRevision whether another batch has events of one of these revisions
-   */
-  public void writeEvents(List<WriteEvent> events, boolean splitsRevision) {
-    KeyCountDeltas deltas =
-        new KeyCountDeltas(
-            splitsRevision ? CountKeyCodec.UNSUMMED_RUN : 0,
-            (key, value) -> {
-              keySetChanged = true;
-              batch.put(ColumnFamily.COUNT, key, value);
-            });
+  /** Writes events in the order of their revisions, and the versions that they supersede. */
+  public void writeEvents(List<WriteEvent> events) {
+    KeyCountDeltas deltas = new KeyCountDeltas(batch);
     for (WriteEvent event : events) {
+      writeEvent(event);
       VersionedValue version = event.version();
-      deltas.record(
-          version.modRevision(), event.key(), event.previous() != null, !version.tombstone());
-      VersionedValue previous = event.previous();
-      if (splitsRevision) {
-        // Give each key its own row, which a later change of the key in this revision replaces.
-        if ((previous == null) == version.tombstone()) {
-          batch.delete(
-              ColumnFamily.COUNT,
-              CountKeyCodec.rollupKey(
-                  0, version.modRevision(), CountKeyCodec.UNSUMMED_RUN, event.key().toByteArray()));
-        }
-        deltas.finish();
+      if (event.keyCountDelta() != 0) {
+        deltas.add(version.modRevision(), version.sub(), event.key(), event.keyCountDelta());
       }
-      writeEvent(event);
     }
-    deltas.finish();
-  }
-
-  /**
-   * Writes events like {@link #writeEvents}, for deletions of distinct stored keys in ascending
-   * order, which are the next of a deferred deletion.
-   */
-  void writeSortedDeletions(DeferredDeletion deferred, List<WriteEvent> deletions) {
-    // Only differences of running sums matter, so the run can count down to zero.
-    CountRollupRowWriter counts =
-        new CountRollupRowWriter(
-            0,
-            deferred.sub() + deferred.count(),
-            deferred.count(),
-            (key, row) -> batch.put(ColumnFamily.COUNT, key, row));
-    for (WriteEvent event : deletions) {
-      long revision = event.version().modRevision();
-      counts.add(revision, event.key().toByteArray(), -1);
-      writeEvent(event);
-    }
-    counts.finish();
+    deltas.finishRow();
   }
 
   public void writeLatestVersions(Iterable<Map.Entry<ByteString, VersionChain>> changed) {

@@ -35,6 +35,11 @@ public record WriteEvent(
         + (version.tombstone() ? DELETION_OVERHEAD_BYTES + 2L * key.size() : 0);
   }
 
+  /** Returns 1 if this event creates its key, -1 if it deletes it, and otherwise 0. */
+  int keyCountDelta() {
+    return (version.tombstone() ? 0 : 1) - (supersedes || replaced != null ? 1 : 0);
+  }
+
   RevisionRow toRow() {
     return new RevisionRow(version, key, Ref.to(previous), supersedes, Ref.to(replaced));
   }

@@ -27,7 +27,7 @@ public record FeatureLevel(
   public static final FeatureLevel BASELINE =
       new FeatureLevel(
           1,
-          "0.4",
+          "0.5",
           ImmutableSet.<CommandKind>builder()
               .addAll(EnumSet.range(CommandKind.PUT, CommandKind.EXPIRE_LEASE))
               .addAll(EnumSet.range(CommandKind.AUTHENTICATED, CommandKind.ISSUE_TOKEN))
