@@ -166,6 +166,8 @@ class FailedWriteIT {
     }
     // Without the healthy member, an acknowledged write that the other one lacks is lost.
     cluster.restartAll(Set.of(FAILING, DOWN));
+    assertFalse(
+        Files.exists(directory.resolve("rule.dropped")), "entries are only in the page cache");
     cluster.restart(HEALTHY);
     cluster.kill(DOWN);
   }

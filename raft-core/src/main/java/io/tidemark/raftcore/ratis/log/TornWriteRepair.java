@@ -4,6 +4,8 @@ import io.tidemark.common.io.DurableFiles;
 import io.tidemark.raftcore.CorruptDataException;
 import io.tidemark.raftcore.ratis.log.SegmentScan.Tail;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,6 +36,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class TornWriteRepair {
   private static final Logger LOG = LoggerFactory.getLogger(TornWriteRepair.class);
+
+  /** The JDK copies each write into a direct buffer, which the thread then keeps. */
+  private static final int WRITE_BYTES = 64 << 10;
 
   private TornWriteRepair() {}
 
@@ -73,7 +78,10 @@ public final class TornWriteRepair {
     }
   }
 
-  /** Repairs one segment file and returns the index of its last entry. */
+  /**
+   * Repairs one segment file, writes its valid records again, and returns the index of its last
+   * entry.
+   */
   static long repairSegment(
       Path segment, long firstIndex, long appliedIndex, DurableIndexFile durableIndex)
       throws IOException {
@@ -96,7 +104,15 @@ public final class TornWriteRepair {
           .addKeyValue("offset", scan.end())
           .addKeyValue("durable-index", durableIndex.read())
           .log("repairing a torn write: truncating the Raft log");
-      try (FileChannel file = FileChannel.open(segment, StandardOpenOption.WRITE)) {
+    }
+    try (FileChannel file = FileChannel.open(segment, StandardOpenOption.WRITE)) {
+      // After a failed fsync, Linux keeps the pages readable but marks them clean, so that no later
+      // fsync writes them. See Rebello et al., "Can Applications Recover from fsync Failures?".
+      OutputStream out = Channels.newOutputStream(file);
+      for (int at = 0; at < scan.end(); at += WRITE_BYTES) {
+        out.write(bytes, at, Math.min(WRITE_BYTES, scan.end() - at));
+      }
+      if (scan.tail() != Tail.EMPTY) {
         file.truncate(scan.end());
       }
     }
