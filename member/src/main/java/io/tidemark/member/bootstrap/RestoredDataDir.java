@@ -9,8 +9,10 @@ import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.datadir.MemberMetadata;
 import io.tidemark.member.datadir.MemberStorage;
 import io.tidemark.member.datadir.MetadataFile;
+import io.tidemark.member.datadir.RecoveryAdvice;
 import io.tidemark.member.store.StoreDirectory;
 import io.tidemark.mvcc.BulkLoader;
+import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.cluster.InitialCluster;
 import io.tidemark.statemachine.cluster.MemberTable;
@@ -76,7 +78,15 @@ public final class RestoredDataDir {
     MemberStorage.restrictPermissions(staging);
     Path store = StoreDirectory.initialize(staging.resolve("kv"));
     Checksum contents = new CRC32C();
-    T result = loader.load(store, config.initialCluster(), contents);
+    T result;
+    try {
+      result = loader.load(store, config.initialCluster(), contents);
+    } catch (StorageException e) {
+      throw new IOException(
+          "cannot restore into %s: %s; fix the cause and restore again"
+              .formatted(data, RecoveryAdvice.rootCauseMessage(e)),
+          e);
+    }
     DirectoryIdentity directory = config.directory();
     MetadataFile.write(
         staging,
