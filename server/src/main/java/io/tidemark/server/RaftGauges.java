@@ -2,6 +2,7 @@ package io.tidemark.server;
 
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmType;
+import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.clusterconfig.types.MemberIds;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.datadir.DiskUsage;
@@ -18,10 +19,9 @@ import io.tidemark.server.metrics.Scrape;
 import io.tidemark.statemachine.kv.KvCounters;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Exports the Raft, proposal, ReadIndex, store and peer metrics of a member, under etcd's metric
@@ -71,6 +71,7 @@ record RaftGauges(
     scrape.add("tidemark_store_block_cache_hits_total", (double) stats.blockCacheHits());
     scrape.add("tidemark_store_block_cache_misses_total", (double) stats.blockCacheMisses());
     scrape.add("tidemark_store_write_stall_seconds_total", stats.stallMicros() / 1e6);
+    scrape.add("tidemark_store_visited_rows_total", (double) stats.visitedRows());
     scrape.add("tidemark_store_pinned_views", store.pinnedViews());
     scrape.add("tidemark_store_pinned_bytes", (double) store.pinnedBytes());
     DiskUsage usage = DiskUsage.of(config);
@@ -96,16 +97,14 @@ record RaftGauges(
     PeerMetrics traffic = log.peerMetrics();
     scrape.addConnections(traffic.connectionQuota());
     String self = MemberIds.hex(config.memberId());
-    Map<String, Integer> known = new TreeMap<>(Map.of(self, 0));
-    traffic.peerIds().forEach(id -> known.put(id, 0));
-    admin.members().forEach(member -> known.put(MemberIds.hex(member.getID()), 1));
-    known.forEach(
-        (id, value) -> scrape.add("etcd_network_known_peers", value, "Local", self, "Remote", id));
-
-    for (String id : traffic.peerIds()) {
-      int active = traffic.peer(id).isActive() ? 1 : 0;
-      scrape.add("etcd_network_active_peers", active, "Local", self, "Remote", id);
-    }
+    Stream.concat(Stream.of(config.memberId()), admin.members().stream().map(Member::getID))
+        .distinct()
+        .map(MemberIds::hex)
+        .forEach(id -> scrape.add("etcd_network_known_peers", 1, "Local", self, "Remote", id));
+    traffic.forEach(
+        (id, peer) ->
+            scrape.add(
+                "etcd_network_active_peers", peer.isActive() ? 1 : 0, "Local", self, "Remote", id));
   }
 
   /**

@@ -96,6 +96,13 @@ final class EventGarbageCollector {
   }
 
   /**
+   * Returns the number of the list's rows whose values are not deleted, as of {@link #readList}.
+   */
+  int undeletedRows() {
+    return undeletedRows.size();
+  }
+
+  /**
    * Deletes the values that have been read from the list. Views that are already open can still
    * read them, and those that were opened after they were listed keep them on disk, too.
    */

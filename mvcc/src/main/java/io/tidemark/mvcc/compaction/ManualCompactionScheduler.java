@@ -3,6 +3,7 @@ package io.tidemark.mvcc.compaction;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.common.concurrent.DaemonThreads;
+import io.tidemark.mvcc.rocksdb.ColumnFamilyStats;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import java.util.EnumSet;
@@ -30,6 +31,22 @@ final class ManualCompactionScheduler implements AutoCloseable {
   /** On a small volume, obsolete rows are reclaimed when they take this fraction of it. */
   private static final int VOLUME_FRACTION = 8;
 
+  /**
+   * A row of the list of garbage counts as at least this much, because it takes memory and each run
+   * reads it. In a quiet store, every compaction adds one for a few bytes.
+   */
+  private static final long MIN_GARBAGE_ROW_BYTES = 32 << 10;
+
+  // A column family is rewritten when it has this many tombstones, and one for every four entries
+  // of its files.
+  private static final long MIN_TOMBSTONES = 1024;
+  private static final int ENTRIES_PER_TOMBSTONE = 4;
+
+  // It is also rewritten when it has more files than this, plus one for each FILE_BYTES of its
+  // size.
+  private static final long MIN_FILES = 16;
+  private static final long FILE_BYTES = 256 << 10;
+
   private final RocksDbBackend backend;
   private final EventGarbageCollector garbage;
   private final long thresholdBytes;
@@ -55,6 +72,11 @@ final class ManualCompactionScheduler implements AutoCloseable {
   private final EnumSet<ColumnFamily> heldFamilies = EnumSet.noneOf(ColumnFamily.class);
 
   private long heldSequence;
+
+  /**
+   * The {@link #compactedSequence} of the last search for sparse families. Confined to the thread.
+   */
+  private long searchedSequence;
 
   /** Whether the current run has rewritten files. Confined to the thread. */
   private boolean rewritten;
@@ -132,6 +154,7 @@ final class ManualCompactionScheduler implements AutoCloseable {
         collectGarbageIfDue(running != null);
         reclaimHeldRows();
         reclaimIfDue();
+        rewriteSparseFamilies();
         if (options.canceled()) {
           break;
         }
@@ -183,7 +206,9 @@ final class ManualCompactionScheduler implements AutoCloseable {
     // bytes rewritten per written byte and the wasted space.
     long minGarbageBytes = force ? 1 : tolerated(logicalBytes.getAsLong());
     long undeletedBytes = garbage.readList();
-    boolean due = undeletedBytes >= minGarbageBytes;
+    boolean due =
+        Math.max(undeletedBytes, garbage.undeletedRows() * MIN_GARBAGE_ROW_BYTES)
+            >= minGarbageBytes;
     // Most views close at once. One that stays open must not keep much more than it is charged for.
     boolean despiteViews =
         (due && force) || (garbage.isPending() && pins.pinnedBytes() < deletedBytes / 2);
@@ -212,6 +237,32 @@ final class ManualCompactionScheduler implements AutoCloseable {
           EnumSet.of(ColumnFamily.HISTORY, ColumnFamily.COUNT),
           BottommostLevelCompaction.kIfHaveCompactionFilter);
     }
+  }
+
+  /**
+   * After each physical compaction, rewrites the column families that are largely tombstones or
+   * small files. RocksDB compacts by bytes, so in a small store reads would pass the tombstones of
+   * months, and it never merges files that do not overlap, such as those of {@code events} from
+   * each restart.
+   */
+  private void rewriteSparseFamilies() {
+    if (searchedSequence == compactedSequence) {
+      return;
+    }
+    searchedSequence = compactedSequence;
+    Set<ColumnFamily> sparse = EnumSet.allOf(ColumnFamily.class);
+    sparse.removeIf(family -> !isSparse(family));
+    if (!sparse.isEmpty()) {
+      rewrite(sparse, BottommostLevelCompaction.kForceOptimized);
+    }
+  }
+
+  private boolean isSparse(ColumnFamily family) {
+    ColumnFamilyStats stats = backend.stats(family);
+    long maxTombstones = Math.max(MIN_TOMBSTONES, stats.fileEntries() / ENTRIES_PER_TOMBSTONE);
+    // The tombstones of events are those that the garbage collector is about to reclaim.
+    return (family != ColumnFamily.EVENTS && stats.tombstones() >= maxTombstones)
+        || stats.files() > MIN_FILES + stats.fileBytes() / FILE_BYTES;
   }
 
   /** Repeats a rewrite when the views for which it kept rows in the last level are closed. */

@@ -8,13 +8,15 @@ package io.tidemark.mvcc.model;
  * @param blockCacheHits the lookups of data, index and filter blocks that the block cache served
  * @param blockCacheMisses the lookups that read a file
  * @param stallMicros the microseconds for which RocksDB has blocked writes
+ * @param visitedRows the rows that reads have looked up or passed, including deleted ones
  */
 public record StorageStats(
     long level0Files,
     long pendingCompactionBytes,
     long blockCacheHits,
     long blockCacheMisses,
-    long stallMicros) {
+    long stallMicros,
+    long visitedRows) {
   /** The statistics of a closed store. */
-  public static final StorageStats NONE = new StorageStats(0, 0, 0, 0, 0);
+  public static final StorageStats NONE = new StorageStats(0, 0, 0, 0, 0, 0);
 }

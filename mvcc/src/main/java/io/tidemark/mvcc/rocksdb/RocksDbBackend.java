@@ -51,6 +51,15 @@ public final class RocksDbBackend {
   /** Stepping over more entries costs more than a seek. */
   private static final int MAX_SKIPPED_ENTRIES = 32;
 
+  private static final List<TickerType> ROW_TICKERS =
+      List.of(
+          TickerType.NUMBER_KEYS_READ,
+          TickerType.NUMBER_MULTIGET_KEYS_READ,
+          TickerType.NUMBER_DB_SEEK,
+          TickerType.NUMBER_DB_NEXT,
+          TickerType.NUMBER_DB_PREV,
+          TickerType.NUMBER_ITER_SKIP);
+
   private final RocksDbOptions options;
   private final CountIndexConfig indexConfig;
   final RocksDB db;
@@ -194,7 +203,17 @@ public final class RocksDbBackend {
         pendingAutoCompactionBytes(),
         options.tickerCount(TickerType.BLOCK_CACHE_HIT),
         options.tickerCount(TickerType.BLOCK_CACHE_MISS),
-        options.tickerCount(TickerType.STALL_MICROS));
+        options.tickerCount(TickerType.STALL_MICROS),
+        ROW_TICKERS.stream().mapToLong(options::tickerCount).sum());
+  }
+
+  /** Returns the current contents of a column family. Blocks on disk I/O. */
+  public ColumnFamilyStats stats(ColumnFamily family) {
+    try {
+      return ColumnFamilyStats.read(db, handle(family));
+    } catch (RocksDBException e) {
+      throw storageException("reading a property", e);
+    }
   }
 
   long pendingAutoCompactionBytes() {

@@ -74,6 +74,8 @@ final class RocksDbOptions implements AutoCloseable {
   private static final int INDEX_RESTART_INTERVAL = 16;
 
   private static final int MAX_WRITE_BUFFERS = 6;
+  // After each range tombstone, the next read sorts all those of the memtable.
+  private static final int MAX_MEMTABLE_RANGE_DELETIONS = 1024;
   // Used as the L0 slowdown and stop triggers, and high enough not to be reached: RocksDB must
   // never stall the apply thread. Backpressure is applied to proposals instead.
   private static final int L0_FILES_UNLIMITED = 1_000;
@@ -124,8 +126,11 @@ final class RocksDbOptions implements AutoCloseable {
       BlockBasedTableConfig tableConfig = newTableConfig(family, cache, bloom);
       ColumnFamilyOptions options =
           register(newColumnFamilyOptions(family, autoCompaction, tableConfig));
-      boolean paged = family == ColumnFamily.KEYS || family == ColumnFamily.HISTORY;
-      columnFamilyOptions.put(family, paged ? register(compactingTombstones(options)) : options);
+      boolean scanned =
+          family == ColumnFamily.KEYS
+              || family == ColumnFamily.HISTORY
+              || family == ColumnFamily.SYSTEM;
+      columnFamilyOptions.put(family, scanned ? register(compactingTombstones(options)) : options);
     }
     db =
         register(
@@ -219,7 +224,7 @@ final class RocksDbOptions implements AutoCloseable {
   }
 
   /**
-   * Returns a copy that compacts long runs of tombstones, which pages would have to pass. {@link
+   * Returns a copy that compacts long runs of tombstones, which scans would have to pass. {@link
    * TombstoneIndex} knows only those of {@code keys}, and not after a restart. RocksJava has the
    * setter only in {@link Options}.
    */
@@ -310,6 +315,7 @@ final class RocksDbOptions implements AutoCloseable {
         .setTableFormatConfig(tableConfig)
         .setTargetFileSizeBase(fileBytes(family))
         .setWriteBufferSize(memtableBytes)
+        .setMemtableMaxRangeDeletions(MAX_MEMTABLE_RANGE_DELETIONS)
         .setMaxWriteBufferNumber(MAX_WRITE_BUFFERS)
         .setCompressionType(CompressionType.LZ4_COMPRESSION)
         // events is exempt, because its files are only moved.
