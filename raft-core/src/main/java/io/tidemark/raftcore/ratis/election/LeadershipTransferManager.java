@@ -219,10 +219,16 @@ public final class LeadershipTransferManager {
     if (!leadership.otherVoters().contains(target)) {
       return CompletableFuture.completedFuture(LeadershipTransferResult.NO_SUCH_VOTER);
     }
-    if (!respondedWithin(target, electionTimeout)) {
+    if (timeout.toNanos() <= 0 || !respondedWithin(target, electionTimeout)) {
       return CompletableFuture.completedFuture(LeadershipTransferResult.TIMED_OUT);
     }
     long deadline = System.nanoTime() + timeout.toNanos();
+    if (!leadership.isLeaderReady()) {
+      // Ratis rejects a transfer until the leader has applied its first entry.
+      return CompletableFuture.supplyAsync(
+              () -> Duration.ofNanos(deadline - System.nanoTime()), POLL_EXECUTOR)
+          .thenCompose(left -> transferLeadership(target, left));
+    }
     if (!transferring.compareAndSet(false, true)) {
       return pollForLeader(RaftPeerId.valueOf(target), deadline);
     }
