@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -45,13 +46,19 @@ public final class LabeledMetric<M extends Metric> implements Metric {
   }
 
   /**
-   * Returns one series, creating it on first use. Series are never removed, so the caller must
-   * bound the number of distinct values. Allocates; hot paths keep the result.
+   * Returns one series, creating it on first use. The caller must bound the number of distinct
+   * values, or {@linkplain #removeIf remove} them. Allocates; hot paths keep the result.
    *
    * @param values one value for each label name, in the same order
    */
   public M labels(String... values) {
     return series.computeIfAbsent(List.of(values), unused -> factory.get());
+  }
+
+  /** Removes the series whose value of a label matches. Does nothing if there is no such label. */
+  public void removeIf(String labelName, Predicate<String> value) {
+    int index = labelNames.indexOf(labelName);
+    series.keySet().removeIf(values -> index >= 0 && value.test(values.get(index)));
   }
 
   public List<String> labelNames() {

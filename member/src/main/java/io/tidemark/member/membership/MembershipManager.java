@@ -115,6 +115,7 @@ public final class MembershipManager implements ClusterAdmin {
     Stream<Long> ids =
         isLoaded() ? members().stream().map(Member::getID) : peers.stream().map(PeerInfo::id);
     peerIds = ids.filter(id -> id != config.memberId()).toList();
+    slowVoters.retainAll(peerIds);
     table.find(config.memberId()).ifPresent(self -> learner = self.getIsLearner());
   }
 

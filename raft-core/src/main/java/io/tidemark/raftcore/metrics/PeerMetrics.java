@@ -3,20 +3,27 @@ package io.tidemark.raftcore.metrics;
 import static io.tidemark.common.metrics.LabeledMetric.counters;
 
 import com.codahale.metrics.Counter;
+import com.codahale.metrics.Metric;
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.common.io.FileDescriptorLimits;
 import io.tidemark.common.metrics.BucketHistogram;
+import io.tidemark.common.metrics.LabeledMetric;
 import io.tidemark.common.net.ConnectionQuota;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 
 /**
  * Counts the message bytes and failures between this member and each peer since startup. Byte
  * counts exclude HTTP/2 and TLS overhead. Thread-safe.
  */
 public final class PeerMetrics {
+  private static final List<String> PEER_LABELS = List.of("To", "From", "Remote");
+
   private final Map<String, Peer> peers = new ConcurrentHashMap<>();
   private final MetricRegistry registry;
   private final String localId;
@@ -136,8 +143,24 @@ public final class PeerMetrics {
     return snapshotSaveSeconds;
   }
 
+  /** Visits the metrics of each peer with its ID. */
+  public void forEach(BiConsumer<String, Peer> visitor) {
+    peers.forEach(visitor);
+  }
+
   /** Returns the IDs of the peers that have metrics. */
   public Set<String> peerIds() {
     return Set.copyOf(peers.keySet());
+  }
+
+  /** Removes all series of the peers whose IDs match, including those of Ratis. */
+  public void removePeers(Predicate<String> ids) {
+    peers.keySet().removeIf(ids);
+    for (Metric metric : registry.getMetrics().values()) {
+      if (metric instanceof LabeledMetric<?> family) {
+        PEER_LABELS.forEach(label -> family.removeIf(label, ids));
+      }
+    }
+    TidemarkMetricRegistries.removePeers(localId, ids);
   }
 }

@@ -14,9 +14,11 @@ import io.tidemark.common.metrics.LabeledMetric;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.ratis.metrics.LongCounter;
 import org.apache.ratis.metrics.MetricRegistryInfo;
 import org.apache.ratis.metrics.RatisMetricRegistry;
@@ -175,6 +177,18 @@ final class PrefixedMetricRegistry implements RatisMetricRegistry {
   @Override
   public MetricRegistryInfo getMetricRegistryInfo() {
     return info;
+  }
+
+  /**
+   * Removes the metrics of the peers whose IDs match. Ratis has the ID as a word in their names.
+   */
+  void removePeers(Predicate<String> peerIds) {
+    for (String fullName : names) {
+      String name = fullName.substring(prefix.length() + 1);
+      if (Stream.of(name.split("_")).anyMatch(peerIds)) {
+        remove(name);
+      }
+    }
   }
 
   void removeAll() {

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.apache.ratis.metrics.MetricRegistries;
 import org.apache.ratis.metrics.MetricRegistryInfo;
 import org.apache.ratis.metrics.RatisMetricRegistry;
@@ -48,6 +49,16 @@ public final class TidemarkMetricRegistries extends MetricRegistries {
     MEMBERS.remove(peerId);
     if (global() instanceof TidemarkMetricRegistries registries) {
       registries.removeEntries(peerId);
+    }
+  }
+
+  /** Removes the metrics that the Ratis server of a member has for the peers whose IDs match. */
+  static void removePeers(String localId, Predicate<String> peerIds) {
+    for (RatisMetricRegistry registry : global().getMetricRegistries()) {
+      if (registry instanceof PrefixedMetricRegistry prefixed
+          && peerIdOf(prefixed.getMetricRegistryInfo()).equals(localId)) {
+        prefixed.removePeers(peerIds);
+      }
     }
   }
 

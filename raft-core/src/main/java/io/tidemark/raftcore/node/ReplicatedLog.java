@@ -24,6 +24,7 @@ import io.tidemark.raftcore.peer.ReverseStreamDialer;
 import io.tidemark.raftcore.peer.ReverseStreamRegistry;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.ratis.rpc.PeerIds;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
@@ -35,6 +36,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Predicate;
 
 /**
  * One member's end of the replicated log, like the {@code Node} of etcd's Raft library. It routes
@@ -55,6 +57,7 @@ public final class ReplicatedLog implements AutoCloseable {
   private final ReverseStreamDialer reverseDialer;
   private final ElectionLogger electionLogger;
   private final OnDemandTimer readIndexTimer;
+  private volatile Predicate<String> isRemoved = peerId -> false;
 
   /**
    * Builds the log without opening it or binding the peer port.
@@ -109,6 +112,7 @@ public final class ReplicatedLog implements AutoCloseable {
       RaftEventListener events,
       PeerServices services)
       throws IOException {
+    isRemoved = id -> PeerIds.isWellFormed(id) && services.isRemoved().test(PeerIds.memberId(id));
     List<PeerHandler<?, ?>> leaderMethods = new ArrayList<>();
     leaderMethods.add(
         new PeerHandler<>(methods.forward, request -> onForward(stateMachine, request)));
@@ -199,8 +203,8 @@ public final class ReplicatedLog implements AutoCloseable {
   }
 
   /**
-   * Keeps the connections to the other members open, so that an election needs no handshake. Must
-   * be called twice per election timeout.
+   * Keeps the connections to the other members open, so that an election needs no handshake, and
+   * drops what was kept for removed ones. Must be called twice per election timeout.
    */
   public void maintainConnections(Collection<Long> otherMembers) {
     for (ManagedChannel channel : node.channelsToVoters()) {
@@ -208,6 +212,17 @@ public final class ReplicatedLog implements AutoCloseable {
     }
     peers.tick();
     reverseDialer.maintain(otherMembers.stream().map(RatisNode::peerId).toList(), node.isLeader());
+    forgetRemovedPeers();
+  }
+
+  /** This is repeated, because a call that was in flight can create a channel or a series again. */
+  private void forgetRemovedPeers() {
+    node.removePeers(isRemoved);
+    peers.removePeers(isRemoved);
+    if (node.addressBook().removePeers(isRemoved)
+        || peerMetrics.peerIds().stream().anyMatch(isRemoved)) {
+      peerMetrics.removePeers(isRemoved);
+    }
   }
 
   /**

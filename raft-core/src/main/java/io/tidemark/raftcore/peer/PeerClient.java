@@ -29,6 +29,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * The client of the unary peer RPCs, with one lazily opened channel per peer. Requests to the
@@ -170,6 +171,16 @@ public final class PeerClient implements AutoCloseable {
         call.response().completeExceptionally(Status.ABORTED.asRuntimeException());
       }
     }
+  }
+
+  /** Closes the channels to the peers whose IDs match. */
+  public void removePeers(Predicate<String> ids) {
+    channels.forEach(
+        (id, channel) -> {
+          if (ids.test(id) && channels.remove(id, channel)) {
+            channel.shutdownNow();
+          }
+        });
   }
 
   /** Closes all channels. Later requests fail. */

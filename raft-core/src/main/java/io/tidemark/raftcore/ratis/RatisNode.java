@@ -52,6 +52,7 @@ import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import io.tidemark.raftcore.ratis.transport.RaftTransport;
 import io.tidemark.raftcore.ratis.transport.TimelineHeader;
 import io.tidemark.raftcore.ratis.workaround.AppendResponseExecutor;
+import io.tidemark.raftcore.ratis.workaround.CacheEvictionFix;
 import io.tidemark.raftcore.ratis.workaround.ElectionControl;
 import io.tidemark.raftcore.ratis.workaround.HardStateWriter;
 import io.tidemark.raftcore.ratis.workaround.RatisServerCloser;
@@ -80,6 +81,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -313,6 +315,7 @@ public final class RatisNode {
             division, e -> events.onFatalError("persisting the term and vote", e));
     truncationGuard.install();
     StateMachineUpdaterFix.install(division);
+    var unused = threads.call(() -> CacheEvictionFix.install(division));
     Runnable insertChannel =
         SegmentFileChannel.installer(division.getRaftLog(), config.fsync(), log::recordWrite);
     stateMachine.beforeEachFlush(
@@ -342,6 +345,7 @@ public final class RatisNode {
   private void onConfigurationCommitted(LogEntryProto entry) {
     if (ConfigurationEntries.command(entry).isEmpty()) {
       leaderHistory.recordFirstEntry(entry.getTerm(), entry.getIndex());
+      snapshotter.onTermStarted();
     }
     leaderConfiguration.onCommitted(entry);
   }
@@ -616,6 +620,13 @@ public final class RatisNode {
         .map(voter -> RaftTransport.channels(server, RaftPeerId.valueOf(peerId(voter))))
         .flatMap(channels -> Stream.of(channels.entries(), channels.heartbeats()))
         .toList();
+  }
+
+  /** Drops the channels and the replication state of the peers whose IDs match. */
+  public void removePeers(Predicate<String> ids) {
+    appenders.removePeers(ids);
+    snapshots.pins().removePeers(ids);
+    RaftTransport.removePeers(server, ids);
   }
 
   /**

@@ -2,6 +2,7 @@ package io.tidemark.raftcore.snapshot;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.util.Timestamp;
@@ -105,6 +106,11 @@ public final class SnapshotPins {
         .filter(pin -> pin.progress().pinsLog() && pin.isFollowerActive())
         .mapToLong(Pin::purgeableIndex)
         .reduce(upTo, Math::min);
+  }
+
+  /** Drops the pins of the followers whose IDs match. */
+  public void removePeers(Predicate<String> ids) {
+    byFollower.keySet().removeIf(ids);
   }
 
   /** Drops all pins, because the log has outgrown its share of the volume. */

@@ -17,13 +17,14 @@ import org.slf4j.LoggerFactory;
 /**
  * Takes snapshots and purges the Raft log, like etcd's {@code triggerSnapshot}.
  *
- * <p>A snapshot is triggered when the {@link SnapshotPolicy} says so, or after a membership change
- * if a new member would have many entries to apply. It is taken as a checkpoint in the background
- * and published, and the log is then purged up to the previous snapshot. The entries between the
- * last two triggers are always retained: a busy disk can delay one checkpoint until the next is
- * due, which would leave almost no log for a briefly disconnected follower. etcd decides this in
- * {@code shouldSnapshotToDisk} and {@code compactRaftLog}. A {@code --snapshot-count} below 10,000
- * sets the number of entries, and {@code --snapshot-catchup-entries} can retain more.
+ * <p>A snapshot is triggered when the {@link SnapshotPolicy} says so, after {@value #MAX_TERMS}
+ * terms, or after a membership change if a new member would have many entries to apply. It is taken
+ * as a checkpoint in the background and published, and the log is then purged up to the previous
+ * snapshot. The entries between the last two triggers are always retained: a busy disk can delay
+ * one checkpoint until the next is due, which would leave almost no log for a briefly disconnected
+ * follower. etcd decides this in {@code shouldSnapshotToDisk} and {@code compactRaftLog}. A {@code
+ * --snapshot-count} below 10,000 sets the number of entries, and {@code --snapshot-catchup-entries}
+ * can retain more.
  *
  * <p>Ratis's own snapshot requests are not used. They run on its apply thread, which may not get to
  * them under steady writes, so the log would never be purged.
@@ -44,6 +45,9 @@ public final class Snapshotter {
    */
   private static final int NEW_MEMBER_MAX_ENTRIES = 2_000;
 
+  /** Ratis starts a segment file for each term, however few entries it has. */
+  private static final int MAX_TERMS = 32;
+
   private final CheckpointSource store;
   private final SnapshotStorage storage;
   private final Path stagingDir;
@@ -60,6 +64,7 @@ public final class Snapshotter {
 
   private long bytesSinceSnapshot;
   private long entriesSinceSnapshot;
+  private int termsSinceSnapshot;
 
   /** The applied index when a snapshot was last triggered, or at the start. */
   private long lastTriggerIndex;
@@ -125,6 +130,13 @@ public final class Snapshotter {
     }
   }
 
+  /** Counts the first entry of a term, and triggers a snapshot after many. On the apply thread. */
+  public void onTermStarted() {
+    if (++termsSinceSnapshot >= MAX_TERMS) {
+      trigger();
+    }
+  }
+
   /** Visible for testing: makes the next applied entry trigger a snapshot. Thread-safe. */
   public void triggerAtNextEntry() {
     forced = true;
@@ -143,6 +155,7 @@ public final class Snapshotter {
   private void trigger() {
     bytesSinceSnapshot = 0;
     entriesSinceSnapshot = 0;
+    termsSinceSnapshot = 0;
     previousTriggerIndex = lastTriggerIndex;
     lastTriggerIndex = store.applied().index();
     replaceLatest();

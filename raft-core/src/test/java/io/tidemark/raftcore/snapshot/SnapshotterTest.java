@@ -104,6 +104,18 @@ class SnapshotterTest {
   }
 
   @Test
+  void termsWithoutWritesShortenTheLogToo() throws IOException {
+    try (RaftStorage ratis = EmptyRaftStorage.createIn(directory)) {
+      Snapshotter snapshotter = everyTenEntries(ratis, Runnable::run, 0);
+      for (int term = 1; term <= 100; term++) {
+        fakeCheckpointSource.index++;
+        snapshotter.onTermStarted();
+      }
+    }
+    assertEquals(List.of(new Purge(NO_INDEX, 32), new Purge(32, 64), new Purge(64, 96)), purges);
+  }
+
+  @Test
   void replacingTheLatestSnapshotKeepsTheLog() throws IOException {
     try (RaftStorage ratis = EmptyRaftStorage.createIn(directory)) {
       Snapshotter snapshotter = everyTenEntries(ratis, Runnable::run, 0);

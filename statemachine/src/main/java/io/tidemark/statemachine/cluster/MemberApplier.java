@@ -67,9 +67,10 @@ public final class MemberApplier {
    * not reject what the leader has accepted: it checks only what no other command can affect.
    */
   public Optional<EtcdError> apply(MemberChange change) {
-    Set<Long> removed = new TreeSet<>();
-    txn.tableScan(
-        SystemTable.REMOVED_MEMBER, (id, row) -> removed.addAll(MemberTable.decodeIds(id)));
+    // Of the removed IDs, which grow without a limit, only that of the change matters.
+    boolean wasRemoved =
+        txn.tableGet(SystemTable.REMOVED_MEMBER, MemberTable.encodeId(change.id())) != null;
+    Set<Long> removed = wasRemoved ? Set.of(change.id()) : Set.of();
     ClusterMembers before = new ClusterMembers(members(), new TreeSet<>(readReplicas()), removed);
     Optional<EtcdError> error = before.validate(change);
     if (error.isEmpty()) {

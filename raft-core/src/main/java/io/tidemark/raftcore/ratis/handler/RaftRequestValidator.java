@@ -4,12 +4,12 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 import io.tidemark.raftcore.metrics.PeerMetrics;
+import io.tidemark.raftcore.ratis.rpc.PeerIds;
 import io.tidemark.raftcore.ratis.transport.TimelineHeader;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.util.CodeInjectionForTesting;
@@ -42,7 +42,6 @@ public final class RaftRequestValidator {
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftRequestValidator.class);
   private static final int MAX_UNKNOWN_SENDERS = 64;
-  private static final Pattern MEMBER_ID = Pattern.compile("[0-9a-f]{1,16}");
 
   private final ByteString group;
   private final String self;
@@ -60,7 +59,7 @@ public final class RaftRequestValidator {
    * block.
    *
    * @param self this member's Ratis peer ID
-   * @param isKnownMember tests whether a peer ID belongs to a current or former member
+   * @param isKnownMember tests whether a peer ID belongs to a member
    * @param isRemoved tests whether a well-formed peer ID belongs to a removed member
    * @param metrics has series only for the senders that this validator admits
    */
@@ -100,7 +99,7 @@ public final class RaftRequestValidator {
     if (CodeInjectionForTesting.execute(DROP_MESSAGE, self, sender)) {
       return "simulated network partition";
     }
-    if (!isKnownMember.test(sender) && !admitUnknown(sender)) {
+    if (!isCurrentOrFormer(sender) && !admitUnknown(sender)) {
       return "the sender is not a member of this cluster";
     }
     String timelineError = metadata == null ? null : timeline.validate(metadata);
@@ -114,9 +113,13 @@ public final class RaftRequestValidator {
     return "member " + sender + " has been permanently removed from the cluster";
   }
 
+  private boolean isCurrentOrFormer(String sender) {
+    return isKnownMember.test(sender) || (PeerIds.isWellFormed(sender) && isRemoved.test(sender));
+  }
+
   private synchronized boolean admitUnknown(String sender) {
-    unknownSenders.removeIf(isKnownMember);
-    if (unknownSenders.size() < MAX_UNKNOWN_SENDERS && MEMBER_ID.matcher(sender).matches()) {
+    unknownSenders.removeIf(this::isCurrentOrFormer);
+    if (unknownSenders.size() < MAX_UNKNOWN_SENDERS && PeerIds.isWellFormed(sender)) {
       unknownSenders.add(sender);
     }
     return unknownSenders.contains(sender);

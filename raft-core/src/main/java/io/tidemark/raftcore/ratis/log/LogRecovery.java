@@ -29,6 +29,9 @@ public final class LogRecovery {
   private static final Pattern ANY_SEGMENT =
       Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-\\d+)?");
 
+  /** Each start begins a segment, however few entries the previous one has. */
+  private static final int MAX_RETAINED_SEGMENTS = 64;
+
   private LogRecovery() {}
 
   /**
@@ -154,7 +157,7 @@ public final class LogRecovery {
       if (newerBytes >= retainedBytes && isFullyApplied(segment, appliedIndex)) {
         break;
       }
-      newerBytes += Files.size(segment);
+      newerBytes += Math.max(Files.size(segment), retainedBytes / MAX_RETAINED_SEGMENTS);
     }
     delete(segments.subList(0, deletableCount), storage);
   }

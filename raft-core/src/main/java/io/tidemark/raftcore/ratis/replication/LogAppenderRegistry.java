@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.jspecify.annotations.Nullable;
@@ -86,6 +87,11 @@ public final class LogAppenderRegistry {
     if (appender != null) {
       appender.getLeaderState().restart(appender); // which starts none for a former member
     }
+  }
+
+  /** Forgets the stopped appenders of the peers whose IDs match. */
+  public void removePeers(Predicate<String> ids) {
+    byFollower.values().removeIf(appender -> !appender.isRunning() && ids.test(appender.id()));
   }
 
   /** Has the appenders send the entries that were just appended. */

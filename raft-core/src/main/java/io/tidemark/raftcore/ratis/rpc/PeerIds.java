@@ -1,8 +1,17 @@
 package io.tidemark.raftcore.ratis.rpc;
 
+import java.util.regex.Pattern;
+
 /** Converts between a member ID and its Ratis peer ID, which is the member ID in hexadecimal. */
 public final class PeerIds {
+  private static final Pattern WELL_FORMED = Pattern.compile("[0-9a-f]{1,16}");
+
   private PeerIds() {}
+
+  /** Returns whether a text is the peer ID of a possible member. */
+  public static boolean isWellFormed(String peerId) {
+    return WELL_FORMED.matcher(peerId).matches();
+  }
 
   /** Returns the peer ID of a member. */
   public static String of(long memberId) {

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,6 +48,11 @@ public final class PeerAddressBook {
     }
   }
 
+  /** Forgets the members whose IDs match, and returns whether there were any. */
+  public boolean removePeers(Predicate<String> memberIds) {
+    return urls.keySet().removeIf(memberIds);
+  }
+
   public String timeline() {
     return timelineHeader.timeline().get();
   }
@@ -79,7 +85,7 @@ public final class PeerAddressBook {
     return PeerScheme.allOf(urls(memberId));
   }
 
-  /** Returns whether the ID belongs to a known current or former member. */
+  /** Returns whether the ID belongs to a known member. */
   public boolean contains(String memberId) {
     return urls.containsKey(memberId);
   }

@@ -8,6 +8,7 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -71,6 +72,18 @@ public final class RaftTransport implements GrpcServices {
   /** Returns the channels to a peer, which are opened on first use. Does not block. */
   public static Channels channels(RaftServer server, RaftPeerId peer) {
     return ((RaftTransport) server.getServerRpc()).channels(peer);
+  }
+
+  /** Closes the channels to the peers whose IDs match. Does not block. */
+  public static void removePeers(RaftServer server, Predicate<String> ids) {
+    Map<RaftPeerId, Channels> peers = ((RaftTransport) server.getServerRpc()).peers;
+    peers.forEach(
+        (peer, channels) -> {
+          if (ids.test(peer.toString()) && peers.remove(peer, channels)) {
+            channels.entries().shutdownNow();
+            channels.heartbeats().shutdownNow();
+          }
+        });
   }
 
   private Channels channels(RaftPeerId peer) {

@@ -45,6 +45,17 @@ class LogRecoveryTest {
   }
 
   @Test
+  void retainsNoMoreThan64SmallSegments() throws IOException {
+    try (RaftStorage storage = EmptyRaftStorage.createIn(directory)) {
+      for (int index = 0; index < 100; index++) {
+        Files.write(current(storage).resolve("log_" + index + "-" + index), new byte[100]);
+      }
+      LogRecovery.deleteAppliedSegments(storage, 99, 32 << 20);
+      assertEquals(64, segments(storage).size());
+    }
+  }
+
+  @Test
   void listsClosedSegmentEndsInOrder() throws IOException {
     try (RaftStorage storage = storage()) {
       assertEquals(List.of(), LogRecovery.closedSegmentEndsUpTo(storage, 8));
