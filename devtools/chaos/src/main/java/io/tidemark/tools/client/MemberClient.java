@@ -238,6 +238,11 @@ public final class MemberClient implements AutoCloseable {
     return channel;
   }
 
+  /** Like {@link #channel}, but its calls have this client's token or other header. */
+  public Channel interceptedChannel() {
+    return interceptedChannel;
+  }
+
   @Override
   public void close() {
     channel.shutdownNow();

@@ -7,6 +7,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 
 /** An immutable snapshot of a member's {@code /metrics} endpoint. */
 public final class MemberMetrics {
@@ -45,6 +46,11 @@ public final class MemberMetrics {
   private static void add(Map<String, Double> samples, String line) {
     int separator = line.lastIndexOf(' ');
     samples.put(line.substring(0, separator), Double.valueOf(line.substring(separator + 1)));
+  }
+
+  /** Returns the names of all samples, including their labels. */
+  public Set<String> names() {
+    return Set.copyOf(samples.keySet());
   }
 
   /**

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
+import java.util.function.ToLongFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -97,14 +98,23 @@ public final class DataDirInspector {
 
   /** Returns the total size of all files, counting each hard link separately. */
   public long sizeBytes() {
-    long[] bytes = new long[1];
+    return sum(BasicFileAttributes::size);
+  }
+
+  /** Returns the number of the member's files. Each hard link counts. */
+  public long fileCount() {
+    return sum(file -> 1);
+  }
+
+  private long sum(ToLongFunction<BasicFileAttributes> quantity) {
+    long[] total = new long[1];
     try {
       Files.walkFileTree(
           member,
           new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-              bytes[0] += attributes.size();
+              total[0] += quantity.applyAsLong(attributes);
               return FileVisitResult.CONTINUE;
             }
 
@@ -116,7 +126,7 @@ public final class DataDirInspector {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return bytes[0];
+    return total[0];
   }
 
   private static int storeNumber(String name) {

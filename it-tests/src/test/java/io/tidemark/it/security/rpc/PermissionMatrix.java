@@ -5,11 +5,8 @@ import static io.tidemark.it.security.rpc.RpcCases.bytes;
 import static io.tidemark.it.security.rpc.RpcCases.statusText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import com.google.protobuf.MessageLite;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
-import io.grpc.MethodDescriptor;
-import io.grpc.StatusRuntimeException;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AuthDisableRequest;
 import io.tidemark.api.etcdserverpb.AuthEnableRequest;
@@ -26,8 +23,6 @@ import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.etcdserverpb.WatchRequest;
 import io.tidemark.api.etcdserverpb.WatchResponse;
-import io.tidemark.api.healthpb.HealthGrpc;
-import io.tidemark.api.v3electionpb.ElectionGrpc;
 import io.tidemark.it.security.rpc.RpcCases.RequiredAccess;
 import io.tidemark.it.security.rpc.RpcCases.RpcCase;
 import io.tidemark.testkit.TidemarkMember;
@@ -46,10 +41,6 @@ final class PermissionMatrix {
 
   private static final Set<RequiredAccess> GRANTED_TO_PERMITTED_USER =
       Set.of(RequiredAccess.KEYS, RequiredAccess.LOCK_OR_ELECTION_KEYS, RequiredAccess.SELF);
-
-  /** Streams that never complete; the first response determines the outcome. */
-  private static final Set<MethodDescriptor<?, ?>> ENDLESS_STREAMS =
-      Set.of(ElectionGrpc.getObserveMethod(), HealthGrpc.getWatchMethod());
 
   static final RpcCase LOGIN =
       new RpcCase(
@@ -103,11 +94,11 @@ final class PermissionMatrix {
    */
   String outcome(RpcCase rpcCase, String token) {
     if (!rpcCase.method().equals(MaintenanceGrpc.getMoveLeaderMethod())) {
-      return invoke(rpcCase, token);
+      return RpcCases.invoke(channelWithToken(token), rpcCase);
     }
     while (true) {
       boolean wasLeader = member.isLeader();
-      String outcome = invoke(rpcCase, token);
+      String outcome = RpcCases.invoke(channelWithToken(token), rpcCase);
       if (wasLeader == member.isLeader()) {
         return wasLeader ? outcome : normalizeFollowerOutcome(outcome, rpcCase.authorizedOutcome());
       }
@@ -119,24 +110,6 @@ final class PermissionMatrix {
       return authorizedOutcome;
     }
     return outcome.equals(authorizedOutcome) ? "wrongly handled by a follower" : outcome;
-  }
-
-  @SuppressWarnings("unchecked")
-  private String invoke(RpcCase rpcCase, String token) {
-    MethodDescriptor<MessageLite, Object> method =
-        (MethodDescriptor<MessageLite, Object>) (MethodDescriptor<?, ?>) rpcCase.method();
-    try {
-      if (ENDLESS_STREAMS.contains(rpcCase.method())) {
-        var first =
-            SingleRequestCall.firstResponse(channelWithToken(token), method, rpcCase.request());
-      } else {
-        var responses =
-            SingleRequestCall.allResponses(channelWithToken(token), method, rpcCase.request());
-      }
-      return OK;
-    } catch (StatusRuntimeException e) {
-      return e.getStatus().getCode() + " " + e.getStatus().getDescription();
-    }
   }
 
   private String describe(RpcCase rpcCase, String principal) {

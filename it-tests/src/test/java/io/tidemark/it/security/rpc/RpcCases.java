@@ -2,9 +2,11 @@ package io.tidemark.it.security.rpc;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AuthGrpc;
 import io.tidemark.api.etcdserverpb.ClusterGrpc;
@@ -19,6 +21,7 @@ import io.tidemark.api.v3lockpb.LockGrpc;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -33,6 +36,10 @@ final class RpcCases {
    * write.
    */
   static final long LEASE_ID = 7;
+
+  /** Streams that never complete; the first response determines the outcome. */
+  private static final Set<MethodDescriptor<?, ?>> ENDLESS_STREAMS =
+      Set.of(ElectionGrpc.getObserveMethod(), HealthGrpc.getWatchMethod());
 
   private RpcCases() {}
 
@@ -71,6 +78,23 @@ final class RpcCases {
         .map(ServiceDescriptor::getMethods)
         .flatMap(Collection::stream)
         .toList();
+  }
+
+  /** Makes a call, and returns its outcome. */
+  @SuppressWarnings("unchecked")
+  static String invoke(Channel channel, RpcCase rpcCase) {
+    MethodDescriptor<MessageLite, Object> method =
+        (MethodDescriptor<MessageLite, Object>) (MethodDescriptor<?, ?>) rpcCase.method();
+    try {
+      if (ENDLESS_STREAMS.contains(rpcCase.method())) {
+        var first = SingleRequestCall.firstResponse(channel, method, rpcCase.request());
+      } else {
+        var responses = SingleRequestCall.allResponses(channel, method, rpcCase.request());
+      }
+      return OK;
+    } catch (StatusRuntimeException e) {
+      return e.getStatus().getCode() + " " + e.getStatus().getDescription();
+    }
   }
 
   static String statusText(EtcdError error) {
