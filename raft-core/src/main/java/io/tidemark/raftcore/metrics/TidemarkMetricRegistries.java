@@ -25,6 +25,7 @@ import org.apache.ratis.util.TimeDuration;
  * fallback registry that is never read. No reporter is started. Thread-safe.
  */
 public final class TidemarkMetricRegistries extends MetricRegistries {
+  private static final String SERVER_COMPONENT = "server";
   private static final Map<String, MetricRegistry> MEMBERS = new ConcurrentHashMap<>();
 
   private final MetricRegistry fallback = new MetricRegistry();
@@ -85,11 +86,14 @@ public final class TidemarkMetricRegistries extends MetricRegistries {
     if (entry == null) {
       return true;
     }
-    entry.references--;
+    entry.references = Math.max(0, entry.references - 1);
     if (entry.references > 0) {
       return false;
     }
-    entries.remove(key);
+    // A leader that steps down removes the registry of its server, which goes on using it.
+    if (!key.getMetricsComponentName().equals(SERVER_COMPONENT)) {
+      entries.remove(key);
+    }
     entry.registry.removeAll();
     return true;
   }

@@ -53,6 +53,7 @@ import io.tidemark.raftcore.ratis.transport.RaftTransport;
 import io.tidemark.raftcore.ratis.transport.TimelineHeader;
 import io.tidemark.raftcore.ratis.workaround.AppendResponseExecutor;
 import io.tidemark.raftcore.ratis.workaround.CacheEvictionFix;
+import io.tidemark.raftcore.ratis.workaround.ConfigurationPurger;
 import io.tidemark.raftcore.ratis.workaround.ElectionControl;
 import io.tidemark.raftcore.ratis.workaround.HardStateWriter;
 import io.tidemark.raftcore.ratis.workaround.RatisServerCloser;
@@ -622,11 +623,12 @@ public final class RatisNode {
         .toList();
   }
 
-  /** Drops the channels and the replication state of the peers whose IDs match. */
+  /** Drops the channels and the progress of the peers whose IDs match, and past configurations. */
   public void removePeers(Predicate<String> ids) {
     appenders.removePeers(ids);
     snapshots.pins().removePeers(ids);
     RaftTransport.removePeers(server, ids);
+    ConfigurationPurger.purge(division, ids);
   }
 
   /**
