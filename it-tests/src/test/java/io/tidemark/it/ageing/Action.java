@@ -16,9 +16,9 @@ enum Action {
   BACKUP(30, 10_000, 1, ClientActions::saveSnapshot),
   CONNECTION(750, 300_000, 8, ClientActions::connectFromNewAddress),
   MAINTENANCE(30, 10_000, 1, ClusterActions::raiseAlarmAndHoldLevel),
+  ELECTION(30, 10_000, 1, ClusterActions::moveLeader), // so that the next ones meet former leaders
   LEARNER(60, 10_000, 1, ClusterActions::addAndRemoveLearner),
   VOTER(3, 365, 1, ClusterActions::joinPromoteAndRemove),
-  ELECTION(30, 10_000, 1, ClusterActions::moveLeader),
   SNAPSHOT_INSTALL(3, 365, 1, ClusterActions::installSnapshot),
   RESTART(3, 1_000, 1, ClusterActions::restart);
 

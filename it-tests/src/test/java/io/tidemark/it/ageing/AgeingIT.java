@@ -24,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToIntFunction;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -41,6 +42,8 @@ final class AgeingIT {
   private static final String SELECTED = System.getProperty("it.actions", "");
   private static final Duration SETTLE_TIMEOUT = Duration.ofSeconds(90);
   private static final String CALLS = "grpc_server_started_total{";
+  private static final Pattern PEER_LABEL =
+      Pattern.compile("(?:peer|To|From)=\"(\\p{XDigit}{8,})\"");
 
   @RegisterExtension final ClustersExtension clusters = ClustersExtension.perTest();
   @TempDir Path directory;
@@ -141,6 +144,7 @@ final class AgeingIT {
         "the abandoned leases to expire",
         TIMEOUT,
         () -> cluster.root(0).lease().leaseLeases(leases).getLeasesCount() == 1);
+    Await.until("the series of removed members to end", TIMEOUT, () -> !hasRemovedPeer(cluster));
     cluster.compact();
     cluster.root(0).put("k", "v").orThrow();
     return MEMBERS.stream()
@@ -152,6 +156,14 @@ final class AgeingIT {
         .stream()
         .map(CompletableFuture::join)
         .toList();
+  }
+
+  private static boolean hasRemovedPeer(AgeingCluster cluster) {
+    List<Long> members = MEMBERS.stream().map(cluster::id).toList();
+    return MEMBERS.stream()
+        .flatMap(member -> cluster.processes.metrics(member).names().stream())
+        .flatMap(series -> PEER_LABEL.matcher(series).results())
+        .anyMatch(label -> !members.contains(Long.parseUnsignedLong(label.group(1), 16)));
   }
 
   private static List<String> growth(

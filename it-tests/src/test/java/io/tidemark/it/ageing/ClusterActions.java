@@ -35,15 +35,19 @@ final class ClusterActions {
 
   static void raiseAlarmAndHoldLevel(AgeingCluster cluster, long number) {
     cluster.setAuthEnabled(false);
-    assertEquals(
-        "RESOURCE_EXHAUSTED " + EtcdError.NO_SPACE.message(),
-        cluster.root(THIRD).put("k", LARGE_VALUE).describe());
-    cluster.setAuthEnabled(true);
-    MemberClient root = cluster.root(0);
+    // The put is repeated, because the leader may disarm the alarm before it is seen.
     Await.until(
         "the alarm",
         TIMEOUT,
-        () -> root.alarm(AlarmRequest.getDefaultInstance()).orThrow().getAlarmsCount() > 0);
+        () -> {
+          assertEquals(
+              "RESOURCE_EXHAUSTED " + EtcdError.NO_SPACE.message(),
+              cluster.root(THIRD).put("k", LARGE_VALUE).describe());
+          AlarmRequest list = AlarmRequest.getDefaultInstance();
+          return cluster.root(0).alarm(list).orThrow().getAlarmsCount() > 0;
+        });
+    cluster.setAuthEnabled(true);
+    MemberClient root = cluster.root(0);
     root.alarm(
             AlarmRequest.newBuilder()
                 .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
