@@ -180,7 +180,7 @@ public class ClusterSnapshotTest {
       assertTrue(begun.await(20, TimeUnit.SECONDS));
       writeCheckpoints(cluster, leader, 2);
       TestCluster.await(
-          "the two newest snapshots and the pinned one", () -> snapshotCount(cluster, leader) == 3);
+          "the newest snapshot and the pinned one", () -> snapshotCount(cluster, leader) == 2);
       long written = cluster.member(leader).store().revision();
       CompletableFuture<Boolean> stale =
           cluster
@@ -200,7 +200,7 @@ public class ClusterSnapshotTest {
       assertEquals(cluster.kvHash(leader), cluster.kvHash(follower));
 
       writeCheckpoints(cluster, leader, 2);
-      TestCluster.await("two snapshots", () -> snapshotCount(cluster, leader) == 2);
+      TestCluster.await("one snapshot", () -> snapshotCount(cluster, leader) == 1);
       assertEquals(1, transfers.size());
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     } finally {
