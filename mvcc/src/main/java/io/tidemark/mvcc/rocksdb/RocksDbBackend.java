@@ -140,8 +140,29 @@ public final class RocksDbBackend {
     }
     if (isNew) {
       backend.writeFormatVersion();
+    } else {
+      backend.checkSstFilesExist();
     }
     return backend;
+  }
+
+  /** RocksDB opens only the first few files at once, and would miss another one much later. */
+  private void checkSstFilesExist() {
+    try {
+      db.disableFileDeletions();
+      for (String name : db.getLiveFiles(false).files) {
+        Path file = Path.of(db.getName(), name);
+        if (name.endsWith(".sst") && Files.notExists(file)) {
+          throw new RocksDBException("No such file or directory: " + file);
+        }
+      }
+      db.enableFileDeletions();
+    } catch (RocksDBException e) {
+      String directory = db.getName();
+      release();
+      throw new StorageException(
+          "failed to open the store in " + directory + ": " + e.getMessage(), e);
+    }
   }
 
   private void writeFormatVersion() {
