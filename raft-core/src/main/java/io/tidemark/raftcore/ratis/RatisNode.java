@@ -59,6 +59,7 @@ import io.tidemark.raftcore.ratis.workaround.HardStateWriter;
 import io.tidemark.raftcore.ratis.workaround.RatisServerCloser;
 import io.tidemark.raftcore.ratis.workaround.SegmentFileChannel;
 import io.tidemark.raftcore.ratis.workaround.StateMachineUpdaterFix;
+import io.tidemark.raftcore.ratis.workaround.TransferTimerFix;
 import io.tidemark.raftcore.ratis.workaround.TruncationFlushIndexGuard;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.raftcore.readindex.ReadIndexCoordinator;
@@ -316,6 +317,7 @@ public final class RatisNode {
             division, e -> events.onFatalError("persisting the term and vote", e));
     truncationGuard.install();
     StateMachineUpdaterFix.install(division);
+    TransferTimerFix.install(division);
     var unused = threads.call(() -> CacheEvictionFix.install(division));
     Runnable insertChannel =
         SegmentFileChannel.installer(division.getRaftLog(), config.fsync(), log::recordWrite);

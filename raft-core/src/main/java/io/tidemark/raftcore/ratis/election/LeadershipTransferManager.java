@@ -225,14 +225,15 @@ public final class LeadershipTransferManager {
     long deadline = System.nanoTime() + timeout.toNanos();
     if (!leadership.isLeaderReady()) {
       // Ratis rejects a transfer until the leader has applied its first entry.
-      return retryTransfer(target, deadline);
+      return CompletableFuture.supplyAsync(
+              () -> Duration.ofNanos(deadline - System.nanoTime()), POLL_EXECUTOR)
+          .thenCompose(left -> transferLeadership(target, left));
     }
     if (!transferring.compareAndSet(false, true)) {
       return pollForLeader(RaftPeerId.valueOf(target), deadline);
     }
-    Duration attempt = timeout.compareTo(electionTimeout) < 0 ? timeout : electionTimeout;
-    long attemptDeadline = System.nanoTime() + attempt.toNanos();
-    return transferAndLog(target, attempt)
+    return transferAndLog(
+            target, timeout.compareTo(electionTimeout) < 0 ? timeout : electionTimeout)
         .handle(
             (reply, failure) -> {
               boolean done = failure == null && reply.isSuccess();
@@ -243,27 +244,10 @@ public final class LeadershipTransferManager {
               return done;
             })
         .thenCompose(
-            done -> {
-              if (done) {
-                return CompletableFuture.completedFuture(LeadershipTransferResult.DONE);
-              }
-              // Ratis does not cancel the timer of a finished transfer, which aborts a later one.
-              return System.nanoTime() - attemptDeadline < 0
-                  ? retryTransfer(target, deadline)
-                  : pollForLeader(RaftPeerId.valueOf(target), deadline);
-            });
-  }
-
-  /** Tries again shortly. If this member no longer leads by then, the target may have won. */
-  private CompletableFuture<LeadershipTransferResult> retryTransfer(String target, long deadline) {
-    return CompletableFuture.supplyAsync(
-            () -> Duration.ofNanos(deadline - System.nanoTime()), POLL_EXECUTOR)
-        .thenCompose(left -> transferLeadership(target, left))
-        .thenCompose(
-            result ->
-                result == LeadershipTransferResult.NOT_LEADING
-                    ? pollForLeader(RaftPeerId.valueOf(target), deadline)
-                    : CompletableFuture.completedFuture(result));
+            done ->
+                done
+                    ? CompletableFuture.completedFuture(LeadershipTransferResult.DONE)
+                    : pollForLeader(RaftPeerId.valueOf(target), deadline));
   }
 
   /** Polls until the target is the leader or the deadline has passed. */
