@@ -198,7 +198,7 @@ public final class RaftMember implements AutoCloseable {
             () -> replica.clusterVersion().level(),
             () -> replica.store().compactionPressure(),
             config.requestTimeout(),
-            ProposalTransport.of(log),
+            ProposalTransport.of(log, appliedIndex),
             requestTimer::arm,
             executors.completion,
             writeMetrics,

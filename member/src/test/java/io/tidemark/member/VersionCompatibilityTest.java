@@ -45,14 +45,14 @@ final class VersionCompatibilityTest {
       long revision = cluster.putSync(0, "k", "1");
       cluster.stop(0);
       Path store = liveStore(cluster.directoryOf(0));
-      put(store, FORMAT, new byte[] {10});
+      put(store, FORMAT, new byte[] {11});
       for (int attempt = 0; attempt < 2; attempt++) {
         RuntimeException rejected = assertThrows(RuntimeException.class, () -> cluster.start(0));
         assertTrue(
-            rejected.toString().contains("has format 0a, and this build reads only format 09"),
+            rejected.toString().contains("has format 0b, and this build reads only format 0a"),
             rejected::toString);
       }
-      put(store, FORMAT, new byte[] {9});
+      put(store, FORMAT, new byte[] {10});
       cluster.start(0);
       TestCluster.await(
           "the earlier write to be recovered",
@@ -73,13 +73,13 @@ final class VersionCompatibilityTest {
       Path received = snapshots.resolve("checkpoint-9_9999");
       copy(live, received);
       put(received, "state".getBytes(StandardCharsets.US_ASCII), state(9, 9999));
-      put(received, FORMAT, new byte[] {10});
+      put(received, FORMAT, new byte[] {11});
       RuntimeException rejected = assertThrows(RuntimeException.class, () -> cluster.start(0));
       assertTrue(
-          rejected.toString().contains("has format 0a, and this build reads only format 09"),
+          rejected.toString().contains("has format 0b, and this build reads only format 0a"),
           rejected::toString);
       assertEquals(live, liveStore(cluster.directoryOf(0)));
-      put(received, FORMAT, new byte[] {9}); // simulates upgrading the binary
+      put(received, FORMAT, new byte[] {10}); // simulates upgrading the binary
       cluster.start(0);
       assertEquals("1", cluster.read(0, "k"));
       assertTrue(!live.equals(liveStore(cluster.directoryOf(0))));

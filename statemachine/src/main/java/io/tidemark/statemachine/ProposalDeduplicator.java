@@ -35,7 +35,7 @@ public final class ProposalDeduplicator {
    * The number of sequence numbers tracked per member. It defines the keys of the BATCH table, and
    * is the same at every feature level.
    */
-  public static final int WINDOW_SIZE = 64;
+  public static final int WINDOW_SIZE = 512;
 
   private static final int ROW_HEADER_BYTES = 2 * Long.BYTES;
 
@@ -111,7 +111,10 @@ public final class ProposalDeduplicator {
   /** Deletes a member's rows as part of the entry's transaction. */
   static void deleteMemberRows(WriteTxn txn, long member) {
     for (int slot = 0; slot < WINDOW_SIZE; slot++) {
-      txn.tableDelete(SystemTable.BATCH, key(member, slot));
+      ByteString key = key(member, slot);
+      if (txn.tableGet(SystemTable.BATCH, key) != null) {
+        txn.tableDelete(SystemTable.BATCH, key);
+      }
     }
   }
 
@@ -160,8 +163,8 @@ public final class ProposalDeduplicator {
   }
 
   private static ByteString key(long member, int slot) {
-    byte[] key = new byte[Long.BYTES + 1];
-    ByteBuffer.wrap(key).putLong(member).put((byte) slot);
+    byte[] key = new byte[Long.BYTES + Short.BYTES];
+    ByteBuffer.wrap(key).putLong(member).putShort((short) slot);
     return UnsafeByteOperations.unsafeWrap(key);
   }
 

@@ -229,8 +229,8 @@ final class ApplyCorpusLimits {
   }
 
   private static void storedResultBytes(ApplyCorpusSection log) {
-    // The result of a put with prev_kv takes 38 bytes besides the previous value.
-    int value = log.limits().maxStoredResultBytes() - 38;
+    // The result of a put with prev_kv takes 36 bytes besides the previous value.
+    int value = log.limits().maxStoredResultBytes() - 36;
     Command atLimit = write(key("a").setPrevKv(true));
     Command overLimit = write(key("b").setPrevKv(true));
     log.accept("previous values", write(sized("a", value)), write(sized("b", value + 1)));

@@ -69,16 +69,14 @@ class ProposalDeduplicatorTest {
   @Test
   void sequencesMayComeInAnyOrderWithinTheWindow() {
     int size = ProposalDeduplicator.WINDOW_SIZE;
-    assertEquals(2, revisionAfter(new BatchId(9, 5, 70)));
-    assertEquals(3, revisionAfter(new BatchId(9, 5, 70 - size + 1)));
+    assertEquals(2, revisionAfter(new BatchId(9, 5, size + 6)));
+    assertEquals(3, revisionAfter(new BatchId(9, 5, 7)));
     assertEquals(
-        3,
-        revisionAfter(new BatchId(9, 5, 70 - size)),
-        "a sequence older than the window is skipped");
+        3, revisionAfter(new BatchId(9, 5, 6)), "a sequence older than the window is skipped");
     assertEquals(4, revisionAfter(new BatchId(9, 5, 50)));
     fixture.reopen();
     assertEquals(4, revisionAfter(new BatchId(9, 5, 50)));
-    assertEquals(4, revisionAfter(new BatchId(9, 5, 70 - size + 1)));
+    assertEquals(4, revisionAfter(new BatchId(9, 5, 7)));
     assertEquals(4, revisionAfter(new BatchId(9, 5, 3)));
     assertEquals(5, revisionAfter(new BatchId(9, 5, 50 + size)));
     assertEquals(5, revisionAfter(new BatchId(9, 5, 50)));

@@ -204,7 +204,7 @@ public record MemoryBudget(long totalBytes, Heap heap, long networkBytes, long s
       return 2 * logSegmentBytes();
     }
 
-    /** Returns the entries that a leader sends to a follower without an acknowledgement. */
+    /** Returns the entries or snapshot chunks that a leader has in flight to one follower. */
     public long replicationBytes() {
       return Math.min(bytes / 64, logSegmentBytes());
     }

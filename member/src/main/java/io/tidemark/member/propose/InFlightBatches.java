@@ -13,7 +13,6 @@ final class InFlightBatches {
   void add(ProposalBatch batch) {
     bySequence.put(batch.sequence, batch);
     bytes += batch.bytes;
-    batch.bytesInFlight = bytes;
   }
 
   void remove(ProposalBatch batch) {
@@ -47,15 +46,6 @@ final class InFlightBatches {
       commands += batch.waiters;
     }
     return commands;
-  }
-
-  /** Returns the estimated time to apply all batches. */
-  long applyNanos() {
-    long nanos = 0;
-    for (ProposalBatch batch : bySequence.values()) {
-      nanos += batch.applyNanos;
-    }
-    return nanos;
   }
 
   long bytes() {

@@ -44,9 +44,6 @@ final class ProposalBatch {
 
   final long bytes;
 
-  /** The size of all batches in flight, including this one, when it was formed. */
-  long bytesInFlight;
-
   /** The estimated time to apply the entry. */
   long applyNanos;
 

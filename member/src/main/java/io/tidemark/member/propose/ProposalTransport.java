@@ -3,6 +3,7 @@ package io.tidemark.member.propose;
 import com.google.protobuf.ByteString;
 import io.tidemark.raftcore.node.ReplicatedLog;
 import io.tidemark.raftcore.peer.SubmitResult;
+import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -21,8 +22,11 @@ public interface ProposalTransport {
    */
   CompletableFuture<SubmitResult> send(String leader, ByteString entry, long timeoutNanos);
 
+  /** Returns whether committed entries wait on this member behind the one that it is applying. */
+  boolean hasApplyBacklog();
+
   /** Returns the transport that proposes to a replicated log. */
-  static ProposalTransport of(ReplicatedLog log) {
+  static ProposalTransport of(ReplicatedLog log, AppliedIndexTracker appliedIndex) {
     return new ProposalTransport() {
       @Override
       public @Nullable String leader() {
@@ -33,6 +37,11 @@ public interface ProposalTransport {
       public CompletableFuture<SubmitResult> send(
           String leader, ByteString entry, long timeoutNanos) {
         return log.propose(leader, entry, timeoutNanos);
+      }
+
+      @Override
+      public boolean hasApplyBacklog() {
+        return log.node().commitIndex() - appliedIndex.get() > 1;
       }
     };
   }

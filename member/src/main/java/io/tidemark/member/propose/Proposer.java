@@ -19,13 +19,14 @@ import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -87,7 +88,7 @@ public final class Proposer implements Proposals {
   private final ProposalDeadlines deadlines;
 
   @GuardedBy("lock")
-  private final Deque<ProposalBatch> sendable = new ArrayDeque<>();
+  private final Set<ProposalBatch> sendable = new LinkedHashSet<>();
 
   @GuardedBy("lock")
   private final InFlightBatches inFlight = new InFlightBatches();
@@ -152,7 +153,9 @@ public final class Proposer implements Proposals {
     this.featureLevel = featureLevel;
     this.deadlines = new ProposalDeadlines(timeout);
     this.throttle = new WriteThrottle();
-    this.batchingPolicy = new BatchingPolicy(limits, queue, inFlight, throttle);
+    this.batchingPolicy =
+        new BatchingPolicy(
+            limits.inFlightBytes(), queue, inFlight, throttle, transport::hasApplyBacklog);
     this.compactionPressure = compactionPressure;
     this.transport = transport;
     this.requestTick = requestTick;
@@ -263,7 +266,6 @@ public final class Proposer implements Proposals {
         return;
       }
       undeliveredEntries += large ? 1 : 0;
-      batchingPolicy.onApplied(batch, endNanos);
       queue.onResults(batch.proposals, entry.results());
       List<PendingProposal> overBudget = batch.takeOverBudget(entry.results());
       queue.onApplied(
@@ -343,9 +345,7 @@ public final class Proposer implements Proposals {
     try {
       if (leader != null) {
         for (ProposalBatch batch : inFlight.all()) {
-          if (batch.isWaitingForLeader()
-              ? !sendable.contains(batch)
-              : batch.abandonAttemptUnlessSentTo(leader)) {
+          if (batch.isWaitingForLeader() || batch.abandonAttemptUnlessSentTo(leader)) {
             sendable.add(batch);
           }
         }
@@ -450,7 +450,9 @@ public final class Proposer implements Proposals {
 
   @GuardedBy("lock")
   private @Nullable ProposalBatch nextBatch() {
-    for (ProposalBatch batch = sendable.poll(); batch != null; batch = sendable.poll()) {
+    for (Iterator<ProposalBatch> retries = sendable.iterator(); retries.hasNext(); ) {
+      ProposalBatch batch = retries.next();
+      retries.remove();
       if (batch.isWaitingForLeader()) {
         return batch;
       }
@@ -468,7 +470,7 @@ public final class Proposer implements Proposals {
     }
     return undeliveredEntries > 0
         ? BatchingPolicy.BLOCKED
-        : batchingPolicy.nanosUntilNextBatch(nextSequence);
+        : batchingPolicy.nanosUntilNextBatch(nextSequence, System.nanoTime());
   }
 
   /** Blocks until a batch is due. Returns false instead if the proposer has stopped. */
@@ -511,8 +513,8 @@ public final class Proposer implements Proposals {
     List<PendingProposal> cancelled = new ArrayList<>();
     List<PendingProposal> proposals =
         queue.take(
-            batchingPolicy.maxBatchBytes() - overhead,
-            batchingPolicy.maxBatchApplyNanos(),
+            limits.batchBytes() - overhead,
+            BatchingPolicy.BATCH_APPLY_NANOS,
             throttle.nanosUntilNextBatch() > 0,
             cancelled);
     for (PendingProposal proposal : cancelled) {

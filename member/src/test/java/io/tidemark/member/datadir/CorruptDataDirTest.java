@@ -54,7 +54,6 @@ class CorruptDataDirTest {
             15,
             0,
             small.batchBytes(),
-            small.maxBatchesInFlight(),
             small.inFlightBytes());
     cluster = new TestCluster(directory, 1, limits).startAll();
     member = cluster.directoryOf(0).resolve("member");

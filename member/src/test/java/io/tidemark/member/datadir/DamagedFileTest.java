@@ -282,7 +282,6 @@ final class DamagedFileTest {
             0,
             0,
             defaults.batchBytes(),
-            defaults.maxBatchesInFlight(),
             defaults.inFlightBytes()),
         MvccLimits.defaults(),
         WatchLimits.forHeap(MemoryBudget.DEFAULT.heap()),

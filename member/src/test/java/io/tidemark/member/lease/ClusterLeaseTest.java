@@ -90,7 +90,7 @@ class ClusterLeaseTest {
   @Test
   void renewalBypassesQueuedPuts() throws Exception {
     RaftLimits narrow =
-        new RaftLimits(16 << 20, 1 << 20, 1, 192 << 20, 192 << 20, 0, 0, 1 << 10, 1, 8 << 20);
+        new RaftLimits(16 << 20, 1 << 20, 1, 192 << 20, 192 << 20, 0, 0, 1 << 10, 1 << 10);
     try (TestCluster cluster = new TestCluster(directory, 3, narrow).startAll()) {
       int follower = (cluster.awaitLeader(-1) + 1) % 3;
       grant(cluster, follower, 7, 60);

@@ -1,138 +1,109 @@
 package io.tidemark.member.propose;
 
+import static io.tidemark.member.propose.BatchingPolicy.BLOCKED;
+import static io.tidemark.member.propose.BatchingPolicy.LINGER_NANOS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.flow.Flow;
-import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.raftcore.peer.SubmitResult;
+import io.tidemark.statemachine.ProposalDeduplicator;
 import io.tidemark.statemachine.command.ApplyWork;
 import io.tidemark.statemachine.command.Command;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 class BatchingPolicyTest {
-  private static final long MINUTE = 60_000_000_000L;
+  private static final int MAX_BYTES = 1000;
+  private static final int COMMAND_BYTES = 10;
 
   private final ProposalQueue queue = new ProposalQueue();
   private final InFlightBatches inFlight = new InFlightBatches();
+  private boolean applyBacklog;
   private final BatchingPolicy policy =
-      new BatchingPolicy(RaftLimits.defaults(), queue, inFlight, new WriteThrottle());
+      new BatchingPolicy(MAX_BYTES, queue, inFlight, new WriteThrottle(), () -> applyBacklog);
   private long sequence = 1;
+  private long now = 1;
 
-  private PendingProposal proposal() {
-    return new PendingProposal(
-        new Command.Put(PutRequest.getDefaultInstance()),
-        0,
-        new ApplyWork(1, 0),
-        Flow.INTERNAL,
-        Runnable::run,
-        new CallScope());
+  @Test
+  void sendsAtOnceWithNothingInFlight() {
+    assertEquals(BLOCKED, untilNext());
+    queueCommand();
+    inFlight.remove(send(1, 0));
+    applyBacklog = true;
+    assertEquals(0, untilNext());
   }
 
-  /** Returns a batch that has just been sent. */
-  private ProposalBatch entry(int commands) {
-    List<PendingProposal> proposals = new ArrayList<>();
-    for (int n = 0; n < commands; n++) {
-      proposals.add(proposal());
+  @Test
+  void lingersAfterEachEntryUntilTheDeduplicationWindowIsFull() {
+    queueCommand();
+    for (int n = 1; n < ProposalDeduplicator.WINDOW_SIZE; n++) {
+      send(1, 0);
+      assertEquals(LINGER_NANOS, untilNext());
+      now += LINGER_NANOS;
+      assertEquals(0, untilNext());
     }
-    ProposalBatch batch = new ProposalBatch(sequence++, proposals, 0);
-    batch.sentNanos = System.nanoTime();
+    send(1, 0);
+    assertEquals(BLOCKED, untilNext());
+  }
+
+  @Test
+  void lingersForAsLongAsThePreviousEntryTakesToApply() {
+    queueCommand();
+    send(1, 10 * LINGER_NANOS);
+    now += LINGER_NANOS;
+    assertEquals(9 * LINGER_NANOS, untilNext());
+  }
+
+  @Test
+  void lingersWhileCommittedEntriesWaitToBeApplied() {
+    queueCommand();
+    send(1, 0);
+    now += 100 * LINGER_NANOS;
+    applyBacklog = true;
+    assertEquals(LINGER_NANOS, untilNext());
+    applyBacklog = false;
+    assertEquals(0, untilNext());
+  }
+
+  @Test
+  void limitsTheBytesInFlight() {
+    queueCommand();
+    send(MAX_BYTES - COMMAND_BYTES, 0);
+    assertEquals(LINGER_NANOS, untilNext());
+    send(1, 0);
+    assertEquals(BLOCKED, untilNext());
+  }
+
+  @Test
+  void gathersCommandsWhileNoLeaderAcceptsThePreviousEntry() {
+    queueCommand();
+    send(1, 0).onSubmitResult(1, SubmitResult.REJECTED);
+    assertEquals(BLOCKED, untilNext());
+  }
+
+  private void queueCommand() {
+    queue.add(
+        new PendingProposal(
+            new Command.Put(PutRequest.getDefaultInstance()),
+            COMMAND_BYTES,
+            new ApplyWork(1, 0),
+            Flow.INTERNAL,
+            Runnable::run,
+            new CallScope()));
+  }
+
+  private ProposalBatch send(long bytes, long applyNanos) {
+    ProposalBatch batch = new ProposalBatch(sequence++, List.of(), bytes);
+    batch.onFormed(applyNanos);
+    batch.startAttempt("leader", ByteString.EMPTY, now);
+    inFlight.add(batch);
     return batch;
   }
 
-  /** Records entries with increasing latency. The last one finishes 20 minutes from now. */
-  private void simulateCongestion(int commands) {
-    for (int n = 1; n <= 20; n++) {
-      ProposalBatch batch = entry(commands);
-      policy.onApplied(batch, batch.sentNanos + n * MINUTE);
-    }
-  }
-
   private long untilNext() {
-    return policy.nanosUntilNextBatch(sequence);
-  }
-
-  @Test
-  void sendsImmediatelyWithUpToTwoInFlight() {
-    assertEquals(BatchingPolicy.BLOCKED, untilNext());
-    queue.add(proposal());
-    assertEquals(0, untilNext());
-    inFlight.add(entry(1));
-    assertEquals(0, untilNext());
-    inFlight.add(entry(1));
-    assertEquals(BatchingPolicy.BLOCKED, untilNext());
-  }
-
-  @Test
-  void lingersUnderCongestion() {
-    simulateCongestion(2);
-    queue.add(proposal());
-    long wait = untilNext();
-    assertTrue(wait > 15 * MINUTE && wait < 21 * MINUTE, () -> "waits " + wait);
-    for (int n = 0; n < 63; n++) {
-      queue.add(proposal());
-    }
-    assertEquals(0, untilNext(), "a deep queue does not linger");
-  }
-
-  /**
-   * Returns the size of the next batch after many round trips through a pipeline with the given
-   * minimum latency and throughput.
-   */
-  private long settledBatchBytes(long minLatencyNanos, double bytesPerNano) {
-    for (int n = 0; n < 64; n++) {
-      queue.add(proposal());
-    }
-    for (int round = 0; round < 100; round++) {
-      ProposalBatch last;
-      do {
-        last = new ProposalBatch(sequence++, List.of(), policy.maxBatchBytes());
-        inFlight.add(last);
-      } while (untilNext() == 0);
-      inFlight.all().forEach(inFlight::remove);
-      policy.onApplied(
-          last,
-          last.sentNanos + Math.max(minLatencyNanos, (long) (last.bytesInFlight / bytesPerNano)));
-    }
-    return policy.maxBatchBytes();
-  }
-
-  @ParameterizedTest(name = "{0} ms, {1} MB/s")
-  @CsvSource({"1, 10, 524288", "1, 200, 827680", "40, 40, 600000", "1, 2000, 1048576"})
-  void bytesInFlightFollowTheBandwidthDelayProduct(long millis, double megabytes, double expected) {
-    policy.onApplied(new ProposalBatch(0, List.of(), 0), millis * 1_000_000);
-    assertEquals(
-        expected, (double) settledBatchBytes(millis * 1_000_000, megabytes / 1000), expected / 100);
-  }
-
-  @ParameterizedTest(name = "latency {0} ms, {1} ms in flight")
-  @CsvSource({"1, 10, true", "1, 12, false", "80, 100, true", "80, 120, false"})
-  void applyTimeInFlightFollowsTheLatency(long latencyMillis, long applyMillis, boolean sends) {
-    policy.onApplied(new ProposalBatch(0, List.of(), 0), latencyMillis * 1_000_000);
-    ProposalBatch costly = entry(1);
-    costly.applyNanos = applyMillis * 1_000_000;
-    inFlight.add(costly);
-    queue.add(proposal());
-    assertEquals(sends ? 0 : BatchingPolicy.BLOCKED, untilNext());
-  }
-
-  @Test
-  void windowRecoversWhenTheBaseLatencyRises() {
-    policy.onApplied(new ProposalBatch(0, List.of(), 0), 1_000_000);
-    settledBatchBytes(1_000_000, 0.2);
-    assertEquals(1 << 20, settledBatchBytes(100_000_000, 0.2));
-  }
-
-  @Test
-  void allowsOneInFlightUnderCongestion() {
-    simulateCongestion(1);
-    queue.add(proposal());
-    inFlight.add(entry(1));
-    assertEquals(BatchingPolicy.BLOCKED, untilNext());
+    return policy.nanosUntilNextBatch(sequence, now);
   }
 }

@@ -84,24 +84,37 @@ class ProposerTest {
   }
 
   @Test
-  void batchesCommandsWhileEntriesAreInFlight() throws Exception {
+  void sendsWithoutWaitingForEarlierEntries() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
+    List<CompletableFuture<ProposalResult>> results = new ArrayList<>();
+    List<SentEntry> inFlight = new ArrayList<>();
+    for (int n = 0; n < 100; n++) {
+      results.add(proposer.propose(put("k" + n)));
+      inFlight.add(fakeLeader.next());
+      assertEquals(List.of(put("k" + n)), inFlight.get(n).commandBatch.commands());
+    }
+    inFlight.forEach(entry -> entry.applyAndRespond(proposer));
+    for (CompletableFuture<ProposalResult> result : results) {
+      assertDone(result);
+    }
+  }
+
+  @Test
+  void batchesCommandsWhileCommittedEntriesWaitToBeApplied() throws Exception {
+    Proposer proposer = start(Duration.ofSeconds(30));
+    fakeLeader.applyBacklog = true;
     List<CompletableFuture<ProposalResult>> results = new ArrayList<>();
     results.add(proposer.propose(put("first")));
     SentEntry first = fakeLeader.next();
-
-    results.add(proposer.propose(put("second")));
-    SentEntry second = fakeLeader.next();
     for (int n = 0; n < 10; n++) {
       results.add(proposer.propose(put("more" + n)));
     }
-    assertNull(
-        fakeLeader.sent.poll(50, TimeUnit.MILLISECONDS), "two entries are already in flight");
+    assertNull(fakeLeader.sent.poll(50, TimeUnit.MILLISECONDS));
+    fakeLeader.applyBacklog = false;
+    SentEntry second = fakeLeader.next();
+    assertEquals(10, second.commandBatch.commands().size());
     first.applyAndRespond(proposer);
-    SentEntry third = fakeLeader.next();
-    assertEquals(10, third.commandBatch.commands().size());
     second.applyAndRespond(proposer);
-    third.applyAndRespond(proposer);
     for (CompletableFuture<ProposalResult> result : results) {
       assertDone(result);
     }
@@ -112,11 +125,9 @@ class ProposerTest {
     Proposer proposer = start(Duration.ofSeconds(30));
     Flow busy = new Flow(new ClientAccount("busy"), Priority.NORMAL);
     Command large = put("k".repeat(191));
-    List<SentEntry> inFlight = new ArrayList<>();
-    for (int n = 0; n < 2; n++) {
-      var unused = proposer.propose(large, busy, Runnable::run, new CallScope());
-      inFlight.add(fakeLeader.next());
-    }
+    fakeLeader.applyBacklog = true;
+    var unused = proposer.propose(large, busy, Runnable::run, new CallScope());
+    SentEntry inFlight = fakeLeader.next();
     for (int n = 0; n < 50; n++) {
       assertFalse(proposer.propose(large, busy, Runnable::run, new CallScope()).isDone());
     }
@@ -126,7 +137,7 @@ class ProposerTest {
             new Flow(new ClientAccount("quiet"), Priority.NORMAL),
             Runnable::run,
             new CallScope());
-    inFlight.get(0).applyAndRespond(proposer);
+    inFlight.applyAndRespond(proposer);
     SentEntry next = fakeLeader.next();
     assertEquals(new Command.Put(request("quiet")), next.commandBatch.commands().get(0));
     next.applyAndRespond(proposer);
@@ -140,6 +151,7 @@ class ProposerTest {
     SentEntry first = fakeLeader.next();
     unused = proposer.propose(put("second"));
     SentEntry second = fakeLeader.next();
+    fakeLeader.applyBacklog = true;
     CallScope cancelled = new CallScope();
     CompletableFuture<ProposalResult> dropped =
         proposer.propose(put("dropped"), Flow.INTERNAL, Runnable::run, cancelled);
@@ -230,6 +242,7 @@ class ProposerTest {
     SentEntry first = fakeLeader.next();
     var unused = proposer.propose(put("second"));
     SentEntry second = fakeLeader.next();
+    fakeLeader.applyBacklog = true;
     List<Runnable> tasks = new ArrayList<>();
     Executor loop = tasks::add;
     CompletableFuture<ProposalResult> one =
@@ -409,6 +422,7 @@ class ProposerTest {
       sentEntry.result.complete(SubmitResult.APPLIED);
       unapplied.add(sentEntry);
     }
+    fakeLeader.applyBacklog = true;
     for (int n = 0; n < 1000; n++) {
       accepted.add(proposer.propose(command));
     }
@@ -478,7 +492,7 @@ class ProposerTest {
   }
 
   private Proposer start(Duration timeout, long entryBytes) {
-    RaftLimits limits = new RaftLimits(1, 1, 1, 1, 1, 0, 0, 1000, 8, 100_000);
+    RaftLimits limits = new RaftLimits(1, 1, 1, 1, 1, 0, 0, 1000, 100_000);
     Proposer created =
         new Proposer(
             "p",
@@ -553,6 +567,8 @@ class ProposerTest {
     volatile boolean present = true;
     volatile String name = "l";
 
+    volatile boolean applyBacklog;
+
     /** Thrown once instead of sending. */
     volatile @Nullable Error failure;
 
@@ -578,6 +594,11 @@ class ProposerTest {
       CompletableFuture<SubmitResult> result = new CompletableFuture<>();
       sent.add(new SentEntry(EntryCodec.decode(entry), result));
       return result;
+    }
+
+    @Override
+    public boolean hasApplyBacklog() {
+      return applyBacklog;
     }
 
     /**

@@ -50,7 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 public class ClusterSnapshotTest {
   public static final RaftLimits SMALL_LIMITS =
-      new RaftLimits(16 << 10, 4 << 10, 1, 64 << 10, 64 << 10, 0, 0, 1 << 20, 8, 8 << 20);
+      new RaftLimits(16 << 10, 4 << 10, 1, 64 << 10, 64 << 10, 0, 0, 1 << 20, 8 << 20);
 
   /** Allows for the entries appended during a checkpoint, plus one segment. */
   private static final long SLACK = 1 << 20;
@@ -394,7 +394,7 @@ public class ClusterSnapshotTest {
   @Test
   void theLogStaysBounded() throws Exception {
     RaftLimits limits =
-        new RaftLimits(64 << 10, 4 << 10, 1, 256 << 10, 256 << 10, 0, 0, 64 << 10, 8, 8 << 20);
+        new RaftLimits(64 << 10, 4 << 10, 1, 256 << 10, 256 << 10, 0, 0, 64 << 10, 8 << 20);
     try (TestCluster cluster = new TestCluster(directory, 3, limits).startAll()) {
       int leader = cluster.awaitLeader(-1);
       int stopped = (leader + 1) % 3;

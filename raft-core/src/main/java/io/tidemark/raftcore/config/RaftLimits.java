@@ -18,8 +18,8 @@ import io.tidemark.common.memory.MemoryBudget;
  * @param catchUpEntries the minimum number of entries that a purge leaves before the snapshot,
  *     whatever their size
  * @param batchBytes the maximum size of an entry with more than one command
- * @param maxBatchesInFlight the maximum number of entries submitted but not yet applied locally
- * @param inFlightBytes the maximum total size of those entries; a larger entry is sent alone
+ * @param inFlightBytes the maximum size of the entries that a member has proposed and not yet
+ *     applied; a larger entry is sent alone
  */
 public record RaftLimits(
     long segmentBytes,
@@ -30,7 +30,6 @@ public record RaftLimits(
     long snapshotEntries,
     long catchUpEntries,
     int batchBytes,
-    int maxBatchesInFlight,
     long inFlightBytes) {
   private static final long MIB = 1 << 20;
 
@@ -56,7 +55,7 @@ public record RaftLimits(
   /** Returns the default limits for a heap. */
   public static RaftLimits defaults(MemoryBudget.Heap heap) {
     return new RaftLimits(
-        heap.logSegmentBytes(), MIB / 4, 1, 32 * MIB, 192 * MIB, 0, 0, (int) MIB, 8, 8 * MIB);
+        heap.logSegmentBytes(), MIB / 4, 1, 32 * MIB, 192 * MIB, 0, 0, (int) MIB, 8 * MIB);
   }
 
   /**
@@ -84,7 +83,6 @@ public record RaftLimits(
         byCount ? entries : snapshotEntries,
         catchUp,
         batchBytes,
-        maxBatchesInFlight,
         inFlightBytes);
   }
 
@@ -99,7 +97,6 @@ public record RaftLimits(
         snapshotEntries,
         catchUpEntries,
         batchBytes,
-        maxBatchesInFlight,
         inFlightBytes);
   }
 }

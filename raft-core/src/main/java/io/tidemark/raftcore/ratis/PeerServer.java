@@ -79,7 +79,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     this.compression = new PeerCompression(group);
     this.eventLoop = EventLoops.create("tidemark-" + id + "-peer-io", 1);
     this.blockingExecutor = DaemonThreads.cachedPool("tidemark-" + id + "-peer");
-    this.grpcServer = newServer();
+    this.grpcServer = newServer(config.heap().replicationBytes());
   }
 
   Server grpcServer() {
@@ -141,7 +141,9 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     return ratisBuilder;
   }
 
-  private Server newServer() {
+  private Server newServer(long replicationBytes) {
+    // Netty extends a window only when half of it is used up.
+    int window = (int) Math.max(PeerTransport.FLOW_CONTROL_WINDOW_BYTES, 2 * replicationBytes);
     NettyServerBuilder builder = NettyServerBuilder.forAddress(address(urls.get(0)));
     urls.stream().skip(1).forEach(url -> builder.addListenAddress(address(url)));
     if (unix) {
@@ -151,7 +153,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
         .permitKeepAliveTime(5, TimeUnit.SECONDS) // etcd's --grpc-keepalive-min-time
         .permitKeepAliveWithoutCalls(true)
         .maxInboundMessageSize(PeerTransport.MAX_MESSAGE_BYTES)
-        .flowControlWindow(PeerTransport.FLOW_CONTROL_WINDOW_BYTES)
+        .flowControlWindow(window)
         // Reject the standard encodings, with which any client could bypass the limits on wire
         // bytes.
         .decompressorRegistry(DecompressorRegistry.emptyInstance().with(compression, false))

@@ -5,6 +5,8 @@ import io.grpc.stub.StreamObserver;
 import java.io.EOFException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -19,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Ratis registers a chunk as pending only after sending it. A response that arrives in between
  * aborts the transfer, and the follower receives nothing until a timeout. Ratis also keeps every
  * chunk on the heap until that timeout, even after it is acknowledged, which can exhaust the heap.
- * This class only counts acknowledgements and keeps no reference to a sent chunk.
+ * This class keeps only the sizes of the chunks in flight.
  *
  * <p>The appender thread sends, and responses arrive on a network thread. The state is guarded by
  * this object's lock.
@@ -27,9 +29,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Compare etcd-raft's {@code MsgSnap}.
  */
 public final class SnapshotSender implements StreamObserver<InstallSnapshotReplyProto> {
-  /** Lets one chunk be in transit while the follower writes the previous one. */
-  private static final int MAX_INFLIGHT_CHUNKS = 2;
-
+  private final long maxInflightBytes;
   private final Duration replyTimeout;
   private final BooleanSupplier shouldContinue;
   private final Consumer<InstallSnapshotReplyProto> replyListener;
@@ -37,21 +37,31 @@ public final class SnapshotSender implements StreamObserver<InstallSnapshotReply
   @GuardedBy("this")
   private int ackedChunks;
 
+  /** The sizes of the unacknowledged chunks, oldest first. */
+  @GuardedBy("this")
+  private final Deque<Integer> inflight = new ArrayDeque<>();
+
+  @GuardedBy("this")
+  private long inflightBytes;
+
   @GuardedBy("this")
   private @Nullable Throwable failure;
 
   /**
    * Creates the sender for one transfer.
    *
+   * @param maxInflightBytes no further chunk is sent while this many bytes are unacknowledged
    * @param replyTimeout how long to wait for each response
    * @param shouldContinue checked after a chunk is built and before it is sent, because a chunk
    *     carries the term at the time it was built
    * @param replyListener called for each response, on the network thread
    */
   public SnapshotSender(
+      long maxInflightBytes,
       Duration replyTimeout,
       BooleanSupplier shouldContinue,
       Consumer<InstallSnapshotReplyProto> replyListener) {
+    this.maxInflightBytes = maxInflightBytes;
     this.replyTimeout = replyTimeout;
     this.shouldContinue = shouldContinue;
     this.replyListener = replyListener;
@@ -70,16 +80,15 @@ public final class SnapshotSender implements StreamObserver<InstallSnapshotReply
       StreamObserver<InstallSnapshotRequestProto> stream)
       throws IOException, InterruptedException {
     try {
-      int sent = 0;
       for (InstallSnapshotRequestProto chunk : chunks) {
-        awaitAcks(sent + 1 - MAX_INFLIGHT_CHUNKS);
+        awaitInflightBelow(maxInflightBytes);
         if (!shouldContinue.getAsBoolean()) {
           throw new IOException("the sender was stopped");
         }
+        recordSent(chunk.getSerializedSize());
         stream.onNext(chunk);
-        sent++;
       }
-      awaitAcks(sent);
+      awaitInflightBelow(0);
     } catch (Throwable e) {
       stream.onError(e);
       throw e;
@@ -87,8 +96,15 @@ public final class SnapshotSender implements StreamObserver<InstallSnapshotReply
     stream.onCompleted();
   }
 
-  private synchronized void awaitAcks(int chunks) throws IOException, InterruptedException {
-    while (ackedChunks < chunks) {
+  private synchronized void recordSent(int bytes) {
+    inflight.add(bytes);
+    inflightBytes += bytes;
+  }
+
+  /** Waits until fewer bytes, or no chunks, are in flight. */
+  private synchronized void awaitInflightBelow(long bytes)
+      throws IOException, InterruptedException {
+    while (!inflight.isEmpty() && (inflightBytes >= bytes || failure != null)) {
       int before = ackedChunks;
       long deadline = System.nanoTime() + replyTimeout.toNanos();
       while (ackedChunks == before) {
@@ -115,7 +131,8 @@ public final class SnapshotSender implements StreamObserver<InstallSnapshotReply
   }
 
   private synchronized void recordAck() {
-    if (failure == null) {
+    if (failure == null && !inflight.isEmpty()) {
+      inflightBytes -= inflight.remove();
       ackedChunks++;
       notifyAll();
     }

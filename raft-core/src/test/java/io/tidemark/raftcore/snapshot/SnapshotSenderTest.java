@@ -27,15 +27,18 @@ import org.junit.jupiter.params.provider.ValueSource;
  * the responses.
  */
 class SnapshotSenderTest {
+  private static final InstallSnapshotRequestProto CHUNK =
+      InstallSnapshotRequestProto.newBuilder().setLeaderTerm(Long.MAX_VALUE).build();
   private static final List<InstallSnapshotRequestProto> FIVE_CHUNKS =
-      Collections.nCopies(5, InstallSnapshotRequestProto.getDefaultInstance());
+      Collections.nCopies(5, CHUNK);
 
   private final List<InstallSnapshotRequestProto> sent = new ArrayList<>();
   private final List<String> ends = new ArrayList<>();
   private final List<InstallSnapshotReplyProto> replies = new ArrayList<>();
   private boolean running = true;
   private final SnapshotSender sender =
-      new SnapshotSender(Duration.ofMillis(10), () -> running, replies::add);
+      new SnapshotSender(
+          2L * CHUNK.getSerializedSize(), Duration.ofMillis(10), () -> running, replies::add);
 
   @ParameterizedTest
   @EnumSource(names = {"SUCCESS", "ALREADY_INSTALLED"})
@@ -48,7 +51,7 @@ class SnapshotSenderTest {
 
   @ParameterizedTest
   @CsvSource({"0, 2", "2, 4", "4, 5"})
-  void timesOutWithAtMostTwoChunksInFlight(int acked, int totalSent) {
+  void timesOutWithAFullWindow(int acked, int totalSent) {
     assertEquals(
         "chunk " + acked + " was not acknowledged in time",
         failure(
@@ -73,6 +76,13 @@ class SnapshotSenderTest {
                     chunk == rejected
                         ? InstallSnapshotResult.NOT_LEADER
                         : InstallSnapshotResult.SUCCESS)));
+  }
+
+  @Test
+  void windowHoldsMoreChunksOfSmallFiles() {
+    InstallSnapshotRequestProto small = CHUNK.toBuilder().setLeaderTerm(1).build();
+    assertThrows(IOException.class, () -> send(Collections.nCopies(100, small), chunk -> {}));
+    assertEquals(2 * CHUNK.getSerializedSize() / small.getSerializedSize(), sent.size());
   }
 
   @Test

@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 public final class ToyCluster extends LocalCluster {
   /** A snapshot after every 64 KiB of entries, in segments of 16 KiB. */
   public static final RaftLimits SMALL_LIMITS =
-      new RaftLimits(16 << 10, 4 << 10, 1, 64 << 10, 64 << 10, 0, 0, 1 << 20, 8, 8 << 20);
+      new RaftLimits(16 << 10, 4 << 10, 1, 64 << 10, 64 << 10, 0, 0, 1 << 20, 8 << 20);
 
   public static final long REQUEST_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
 

@@ -38,7 +38,7 @@ public record FeatureLevel(
               /* maxKeptValueBytes= */ 4L << 20,
               /* maxScannedKeys= */ 1_050_000,
               /* maxExpiredKeys= */ 2048,
-              /* maxStoredResultBytes= */ 64 << 10,
+              /* maxStoredResultBytes= */ 8 << 10,
               /* maxLeaseTtlSeconds= */ 9_000_000_000L,
               AdmissionValidator.MAX_NESTED_OPERATIONS,
               /* maxVisitedKeys= */ 2048));

@@ -27,8 +27,7 @@ final class AppendEntriesRequestFactory {
   /** The maximum size of the entries in one request. A single larger entry is still sent. */
   private static final int MAX_REQUEST_BYTES = 1 << 20;
 
-  /** The entries of all requests in flight must fit into the queue of a voter's log worker. */
-  private static final int MAX_REQUEST_ENTRIES = 8000 / Inflights.MAX_REQUESTS;
+  static final int MAX_REQUEST_ENTRIES = 1000;
 
   private final LogAppender appender;
   private final RaftLog log;

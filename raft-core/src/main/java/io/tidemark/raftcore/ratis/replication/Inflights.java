@@ -10,7 +10,7 @@ import org.apache.ratis.metrics.Timekeeper;
  *
  * <p>Until the follower has acknowledged a request, and again after a rejection, only one request
  * is in flight, because the requests behind it would be rejected too. The window is bounded in
- * requests and in bytes; when it is full, entries wait in the log.
+ * requests, entries and bytes; when it is full, entries wait in the log.
  *
  * <p>Guarded by the owning {@link ReplicationStream}.
  *
@@ -23,18 +23,19 @@ final class Inflights {
    */
   static final long MIN_FOLLOWER_BYTES_PER_SECOND = 4 << 20;
 
-  static final int MAX_REQUESTS = 8;
+  /** As in etcd. */
+  static final int MAX_REQUESTS = 512;
 
-  /** Allows 400 requests a second to a read replica with a round-trip time of 80 ms. */
-  static final int MAX_READ_REPLICA_REQUESTS = 32;
+  /** With one more request, the entries still fit into the queue of the follower's log worker. */
+  static final int MAX_ENTRIES = 8000 - AppendEntriesRequestFactory.MAX_REQUEST_ENTRIES;
 
   /** An unacknowledged request; {@code timer} measures the time since it was sent. */
-  record Request(long callId, long firstIndex, long bytes, Timekeeper.Context timer) {}
+  record Request(long callId, long firstIndex, int entries, long bytes, Timekeeper.Context timer) {}
 
   private final Deque<Request> requests = new ArrayDeque<>();
+  private int entries;
   private long bytes;
   private boolean pipelining;
-  private final int maxRequests;
 
   /**
    * No further request is sent while this many bytes are in flight. The request that crosses the
@@ -42,9 +43,8 @@ final class Inflights {
    */
   private final long maxBytes;
 
-  Inflights(int maxRequests, long maxBytes) {
+  Inflights(long maxBytes) {
     this.maxBytes = maxBytes;
-    this.maxRequests = maxRequests;
   }
 
   boolean isEmpty() {
@@ -53,11 +53,14 @@ final class Inflights {
 
   /** Returns whether another request may be sent. */
   boolean hasCapacity() {
-    return requests.size() < (pipelining ? maxRequests : 1) && bytes < maxBytes;
+    return requests.size() < (pipelining ? MAX_REQUESTS : 1)
+        && entries < MAX_ENTRIES
+        && bytes < maxBytes;
   }
 
   void add(Request request) {
     requests.addLast(request);
+    entries += request.entries();
     bytes += request.bytes();
   }
 
@@ -66,6 +69,7 @@ final class Inflights {
     Request oldest = requests.peekFirst();
     if (oldest != null && oldest.callId() == callId) {
       requests.removeFirst();
+      entries -= oldest.entries();
       bytes -= oldest.bytes();
       oldest.timer().stop();
       pipelining = true;
@@ -80,6 +84,7 @@ final class Inflights {
   long onReject(long callId) {
     Request oldest = requests.peekFirst();
     requests.clear();
+    entries = 0;
     bytes = 0;
     pipelining = false;
     return oldest != null && oldest.callId() == callId ? oldest.firstIndex() : -1;

@@ -246,7 +246,8 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
     boolean sent = false;
     try {
       SnapshotSender sender =
-          new SnapshotSender(CHUNK_TIMEOUT, this::isRunning, this::onChunkReply);
+          new SnapshotSender(
+              appenders.maxInflightBytes(), CHUNK_TIMEOUT, this::isRunning, this::onChunkReply);
 
       sender.send(
           newInstallSnapshotRequests(UUID.randomUUID().toString(), snapshot),

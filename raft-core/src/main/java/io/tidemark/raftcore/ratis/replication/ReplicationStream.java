@@ -94,10 +94,7 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
     this.requests = requests;
     this.metrics = metrics;
     this.toReadReplica = appender.isReadReplica();
-    this.inflights =
-        new Inflights(
-            toReadReplica ? Inflights.MAX_READ_REPLICA_REQUESTS : Inflights.MAX_REQUESTS,
-            maxInflightBytes);
+    this.inflights = new Inflights(maxInflightBytes);
   }
 
   boolean isToReadReplica() {
@@ -160,7 +157,11 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
         }
         inflights.add(
             new Inflights.Request(
-                callId, firstIndex, requestProto.getSerializedSize(), metrics.entries().time()));
+                callId,
+                firstIndex,
+                requestProto.getEntriesCount(),
+                requestProto.getSerializedSize(),
+                metrics.entries().time()));
         follower.increaseNextIndex(firstIndex + requestProto.getEntriesCount());
         send(streams.entries(), requestProto);
       }

@@ -57,7 +57,7 @@ public final class PeerTransport implements AutoCloseable {
   /** The limit of a message on the peer port. Ratis requires 1 MiB more than its largest record. */
   public static final int MAX_MESSAGE_BYTES = RaftLimits.MAX_RECORD_BYTES + (2 << 20);
 
-  /** An entry that is larger than this window needs additional round trips. */
+  /** The smallest HTTP/2 window. A message that is larger needs additional round trips. */
   public static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerTransport.class);

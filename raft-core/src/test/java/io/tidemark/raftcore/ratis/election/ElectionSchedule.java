@@ -138,8 +138,7 @@ final class ElectionSchedule {
     long snapshotBytes = pick(List.of(32 << 10, 64 << 10, 1 << 20));
     cluster.setLimits(
         node,
-        new RaftLimits(
-            16 << 10, 4 << 10, 1, snapshotBytes, snapshotBytes, 0, 0, 1 << 20, 8, 8 << 20));
+        new RaftLimits(16 << 10, 4 << 10, 1, snapshotBytes, snapshotBytes, 0, 0, 1 << 20, 8 << 20));
   }
 
   void runRound() {

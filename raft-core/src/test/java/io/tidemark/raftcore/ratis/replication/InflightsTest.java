@@ -8,10 +8,12 @@ class InflightsTest {
   private static final long MAX_BYTES = 8 << 20;
   private static final long ONE_SECOND_OF_BYTES = Inflights.MIN_FOLLOWER_BYTES_PER_SECOND;
 
-  private final Inflights inflights = new Inflights(Inflights.MAX_REQUESTS, MAX_BYTES);
+  private final Inflights inflights = new Inflights(MAX_BYTES);
+
+  private int entriesPerRequest = 1;
 
   private void send(long callId, long bytes) {
-    inflights.add(new Inflights.Request(callId, 100 + callId, bytes, () -> 0));
+    inflights.add(new Inflights.Request(callId, 100 + callId, entriesPerRequest, bytes, () -> 0));
   }
 
   /**
@@ -43,13 +45,25 @@ class InflightsTest {
   void allowsOneRequestUntilFirstAckAndAfterRejection() {
     assertEquals(1, fill(0, 1));
     inflights.onAck(0);
-    assertEquals(Inflights.MAX_REQUESTS, fill(1, ONE_SECOND_OF_BYTES / 8));
+    assertEquals(Inflights.MAX_REQUESTS, fill(1, ONE_SECOND_OF_BYTES / 1000));
     assertEquals(101, inflights.onReject(1));
     assertEquals(0, inflights.extraTimeoutMillis());
     assertEquals(1, fill(20, 1));
     inflights.onAck(2); // already discarded by the rejection
     assertEquals(0, fill(21, 1));
     assertEquals(-1, inflights.onReject(19)); // a heartbeat
+  }
+
+  @Test
+  void entriesInFlightFitIntoTheFollowersQueue() {
+    entriesPerRequest = AppendEntriesRequestFactory.MAX_REQUEST_ENTRIES;
+    send(0, 1);
+    inflights.onAck(0);
+    assertEquals(7, fill(1, 1));
+    inflights.onAck(1);
+    assertEquals(1, fill(8, 1));
+    inflights.onReject(2);
+    assertEquals(1, fill(9, 1));
   }
 
   @Test

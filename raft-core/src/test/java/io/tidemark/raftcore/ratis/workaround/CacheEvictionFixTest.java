@@ -22,7 +22,7 @@ final class CacheEvictionFixTest {
 
   /** Small segments, and no snapshot. */
   private static final RaftLimits LIMITS =
-      new RaftLimits(SEGMENT_BYTES, 4 << 10, 1, 64 << 20, 64 << 20, 0, 0, 1 << 20, 8, 8 << 20);
+      new RaftLimits(SEGMENT_BYTES, 4 << 10, 1, 64 << 20, 64 << 20, 0, 0, 1 << 20, 8 << 20);
 
   @Test
   void evictsAllSegmentsThatWereReadDuringOneRun(@TempDir Path directory) throws IOException {
