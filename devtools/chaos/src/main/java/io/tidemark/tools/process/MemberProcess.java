@@ -87,7 +87,12 @@ public final class MemberProcess implements AutoCloseable {
 
   /** Sets the cgroup for the next starts. The caller closes it after this process. */
   public void setCgroup(Cgroup cgroup) {
-    commandPrefix = cgroup.commandPrefix();
+    setCommandPrefix(cgroup.commandPrefix());
+  }
+
+  /** Sets a command for the next starts that replaces itself with the program that follows it. */
+  public void setCommandPrefix(List<String> prefix) {
+    commandPrefix = List.copyOf(prefix);
   }
 
   /**

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntFunction;
 
 /**
  * A local cluster of one system under test, with one process per member. Methods block. Not
@@ -69,15 +70,24 @@ final class BenchCluster implements AutoCloseable {
       throws IOException, InterruptedException {
     Path directory = Files.createTempDirectory(parent.toAbsolutePath(), system.name() + "-");
     int firstPort = PortAllocator.allocateBlock(2 * config.members());
-    BenchCluster cluster = new BenchCluster(system, config.memberSpecs(directory, firstPort));
-    for (int i = 0; i < cgroups.size(); i++) {
-      cluster.members.get(i).setCgroup(cgroups.get(i));
+    return start(
+        system,
+        config.memberSpecs(directory, firstPort),
+        member -> member < cgroups.size() ? cgroups.get(member).commandPrefix() : List.of());
+  }
+
+  /** Starts the given members, each with its {@linkplain MemberProcess#setCommandPrefix prefix}. */
+  static BenchCluster start(
+      SystemUnderTest system, List<MemberSpec> specs, IntFunction<List<String>> commandPrefix)
+      throws IOException, InterruptedException {
+    BenchCluster cluster = new BenchCluster(system, specs);
+    for (int i = 0; i < specs.size(); i++) {
+      cluster.members.get(i).setCommandPrefix(commandPrefix.apply(i));
     }
     try {
       cluster.members.forEach(MemberProcess::start);
       cluster.awaitReady();
-      cluster.readyCpuSeconds = cluster.usage().cpuSeconds() / config.members();
-
+      cluster.readyCpuSeconds = cluster.usage().cpuSeconds() / specs.size();
     } catch (UncheckedIOException e) {
       cluster.close();
       throw e.getCause();
@@ -269,10 +279,44 @@ final class BenchCluster implements AutoCloseable {
     BenchAdminClient.removeMember(endpoints.get(leader), memberId(replaced));
     member.kill();
     Directories.deleteRecursively(member.spec().dataDir());
-    BenchAdminClient.addMember(endpoints.get(leader), member.spec().peerUrl().toString());
+    BenchAdminClient.addMember(
+        endpoints.get(leader), member.spec().peerUrl().toString(), /* learner= */ false);
     member.setSpec(member.spec().withFlags("--initial-cluster-state=existing"));
     member.start();
     awaitReady(CATCH_UP_TIMEOUT);
+  }
+
+  /** Returns the time from the start of a new learner until it has caught up, and removes it. */
+  Duration timeJoin(MemberSpec spec, String peerUrl, List<String> commandPrefix)
+      throws InterruptedException {
+    BenchEndpoint leader = endpoints.get(leaderIndex());
+    long id = BenchAdminClient.addMember(leader, peerUrl, /* learner= */ true);
+    awaitReady(); // etcd exits if it asks a member that has not applied the change
+    long revision = revision();
+    try (MemberProcess learner = MemberProcess.forBenchmark(system.program(), spec)) {
+      learner.setCommandPrefix(commandPrefix);
+      long start = System.nanoTime();
+      learner.start();
+      BenchEndpoint endpoint = new BenchEndpoint(HOST, spec.clientPort());
+      while (!hasRevision(endpoint, revision)) {
+        if (!learner.isAlive() || System.nanoTime() - start > READY_TIMEOUT.toNanos()) {
+          throw new BenchException("the learner did not catch up; see its log in " + spec.home());
+        }
+        awaitNextPoll();
+      }
+      return Duration.ofNanos(System.nanoTime() - start);
+    } finally {
+      BenchAdminClient.removeMember(leader, id);
+      Directories.deleteRecursively(spec.dataDir());
+    }
+  }
+
+  private static boolean hasRevision(BenchEndpoint endpoint, long revision) {
+    try {
+      return BenchAdminClient.status(endpoint, PROBE_TIMEOUT).getHeader().getRevision() >= revision;
+    } catch (BenchException notServing) {
+      return false;
+    }
   }
 
   int nextMember(int member) {

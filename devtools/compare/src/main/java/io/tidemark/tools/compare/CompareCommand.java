@@ -131,6 +131,15 @@ final class CompareCommand implements Callable<Integer> {
   private boolean api;
 
   @Option(
+      names = "--sites",
+      split = ",",
+      paramLabel = "SITE",
+      description =
+          "Instead of the rows, measure puts and the join of a learner in these simulated"
+              + " deployments: zones, regions, mutual_tls. The first two need strace.")
+  private List<Site> sites = List.of();
+
+  @Option(
       names = "--objects",
       defaultValue = "100000",
       description = "Objects of 2 KiB for --api, a multiple of 1000 (default: ${DEFAULT-VALUE}).")
@@ -263,6 +272,8 @@ final class CompareCommand implements Callable<Integer> {
         measureLargeData(largeDataBytes, directory, stdout);
       } else if (api) {
         measureApi(directory, stdout);
+      } else if (!sites.isEmpty()) {
+        measureSites(directory, stdout);
       } else if (!cpuLimits.isEmpty()) {
         measureCpuLimits(directory, stdout);
       } else if (measuresEverything()) {
@@ -312,7 +323,8 @@ final class CompareCommand implements Callable<Integer> {
       throw new ParameterException(
           spec.commandLine(), "--etcd-only and --tidemark-only are mutually exclusive");
     }
-    boolean needsFollowers = measuresEverything() || recoveryPairs + watchPairs > 0;
+    boolean needsFollowers =
+        measuresEverything() || recoveryPairs + watchPairs > 0 || !sites.isEmpty();
     if (members < 1 || members > MAX_MEMBERS || (needsFollowers && members < 3)) {
       throw new ParameterException(
           spec.commandLine(),
@@ -339,7 +351,7 @@ final class CompareCommand implements Callable<Integer> {
     if (selections() > 1) {
       throw new ParameterException(
           spec.commandLine(),
-          "--api, --cpu-limits and --large-data cannot be combined with another flag that selects rows");
+          "--api, --sites, --cpu-limits and --large-data cannot be combined with another flag that selects rows");
     }
     if (cpuLimits.stream().anyMatch(millicores -> millicores < MIN_MILLICORES)) {
       throw new ParameterException(
@@ -353,7 +365,7 @@ final class CompareCommand implements Callable<Integer> {
 
   private long selections() {
     boolean rows = !caseNames.isEmpty() || recoveryPairs + watchPairs > 0;
-    return Stream.of(rows, api, !cpuLimits.isEmpty(), largeData != null)
+    return Stream.of(rows, api, !sites.isEmpty(), !cpuLimits.isEmpty(), largeData != null)
         .filter(each -> each)
         .count();
   }
@@ -461,6 +473,7 @@ final class CompareCommand implements Callable<Integer> {
                 .run(systems(), pairs, jitWarmup),
             new RecoveryRunner(goClient, directory, config, progress).run(systems(), pairs),
             runApi(directory),
+            runSites(List.of(Site.values()), directory),
             limited);
     publish(stdout, results.toMarkdown(), results.toJson(memberFlags));
   }
@@ -483,6 +496,28 @@ final class CompareCommand implements Callable<Integer> {
         stdout,
         describeSetup() + "\n" + CpuLimitRunner.toTables(runs),
         Map.of("conditions", describeSetup(), "member_flags", memberFlags, "cpu_limits", rows));
+  }
+
+  private List<SiteBenchResult> runSites(List<Site> selected, Path directory)
+      throws IOException, InterruptedException {
+    return new SiteBenchRunner(
+            new EtcdBenchmarkRunner(benchmark, directory),
+            directory,
+            clusterConfig(QUOTA_BYTES),
+            duration,
+            jitWarmup,
+            spec.commandLine().getErr())
+        .run(systems(), selected, pairs);
+  }
+
+  private void measureSites(Path directory, PrintWriter stdout)
+      throws IOException, InterruptedException {
+    List<SiteBenchResult> runs = runSites(sites, directory);
+    List<Map<String, Object>> rows = runs.stream().map(SiteBenchResult::toJson).toList();
+    publish(
+        stdout,
+        describeSetup() + "\n" + SiteBenchResult.toTables(runs),
+        Map.of("conditions", describeSetup(), "member_flags", memberFlags, "sites", rows));
   }
 
   private List<ApiBenchResult> runApi(Path directory) throws IOException, InterruptedException {

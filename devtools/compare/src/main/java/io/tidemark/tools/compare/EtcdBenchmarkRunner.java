@@ -66,33 +66,45 @@ final class EtcdBenchmarkRunner {
       Duration duration,
       MeasurementListener listener)
       throws InterruptedException {
-    List<String> arguments = arguments(workload, endpoints, keys);
+    listener.onStart();
+    BenchReport report =
+        run(workload.name(), arguments(workload, endpoints, keys), clients(workload), duration);
+    listener.onEnd();
+    return report;
+  }
+
+  /** Like the other {@code run}, with the tool's own arguments for the load and the endpoints. */
+  BenchReport run(String name, List<String> load, int clients, Duration duration)
+      throws InterruptedException {
+    List<String> arguments = new ArrayList<>(load);
+    arguments.add("--precise");
+    arguments.add("--clients=" + clients);
+    arguments.add("--conns=" + Math.min(clients, MAX_CONNECTIONS));
     Double rate = requestsPerSecond.get(arguments);
     long requests =
         rate == null
-            ? (long) INITIAL_REQUESTS_PER_CLIENT * clients(workload)
-            : Math.max(clients(workload), Math.round(rate * duration.toMillis() / 1000));
-    List<String> command = new ArrayList<>(List.of(program));
-    command.addAll(arguments);
-    command.add("--total=" + requests);
-
-    double cpuBefore = ProcessUsage.childrenCpuSeconds();
-    listener.onStart();
-    String output = execute(command, TIMEOUT.plus(duration));
-    listener.onEnd();
-    BenchReport report =
-        parse(workload.name(), output, ProcessUsage.childrenCpuSeconds() - cpuBefore);
+            ? (long) INITIAL_REQUESTS_PER_CLIENT * clients
+            : Math.max(clients, Math.round(rate * duration.toMillis() / 1000));
+    BenchReport report = runRequests(name, arguments, requests, duration);
     requestsPerSecond.put(arguments, requests / report.seconds());
     return report;
   }
 
-  /** Returns the tool's arguments, except for the request count. */
+  /** Runs the tool for a number of requests, which should take about {@code expected}. */
+  BenchReport runRequests(String name, List<String> arguments, long requests, Duration expected)
+      throws InterruptedException {
+    List<String> command = new ArrayList<>(List.of(program));
+    command.addAll(arguments);
+    command.add("--total=" + requests);
+    double cpuBefore = ProcessUsage.childrenCpuSeconds();
+    String output = execute(command, TIMEOUT.plus(expected));
+    return parse(name, output, ProcessUsage.childrenCpuSeconds() - cpuBefore);
+  }
+
+  /** Returns the tool's arguments for the load and the endpoints. */
   static List<String> arguments(
       BenchWorkload workload, List<BenchEndpoint> endpoints, BenchKeySpace keys) {
     List<String> arguments = new ArrayList<>(subcommand(workload, keys));
-    arguments.add("--precise");
-    arguments.add("--clients=" + clients(workload));
-    arguments.add("--conns=" + Math.min(clients(workload), MAX_CONNECTIONS));
     arguments.add(
         endpoints.stream()
             .map(benchEndpoint -> benchEndpoint.host() + ":" + benchEndpoint.port())

@@ -21,6 +21,7 @@ record FullComparison(
     List<WatchBenchResult> watches,
     List<RecoveryResult> recoveries,
     List<ApiBenchResult> api,
+    List<SiteBenchResult> sites,
     List<CpuLimitRunner.Result> cpuLimits) {
 
   private static final BenchPhases PHASES =
@@ -111,6 +112,7 @@ record FullComparison(
     List<String> parts = new ArrayList<>(List.of(conditions + "\n", summary()));
     parts.add(throughputTables("three members", cluster));
     parts.add(throughputTables("one member", oneMember));
+    parts.add(SiteBenchResult.toTables(sites));
     parts.add(WatchBenchResult.toTables(watches));
     parts.add(RecoveryResult.toTables(recoveries));
     parts.add(ApiBenchResult.toTable(api));
@@ -132,6 +134,7 @@ record FullComparison(
             .toJson(memberFlags);
     json.put("one_member", oneMember.values().stream().map(BenchCaseResult::toJson).toList());
     json.put("api", api.stream().map(ApiBenchResult::toJson).toList());
+    json.put("sites", sites.stream().map(SiteBenchResult::toJson).toList());
     json.put("cpu_limits", cpuLimits.stream().map(CpuLimitRunner.Result::toJson).toList());
     return json;
   }

@@ -45,6 +45,9 @@ final class CompareCommandTest {
     assertEquals(2, commandLine.execute("--list", "--cpu-limits=500", "--rows=put-1"));
     assertEquals(2, commandLine.execute("--list", "--api", "--cpu-limits=500"));
     assertEquals(2, commandLine.execute("--list", "--cpu-limits=0"));
+    assertEquals(2, commandLine.execute("--list", "--sites=moon"));
+    assertEquals(2, commandLine.execute("--list", "--sites=zones", "--api"));
+    assertEquals(2, commandLine.execute("--list", "--sites=zones", "--members=1"));
     assertEquals(2, commandLine.execute("--list", "--api", "--objects=1500"));
   }
 

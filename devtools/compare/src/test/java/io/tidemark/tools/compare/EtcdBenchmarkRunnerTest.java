@@ -56,8 +56,7 @@ final class EtcdBenchmarkRunnerTest {
   @Test
   void translatesWorkloadToArguments() {
     assertEquals(
-        "put --key-size=24 --key-space-size=100 --val-size=256 --precise --clients=256 --conns=8"
-            + " --endpoints=a:1,b:2",
+        "put --key-size=24 --key-space-size=100 --val-size=256" + " --endpoints=a:1,b:2",
         String.join(
             " ",
             EtcdBenchmarkRunner.arguments(

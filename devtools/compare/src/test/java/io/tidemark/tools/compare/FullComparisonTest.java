@@ -25,7 +25,8 @@ final class FullComparisonTest {
             recovery(SystemUnderTest.TIDEMARK, 231, 403));
 
     List<String> cells =
-        new FullComparison("", Map.of(), Map.of(), watches, recoveries, List.of(), List.of())
+        new FullComparison(
+                "", Map.of(), Map.of(), watches, recoveries, List.of(), List.of(), List.of())
             .summary()
             .lines()
             .skip(2)

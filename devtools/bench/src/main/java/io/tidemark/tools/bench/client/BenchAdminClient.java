@@ -71,23 +71,25 @@ public final class BenchAdminClient {
     reconfigure(benchEndpoint, stub -> stub.memberRemove(request));
   }
 
-  public static void addMember(BenchEndpoint benchEndpoint, String peerUrl) {
+  /** Adds a member, and returns its ID. */
+  @CanIgnoreReturnValue
+  public static long addMember(BenchEndpoint benchEndpoint, String peerUrl, boolean learner) {
     MemberAddRequest request =
-        MemberAddRequest.newBuilder().addAllPeerURLs(List.of(peerUrl)).build();
-    reconfigure(benchEndpoint, stub -> stub.memberAdd(request));
+        MemberAddRequest.newBuilder().addPeerURLs(peerUrl).setIsLearner(learner).build();
+    return reconfigure(benchEndpoint, stub -> stub.memberAdd(request)).getMember().getID();
   }
 
   /**
    * Runs a membership change, retrying while the cluster reports itself unhealthy, as it does for a
    * few seconds after a member starts.
    */
-  private static void reconfigure(
-      BenchEndpoint benchEndpoint, Function<ClusterGrpc.ClusterBlockingStub, ?> call) {
+  @CanIgnoreReturnValue
+  private static <R> R reconfigure(
+      BenchEndpoint benchEndpoint, Function<ClusterGrpc.ClusterBlockingStub, R> call) {
     long deadline = System.nanoTime() + ADMIN_TIMEOUT.toNanos();
     while (true) {
       try {
-        invoke(benchEndpoint, ADMIN_TIMEOUT, ClusterGrpc::newBlockingStub, call);
-        return;
+        return invoke(benchEndpoint, ADMIN_TIMEOUT, ClusterGrpc::newBlockingStub, call);
       } catch (BenchException e) {
         String error = Status.fromThrowable(e).getDescription();
         if (!EtcdError.UNHEALTHY.message().equals(error) || System.nanoTime() - deadline > 0) {
