@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Has the JVM load and compile the request path before a restarted member serves clients. Clients
  * send a member its full share of requests as soon as it accepts them, and the first would
- * otherwise wait for up to seconds.
+ * otherwise wait for up to seconds. A new member does without, because no client waits for it yet.
  *
  * <p>The member sends reads to itself, through a temporary port on the loopback interface. That
  * port has no TLS, so it serves only calls with a secret that never leaves this process. With
@@ -68,7 +68,7 @@ final class WarmUp {
 
   /** Blocks for a few seconds at most, and only while other members serve a load. */
   void run() {
-    if (status.newEntriesSinceStart() < MIN_MISSED_ENTRIES || !status.isAnotherMemberServing()) {
+    if (status.missedEntries() < MIN_MISSED_ENTRIES || !status.isAnotherMemberServing()) {
       return;
     }
     long startNanos = System.nanoTime();

@@ -144,9 +144,10 @@ public final class StatusReporter {
     return node.addressBook().timeline();
   }
 
-  /** Returns how many of the applied entries this member did not have when it started. */
-  public long newEntriesSinceStart() {
-    return Math.max(0, appliedIndex.get() - node.lastIndexAtStart());
+  /** Returns how many entries this member has missed during a restart, or 0 at its first start. */
+  public long missedEntries() {
+    long lastIndex = node.lastIndexAtStart();
+    return lastIndex < 0 ? 0 : Math.max(0, appliedIndex.get() - lastIndex);
   }
 
   /** Returns whether this member currently has a known leader. */
