@@ -66,7 +66,7 @@ exec_devtool() {
   local modules=(devtools/{checker,chaos} libraries/testkit) maven=(mvn -q -B -f "$ROOT" -Pquick -Pbench -pl "devtools/$1" -am package)
   if [ "$1" = compare ]; then
     modules+=(devtools/{bench,compare})
-    path+=":$ROOT/devtools/bench/target/dependency/*"
+    path+=":$ROOT/devtools/bench/target/dependency/*:$ROOT/devtools/compare/target/dependency/*"
   fi
   shift
   "$ROOT/scripts/cluster" build
