@@ -55,7 +55,7 @@ public record RaftLimits(
   /** Returns the default limits for a heap. */
   public static RaftLimits defaults(MemoryBudget.Heap heap) {
     return new RaftLimits(
-        heap.logSegmentBytes(), MIB / 4, 1, 32 * MIB, 192 * MIB, 0, 0, (int) MIB, 8 * MIB);
+        heap.logSegmentBytes(), MIB / 4, 1, 32 * MIB, 192 * MIB, 0, 0, (int) MIB, 4 * MIB);
   }
 
   /**
