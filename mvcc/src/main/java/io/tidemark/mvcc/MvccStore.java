@@ -107,7 +107,7 @@ public final class MvccStore implements AutoCloseable {
     this.recentWrites = new RecentWriteCache(heap);
     this.flushScheduler =
         new FlushScheduler(backend, limits, memberName, this::onBackgroundFailure);
-    this.pins = new PinRegistry(memberName, openViews);
+    this.pins = new PinRegistry(memberName, openViews, this::viewIfOpen);
     // Native objects are created last, so that none leaks if a metadata row cannot be read.
     this.compactor =
         new HistoryCompactor(
@@ -219,10 +219,20 @@ public final class MvccStore implements AutoCloseable {
    * one RocksDB snapshot, and only the first of them takes a lock.
    */
   public ReadView view() {
+    ReadView view = viewIfOpen();
+    if (view == null) {
+      throw new IllegalStateException("the store is closed");
+    }
+    return view;
+  }
+
+  private @Nullable ReadView viewIfOpen() {
     SharedSnapshot current = retainSharedSnapshot();
     if (current == null) {
       synchronized (lifecycleLock) {
-        ensureOpen();
+        if (closed) {
+          return null;
+        }
         current = retainSharedSnapshot();
         if (current == null) {
           current = SharedSnapshot.create(backend);
@@ -501,7 +511,11 @@ public final class MvccStore implements AutoCloseable {
    * a compaction, so that the responses in progress can finish.
    */
   public void closeReplaced() {
-    pins.onStoreReplaced();
+    try (ReadView view = viewIfOpen()) {
+      if (view != null) {
+        pins.beforeCompaction(Long.MAX_VALUE, view.snapshot());
+      }
+    }
     close(true);
   }
 
@@ -574,9 +588,14 @@ public final class MvccStore implements AutoCloseable {
     }
     activeTxn = null;
     long previousCompactRevision = state.compactRevision();
+    boolean compacts = next.compactRevision() != previousCompactRevision;
+    if (compacts) {
+      try (ReadView view = view()) {
+        pins.beforeCompaction(next.compactRevision(), view.snapshot());
+      }
+    }
     write(next, writer, commands, hasDeferredDeletions);
-    if (next.compactRevision() != previousCompactRevision) {
-      pins.onCompaction(next.compactRevision());
+    if (compacts) {
       try (ReadView view = view();
           ReadView uncompacted = view.withCompactRevision(previousCompactRevision)) {
         compactionHandler.accept(uncompacted, next.compactRevision());

@@ -19,6 +19,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +43,7 @@ final class PinRegistry implements RemovalListener, AutoCloseable {
 
   private final long startNanos = System.nanoTime();
   private final AtomicLong openViews;
+  private final Supplier<@Nullable ReadView> latestView;
   private final ScheduledThreadPoolExecutor executor;
   private final AtomicLong writtenBytes = new AtomicLong();
 
@@ -76,7 +78,13 @@ final class PinRegistry implements RemovalListener, AutoCloseable {
   @GuardedBy("this")
   private @Nullable Future<?> timer;
 
-  PinRegistry(String memberName, AtomicLong openViews) {
+  /**
+   * Creates the registry of a store.
+   *
+   * @param latestView opens a view of the store, or returns null if it is closed
+   */
+  PinRegistry(String memberName, AtomicLong openViews, Supplier<@Nullable ReadView> latestView) {
+    this.latestView = latestView;
     this.openViews = openViews;
     this.executor =
         new ScheduledThreadPoolExecutor(
@@ -100,13 +108,31 @@ final class PinRegistry implements RemovalListener, AutoCloseable {
    */
   synchronized PinnedView pin(
       SharedSnapshot snapshot, @Nullable Mark compactedAt, boolean forBackup) {
-    PinnedView pin = new PinnedView(this, snapshot, openViews, nextId++, forBackup);
+    long oldestRevision = snapshot.reader().state().compactRevision();
+    return add(
+        new PinnedView(this, oldestRevision, openViews, nextId++, forBackup),
+        snapshot,
+        compactedAt);
+  }
+
+  /** Like {@link #pin}, but keeps the snapshot only if a compaction has passed the revision. */
+  synchronized PinnedView pinRevision(
+      long revision, SharedSnapshot snapshot, @Nullable Mark compactedAt) {
+    PinnedView pin = new PinnedView(this, revision, openViews, nextId++, false);
+    return add(pin, revision < compactRevision ? snapshot : null, compactedAt);
+  }
+
+  @GuardedBy("this")
+  private PinnedView add(
+      PinnedView pin, @Nullable SharedSnapshot snapshot, @Nullable Mark compactedAt) {
     if (executor.isShutdown()) {
       pin.released = true;
       return pin;
     }
-    pinnedBytes.add(snapshot.share());
-    if (pin.compactRevision() < compactRevision) {
+    if (snapshot != null) {
+      attach(pin, snapshot);
+    }
+    if (pin.oldestRevision < compactRevision) {
       pin.compactedAt = compactedAt == null ? mark() : compactedAt;
       compacted.add(pin);
       expireDue();
@@ -116,22 +142,45 @@ final class PinRegistry implements RemovalListener, AutoCloseable {
     return pin;
   }
 
+  @GuardedBy("this")
+  private void attach(PinnedView pin, SharedSnapshot snapshot) {
+    pinnedBytes.add(snapshot.share());
+    pin.snapshot = snapshot;
+  }
+
+  @Nullable ReadView latestView() {
+    return latestView.get();
+  }
+
   synchronized void release(PinnedView pin) {
     if (pin.released) {
       return;
     }
     pin.released = true;
     (pin.compactedAt == null ? uncompacted : compacted).remove(pin);
-    pinnedBytes.remove(pin.snapshot);
-    if (!pin.snapshot.releaseUnlessLast()) {
-      executor.execute(pin.snapshot::release);
+    SharedSnapshot snapshot = pin.snapshot;
+    if (snapshot != null) {
+      pinnedBytes.remove(snapshot);
+      if (!snapshot.releaseUnlessLast()) {
+        executor.execute(snapshot::release);
+      }
     }
   }
 
-  /** Starts the limits of the pins that can read below a new compact revision. */
-  synchronized void onCompaction(long revision) {
+  /**
+   * Starts the limits of the pins that can read below a new compact revision. Must be called before
+   * any view shows that revision.
+   *
+   * @param latest the state of the store, for the pins that have no snapshot yet
+   */
+  synchronized void beforeCompaction(long revision, SharedSnapshot latest) {
     compactRevision = revision;
-    startLimits(pin -> pin.compactRevision() < revision);
+    for (PinnedView pin : uncompacted) {
+      if (pin.snapshot == null && pin.oldestRevision < revision) {
+        attach(pin, latest);
+      }
+    }
+    startLimits(pin -> pin.oldestRevision < revision);
   }
 
   @GuardedBy("this")
@@ -164,7 +213,7 @@ final class PinRegistry implements RemovalListener, AutoCloseable {
   public synchronized long onRemoved(NavigableMap<Long, Long> bytesByRevision, long recordedUpTo) {
     PinnedBytes counted = pinnedBytes;
     long recorded = counted.onRemoved(bytesByRevision, recordedUpTo);
-    startLimits(pin -> counted.keepsAnything(pin.snapshot));
+    startLimits(pin -> pin.snapshot != null && counted.keepsAnything(pin.snapshot));
     return recorded;
   }
 
@@ -190,7 +239,8 @@ final class PinRegistry implements RemovalListener, AutoCloseable {
       long expiryBytes = markOf(pin).writtenBytes + maxBytes;
       boolean overLimit = pinnedBytes.total() > maxBytes;
       boolean overdue = now.writtenBytes >= expiryBytes;
-      boolean spared = pin.forBackup || pinnedBytes.keepsLittle(pin.snapshot);
+      boolean spared =
+          pin.forBackup || pinnedBytes.keepsLittle(Objects.requireNonNull(pin.snapshot));
       if (nanosLeft <= 0 || (overLimit && overdue && !spared)) {
         release(pin);
         continue;
@@ -212,11 +262,6 @@ final class PinRegistry implements RemovalListener, AutoCloseable {
 
   private static Mark markOf(PinnedView pin) {
     return Objects.requireNonNull(pin.compactedAt);
-  }
-
-  /** Starts the limits of all pins, because they alone keep the files of a replaced store. */
-  void onStoreReplaced() {
-    onCompaction(Long.MAX_VALUE);
   }
 
   /** Makes all pins expire, and waits until their snapshots are released. */

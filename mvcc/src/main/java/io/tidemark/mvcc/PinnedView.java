@@ -14,28 +14,28 @@ import org.jspecify.annotations.Nullable;
  * and its own part of those is not small. All pins expire when the store is closed. If a Raft
  * snapshot replaces it, that counts as a compaction.
  *
- * <p>Thread-safe; never blocks.
+ * <p>The {@linkplain ReadView#pinRevision pin of a revision} keeps no rows, and so cannot expire,
+ * before a compaction has passed that revision.
+ *
+ * <p>Thread-safe; only {@link #open} may block.
  */
 public final class PinnedView implements AutoCloseable {
   private final PinRegistry registry;
   private final AtomicLong openViews;
-  final SharedSnapshot snapshot;
+  final long oldestRevision;
   final long id;
   final boolean forBackup;
   volatile long renewedNanos = System.nanoTime();
 
   // These are written under the lock of the registry.
+  volatile @Nullable SharedSnapshot snapshot;
   volatile PinRegistry.@Nullable Mark compactedAt;
   volatile boolean released;
 
   PinnedView(
-      PinRegistry registry,
-      SharedSnapshot snapshot,
-      AtomicLong openViews,
-      long id,
-      boolean forBackup) {
+      PinRegistry registry, long oldestRevision, AtomicLong openViews, long id, boolean forBackup) {
     this.registry = registry;
-    this.snapshot = snapshot;
+    this.oldestRevision = oldestRevision;
     this.openViews = openViews;
     this.id = id;
     this.forBackup = forBackup;
@@ -46,8 +46,17 @@ public final class PinnedView implements AutoCloseable {
    * close the view, which may block. A pin of that view expires together with this one.
    */
   public @Nullable ReadView open() {
-    return !released && snapshot.retain()
-        ? new ReadView(snapshot, openViews, registry, compactedAt)
+    ReadView latest = snapshot == null && !released ? registry.latestView() : null;
+    // A compaction gives the pin its snapshot first, so without one, no compaction is in that view.
+    SharedSnapshot held = snapshot;
+    if (held == null && !released) {
+      return latest;
+    }
+    if (latest != null) {
+      latest.close();
+    }
+    return held != null && !released && held.retain()
+        ? new ReadView(held, openViews, registry, compactedAt)
         : null;
   }
 
@@ -64,9 +73,5 @@ public final class PinnedView implements AutoCloseable {
   @Override
   public void close() {
     registry.release(this);
-  }
-
-  long compactRevision() {
-    return snapshot.reader().state().compactRevision();
   }
 }

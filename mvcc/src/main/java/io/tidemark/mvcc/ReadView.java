@@ -14,6 +14,7 @@ import io.tidemark.mvcc.history.UsageScanner;
 import io.tidemark.mvcc.model.CompactedException;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.KeyVersion;
+import io.tidemark.mvcc.model.LargeSortException;
 import io.tidemark.mvcc.model.LongReadException;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RangeResult;
@@ -65,6 +66,7 @@ public final class ReadView implements AutoCloseable {
   private long remainingFirstBytes = MAX_FIRST_BYTES;
   private long maxSortBytes = Long.MAX_VALUE;
   private long remainingKeys = Long.MAX_VALUE;
+  private @Nullable RangeScan sortedScan;
   private boolean closed;
 
   /**
@@ -109,6 +111,14 @@ public final class ReadView implements AutoCloseable {
   }
 
   /**
+   * Like {@link #pin}, for a reader that needs only the keys at one revision and later ones. The
+   * pin holds nothing, and opens views of the latest state, until a compaction passes the revision.
+   */
+  public PinnedView pinRevision(long revision) {
+    return revision < compactRevision() ? pin() : pins.pinRevision(revision, snapshot, compactedAt);
+  }
+
+  /**
    * Like {@link #pin}, for a backup, which must succeed however busy the store is. The pin has no
    * limit in bytes, and lasts for as long as it is {@linkplain PinnedView#renew renewed}.
    */
@@ -120,14 +130,26 @@ public final class ReadView implements AutoCloseable {
     return reader.state().applied();
   }
 
-  /**
-   * Limits the heap of the next response: the total size of what is encoded at once, and the keys
-   * that a query sorts.
-   */
+  /** Limits the total size of what the next response encodes at once. */
   public void limitResponseBytes(long bytes) {
     remainingResponseBytes = bytes;
     remainingFirstBytes = Math.min(bytes, MAX_FIRST_BYTES);
+  }
+
+  /**
+   * Limits the heap of the keys that the next response sorts. It keeps those of one range at a
+   * time.
+   *
+   * @param sorted the {@link #sortedScan} of the response's previous view
+   */
+  public void limitSort(long bytes, @Nullable RangeScan sorted) {
     maxSortBytes = bytes;
+    sortedScan = sorted;
+  }
+
+  /** Returns the last range that was sorted by another field than the key. */
+  public @Nullable RangeScan sortedScan() {
+    return sortedScan;
   }
 
   /**
@@ -196,13 +218,10 @@ public final class ReadView implements AutoCloseable {
    *
    * @param earlierWrites the writes of the next revision that the query sees
    * @param fieldNumber that of the key-values in their response
-   * @throws ResponseTooLargeException if the keys to sort exceed {@link #limitResponseBytes}
+   * @throws LargeSortException if the keys to sort exceed {@link #limitSort}
    */
   public RangeScan scan(RangeQuery query, EarlierWrites earlierWrites, int fieldNumber) {
     RangeScan scan = newScan(query, earlierWrites, fieldNumber, remainingFirstBytes);
-    if (remainingFirstBytes == 0) {
-      scan.evict(); // a response keeps the sorted keys of one range at a time
-    }
     remainingFirstBytes = scan.isEncoded() ? remainingFirstBytes - scan.bytes() : 0;
     return scan;
   }
@@ -212,26 +231,40 @@ public final class ReadView implements AutoCloseable {
     remainingFirstBytes = 0;
   }
 
-  /** Encodes a part of a scan of this state; see {@link RangeScan#read}. */
+  /** Encodes a part of a scan of this or an earlier view; see {@link RangeScan#read}. */
   public ByteString read(RangeScan scan, long offset, long maxKeys, long targetBytes) {
-    return scan.read(source(scan.query(), scan.earlierWrites()), offset, maxKeys, targetBytes);
+    if (!scan.query().isInKeyOrder() && scan != sortedScan) {
+      dropSortedKeys();
+      sortedScan = scan;
+    }
+    RevisionReader source = source(scan.revision(), scan.earlierWrites());
+    return scan.read(source, offset, maxKeys, targetBytes, maxSortBytes);
   }
 
   private RangeScan newScan(
       RangeQuery query, EarlierWrites earlierWrites, int fieldNumber, long firstBytes) {
-    RevisionReader source = source(query, earlierWrites);
+    long revision = reader.resolve(query.revision());
+    RevisionReader source = source(revision, earlierWrites);
     reserveKeys(
-        source,
-        query.revision(),
-        query.range(),
-        query.maxPassedKeys(),
-        query.target() == SortTarget.VALUE);
-    return new RangeScan(source, query, earlierWrites, fieldNumber, firstBytes, maxSortBytes);
+        source, revision, query.range(), query.maxPassedKeys(), query.target() == SortTarget.VALUE);
+    if (!query.isInKeyOrder()) {
+      dropSortedKeys();
+    }
+    RangeScan scan =
+        new RangeScan(
+            source, revision, query, earlierWrites, fieldNumber, firstBytes, maxSortBytes);
+    sortedScan = query.isInKeyOrder() ? sortedScan : scan;
+    return scan;
   }
 
-  private RevisionReader source(RangeQuery query, EarlierWrites earlierWrites) {
-    return PartialRevisionReader.of(
-        checkedReader(), reader.resolve(query.revision()), earlierWrites);
+  private void dropSortedKeys() {
+    if (sortedScan != null) {
+      sortedScan.dropSortedKeys();
+    }
+  }
+
+  private RevisionReader source(long revision, EarlierWrites earlierWrites) {
+    return PartialRevisionReader.of(checkedReader(), reader.resolve(revision), earlierWrites);
   }
 
   /** Returns the key-value at {@code revision}, or null if the key did not exist then. */
@@ -390,7 +423,6 @@ public final class ReadView implements AutoCloseable {
     return new ReadView(snapshot.withCompactRevision(revision), openViews, pins, null);
   }
 
-  /** Visible for testing. */
   SharedSnapshot snapshot() {
     return snapshot;
   }

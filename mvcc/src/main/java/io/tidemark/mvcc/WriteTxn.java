@@ -135,6 +135,7 @@ public final class WriteTxn implements AutoCloseable {
     }
     return new RangeScan(
             keys,
+            keys.revision(),
             query,
             EarlierWrites.NONE,
             RangeResponse.KVS_FIELD_NUMBER,

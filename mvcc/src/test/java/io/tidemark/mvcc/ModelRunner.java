@@ -328,8 +328,8 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
         return;
       }
       if (random.nextInt(3) == 0) {
-        scan.evict();
-        assertEquals(0, scan.cachedBytes());
+        scan.dropSortedKeys();
+        assertEquals(0, scan.sortBytes());
       }
       long maxKeys = random.nextInt(3) == 0 ? 1 + random.nextInt(3) : Long.MAX_VALUE;
       int targetBytes = 1 + random.nextInt(stride);
@@ -337,7 +337,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
         chunk = later.read(scan, offset, maxKeys, targetBytes);
       }
       assertTrue(!chunk.isEmpty() && kvs.substring(offset).startsWith(chunk), message);
-      assertTrue(chunk.size() < targetBytes + scan.readBytes(), message);
+      assertTrue(chunk.size() < targetBytes + scan.largestBytes(), message);
     }
   }
 

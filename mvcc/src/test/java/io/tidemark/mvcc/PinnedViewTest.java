@@ -72,6 +72,41 @@ class PinnedViewTest {
   }
 
   @Test
+  void pinOfARevisionKeepsNothingUntilACompactionPassesIt() {
+    store.setPinLimits(Duration.ZERO, 0);
+    overwrite(20, 100_000);
+    overwrite(1, 10);
+    long revision = store.revision();
+    PinnedView pin = pinRevision();
+    overwrite(20, 100_000);
+    StoreTestUtils.compact(store, ++index, revision);
+    store.defragment().join();
+    overwrite(20, 100_000);
+    assertEquals(0, store.pinnedBytes());
+    try (ReadView view = requireNonNull(pin.open())) {
+      assertEquals(store.revision(), view.revision());
+      assertEquals(10, requireNonNull(view.get(KEY, revision)).getValue().size());
+    }
+
+    compact();
+    assertNull(pin.open());
+  }
+
+  @Test
+  void pinOfARevisionOutlastsTheCompactionThatPassesIt() {
+    overwrite(1, 10);
+    long revision = store.revision();
+    PinnedView pin = pinRevision();
+    overwrite(20, 100_000);
+    compact();
+    try (ReadView view = requireNonNull(pin.open())) {
+      assertEquals(10, requireNonNull(view.get(KEY, revision)).getValue().size());
+    }
+    pin.close();
+    assertEquals(0, store.pinnedBytes());
+  }
+
+  @Test
   void countsTheBytesWrittenSinceTheFirstCompaction() {
     store.setPinLimits(LONG, MB);
     overwrite(20, 100_000);
@@ -295,6 +330,12 @@ class PinnedViewTest {
   private PinnedView pin() {
     try (ReadView view = store.view()) {
       return view.pin();
+    }
+  }
+
+  private PinnedView pinRevision() {
+    try (ReadView view = store.view()) {
+      return view.pinRevision(view.revision());
     }
   }
 

@@ -7,6 +7,7 @@ import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.mvcc.CompactionHold;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.read.RangeScan;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.kv.KvResponse;
@@ -114,8 +115,9 @@ final class WriteResponseProperties {
     while (taken.size() < fields.size()) {
       ByteString chunk = fields.read(view, taken.size(), 1 + random.nextInt(60));
       taken = taken.concat(chunk.substring(0, 1 + random.nextInt(chunk.size())));
-      if (random.nextInt(4) == 0) {
-        fields.evict();
+      RangeScan sorted = view.sortedScan();
+      if (random.nextInt(4) == 0 && sorted != null) {
+        sorted.dropSortedKeys();
       }
     }
     return taken;

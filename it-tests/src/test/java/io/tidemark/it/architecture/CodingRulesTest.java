@@ -35,6 +35,7 @@ import org.jspecify.annotations.NullMarked;
 final class CodingRulesTest {
   private static final String RATIS = "org.apache.ratis..";
   private static final String HTTP2 = "io.tidemark.server.transport.http2";
+  private static final String PEER_TRANSPORT = "io.tidemark.raftcore.ratis.transport";
   private static final String WORKAROUND = "io.tidemark.raftcore.ratis.workaround";
   private static final String TOOLS = "io.tidemark.tools..";
   private static final String LISTED = "docs/internals/library-internals.md must list each use";
@@ -175,7 +176,7 @@ final class CodingRulesTest {
   static final ArchRule GRPC_AND_NETTY_INTERNALS_ARE_IN_ONE_PACKAGE_PER_MODULE =
       noClasses()
           .that()
-          .resideOutsideOfPackages(HTTP2, WORKAROUND, TOOLS)
+          .resideOutsideOfPackages(HTTP2, PEER_TRANSPORT, TOOLS)
           .should()
           .dependOnClassesThat(
               resideInAnyPackage("io.grpc..internal..", "io.netty..internal..")

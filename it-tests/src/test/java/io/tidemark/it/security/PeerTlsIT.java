@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.common.io.Closer;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.testkit.pki.TestCertificateAuthority;
 import io.tidemark.tools.client.MemberClient;
@@ -16,6 +17,7 @@ import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.OutputLog;
 import io.tidemark.tools.process.Product;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
@@ -49,6 +51,9 @@ class PeerTlsIT {
   /** The HTTP/2 client connection preface. */
   private static final byte[] HTTP2_PREFACE =
       "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+
+  private static final byte[] EMPTY_SETTINGS = {0, 0, 0, 4, 0, 0, 0, 0, 0};
+  private static final int MAX_PEER_CONNECTIONS = 128;
 
   @RegisterExtension static final ClustersExtension CLUSTERS = ClustersExtension.perClass();
 
@@ -127,6 +132,35 @@ class PeerTlsIT {
     assertEquals("O=tidemark", handshake(peerPort).getSubjectX500Principal().getName());
   }
 
+  @Test
+  void connectionsWithoutAHandshakeDoNotDisplaceAnOlderOneThatHasHadIt() throws Exception {
+    ProcessCluster auto =
+        CLUSTERS.startEmbedded(ClusterSpec.of(1).withPeerTls().flags("--peer-auto-tls"));
+    int peerPort = auto.member(0).spec().peerPort();
+    try (Closer sockets = Closer.create()) {
+      SSLSocket member = sockets.register(connect(peerPort));
+      exchangeSettings(member);
+      Socket oldest = sockets.register(new Socket("127.0.0.1", peerPort));
+      for (int i = 0; i < 2 * MAX_PEER_CONNECTIONS; i++) {
+        sockets.register(new Socket("127.0.0.1", peerPort));
+      }
+      assertEquals(-1, oldest.getInputStream().read());
+
+      exchangeSettings(member);
+    }
+  }
+
+  /** Sends an empty SETTINGS frame, and waits for its acknowledgement, which is empty too. */
+  private static void exchangeSettings(Socket socket) throws IOException {
+    socket.getOutputStream().write(EMPTY_SETTINGS);
+    DataInputStream frames = new DataInputStream(socket.getInputStream());
+    int lengthAndType;
+    do {
+      lengthAndType = frames.readInt();
+      frames.skipNBytes(5 + (lengthAndType >>> 8));
+    } while (lengthAndType != EMPTY_SETTINGS[3]);
+  }
+
   private static List<String> flags(
       TestCertificateAuthority trustedCa, TestCertificateAuthority.Identity identity) {
     return List.of(
@@ -186,22 +220,25 @@ class PeerTlsIT {
    * certificate.
    */
   private static X509Certificate handshake(int port) throws Exception {
-    SSLContext context = SSLContext.getInstance("TLS");
-    context.init(null, new TrustManager[] {new TrustAllManager()}, new SecureRandom());
-    try (SSLSocket socket =
-        (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", port)) {
-      socket.setSoTimeout((int) TIMEOUT.toMillis());
-      SSLParameters parameters = socket.getSSLParameters();
-      parameters.setApplicationProtocols(new String[] {"h2"});
-      socket.setSSLParameters(parameters);
-      socket.startHandshake();
+    try (SSLSocket socket = connect(port)) {
       // In TLS 1.3 the client sees a rejection only on its first read after the handshake.
-      socket.getOutputStream().write(HTTP2_PREFACE);
       if (socket.getInputStream().read() < 0) {
         throw new IOException("closed");
       }
       return (X509Certificate) socket.getSession().getPeerCertificates()[0];
     }
+  }
+
+  private static SSLSocket connect(int port) throws Exception {
+    SSLContext context = SSLContext.getInstance("TLS");
+    context.init(null, new TrustManager[] {new TrustAllManager()}, new SecureRandom());
+    SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", port);
+    socket.setSoTimeout((int) TIMEOUT.toMillis());
+    SSLParameters parameters = socket.getSSLParameters();
+    parameters.setApplicationProtocols(new String[] {"h2"});
+    socket.setSSLParameters(parameters);
+    socket.getOutputStream().write(HTTP2_PREFACE);
+    return socket;
   }
 
   private static final class TrustAllManager extends X509ExtendedTrustManager {

@@ -10,7 +10,6 @@ import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.peer.DiscoveryRpc;
 import io.tidemark.raftcore.config.PeerInfo;
-import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import java.io.IOException;
@@ -67,10 +66,7 @@ final class BootstrapServer implements AutoCloseable {
         HostPort address = HostPort.of(url);
         servers.add(
             transport
-                .newBootstrapServer(
-                    url,
-                    new InetSocketAddress(address.host(), address.port()),
-                    RatisNode.group(config.clusterId()))
+                .newBootstrapServer(url, new InetSocketAddress(address.host(), address.port()))
                 .maxInboundMessageSize(MAX_MESSAGE_BYTES)
                 .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
                 .addService(service)

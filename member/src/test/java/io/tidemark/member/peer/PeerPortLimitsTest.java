@@ -22,7 +22,6 @@ import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.peer.PeerRpcMethods;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.ratis.transport.TimelineHeader;
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -31,7 +30,6 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,8 +38,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntFunction;
-import java.util.stream.IntStream;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
@@ -68,13 +64,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class PeerPortLimitsTest {
   private static final int MAX_CONNECTIONS = 128;
   private static final long CALL_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
-  private static final String DESCRIBE = DiscoveryRpc.DESCRIBE_CLUSTER.getFullMethodName();
-  private static final String APPEND_ENTRIES =
-      RaftServerProtocolServiceGrpc.getAppendEntriesMethod().getFullMethodName();
 
-  private static final int DATA = 0;
-  private static final int HEADERS = 1;
-  private static final int RST_STREAM = 3;
   private static final int SETTINGS = 4;
 
   @TempDir Path directory;
@@ -103,8 +93,9 @@ final class PeerPortLimitsTest {
   }
 
   @Test
-  void aFloodEvictsOnlyUnidentifiedConnectionsOfItsOwnHost() throws Exception {
-    Socket member = connectAsMember();
+  void aFloodEvictsOnlyConnectionsOfItsOwnHost() throws Exception {
+    Socket member = connect("127.0.0.3");
+    handshake(member);
     Socket handshaking = connect("127.0.0.2");
     Socket oldest = connect("127.0.0.1");
     for (int i = 0; i < MAX_CONNECTIONS; i++) {
@@ -118,70 +109,15 @@ final class PeerPortLimitsTest {
   }
 
   @Test
-  void evictsLeastRecentlyUsedIdentifiedConnection() throws Exception {
-    Socket active = connectAsMember();
-    Socket idle = connectAsMember();
+  void evictsTheLongestIdleConnection() throws Exception {
+    Socket active = connectHttp2();
+    Socket idle = connectHttp2();
     for (int i = 0; i < MAX_CONNECTIONS; i++) {
-      connectAsMember();
+      connectHttp2();
       ping(active);
     }
     awaitClosed(idle);
     assertAcceptsEntries();
-  }
-
-  @Test
-  void connectionsThatExceedALimitAreClosed() throws Exception {
-    byte[] largeMessagePrefix = ByteBuffer.allocate(5).putInt(1, 4 << 20).array();
-    for (String method : List.of(DESCRIBE, APPEND_ENTRIES)) {
-      byte[] start = concat(headers(1, method), frame(DATA, 1, largeMessagePrefix));
-      assertClosedBy(start, repeat(5, i -> frame(DATA, 1, new byte[16_000])));
-      assertClosedBy(start, repeat(600, i -> frame(DATA, 1, new byte[1])));
-      assertClosedBy(repeat(33, i -> headers(2 * i + 1, method)));
-      // Adds "x: y" to HPACK's dynamic table, and repeats it with one byte each time.
-      byte[] repeated = ByteString.fromHex("4001780179" + "be".repeat(200)).toByteArray();
-      assertClosedBy(repeat(10, i -> headers(2 * i + 1, method, repeated)));
-    }
-    assertClosedBy(
-        repeat(
-            600,
-            i -> concat(headers(2 * i + 1, DESCRIBE), frame(RST_STREAM, 2 * i + 1, new byte[4]))));
-    assertClosedBy(repeat(8000, i -> frame(SETTINGS, 0, new byte[0])));
-    assertClosedBy(repeat(4097, i -> headers(2 * i + 1, reverseMethod().getFullMethodName())));
-    assertAcceptsEntries();
-  }
-
-  @Test
-  void compressedRequestsAreRejected() {
-    RequestVoteRequestProto request =
-        RequestVoteRequestProto.newBuilder().setServerRequest(header(group, id(1), id(0))).build();
-    Executable call = () -> stub().withCompression("gzip").requestVote(request);
-    Status status = assertThrows(StatusRuntimeException.class, call).getStatus();
-    assertEquals(Status.Code.UNIMPLEMENTED, status.getCode());
-  }
-
-  @Test
-  @Tag("long")
-  void evictsStaleConnectionsOfManyHostsBeforeHandshakesOfOneHost() throws Exception {
-    Socket oldest = connectHttp2();
-    for (int i = 1; i < MAX_CONNECTIONS; i++) {
-      handshake(connect("127.0.1." + i));
-    }
-    oldest.setSoTimeout(5100); // Below the quota, even a stale connection stays open.
-    assertThrows(SocketTimeoutException.class, () -> awaitClosed(oldest));
-    List<Socket> member = List.of(connect("127.0.0.2"), connect("127.0.0.2"));
-    handshake(connect("127.0.0.3"));
-    for (Socket socket : member) {
-      handshake(socket);
-    }
-    awaitClosed(oldest);
-  }
-
-  @Test
-  void aLargeFirstRequestOfAMemberIsAccepted() throws Exception {
-    try (FakeRaftPeer leader = new FakeRaftPeer(cluster, 1, 1, 0)) {
-      // About 100 KiB, which is more than an unidentified connection may send.
-      assertTrue(leader.append(0, 0, 5000).get().getServerReply().getSuccess());
-    }
   }
 
   @Test
@@ -200,7 +136,6 @@ final class PeerPortLimitsTest {
 
   @Test
   void onlyAFewUnknownRaftSendersAreRemembered() throws Exception {
-    preVote(header(group, id(1), id(0))); // lifts the limits of an unidentified connection
     String unknown = "the sender is not a member of this cluster";
     String huge = "a".repeat(1 << 20);
     assertRejected(unknown, () -> preVote(header(group, huge, id(0))));
@@ -274,7 +209,6 @@ final class PeerPortLimitsTest {
   /** Without a leader, a linearizable request waits for two seconds. */
   @Test
   void waitingDescribeRequestsDoNotDisplaceProbes() throws Exception {
-    preVote(header(group, id(1), id(0))); // lifts the limits of an unidentified connection
     long timeoutNanos = TimeUnit.SECONDS.toNanos(60);
     for (int round = 0; round < 12; round++) {
       for (int i = 0; i < 100; i++) {
@@ -347,13 +281,6 @@ final class PeerPortLimitsTest {
     return socket;
   }
 
-  private Socket connectAsMember() throws IOException {
-    Socket socket = connectHttp2();
-    socket.getOutputStream().write(headers(1, reverseMethod().getFullMethodName()));
-    ping(socket);
-    return socket;
-  }
-
   private static void handshake(Socket socket) throws IOException {
     byte[] preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(US_ASCII);
     socket.getOutputStream().write(preface);
@@ -362,7 +289,7 @@ final class PeerPortLimitsTest {
 
   /** Performs a round trip with a SETTINGS frame, because gRPC rate-limits PING frames. */
   private static void ping(Socket socket) throws IOException {
-    socket.getOutputStream().write(frame(SETTINGS, 0, new byte[0]));
+    socket.getOutputStream().write(new byte[] {0, 0, 0, SETTINGS, 0, 0, 0, 0, 0});
     DataInputStream in = new DataInputStream(socket.getInputStream());
     boolean acknowledged = false;
     while (!acknowledged) {
@@ -373,16 +300,6 @@ final class PeerPortLimitsTest {
     }
   }
 
-  private void assertClosedBy(byte[]... frames) throws IOException {
-    Socket socket = connectHttp2();
-    try {
-      socket.getOutputStream().write(concat(frames));
-    } catch (SocketException reset) {
-      return;
-    }
-    awaitClosed(socket);
-  }
-
   /** Throws a {@link SocketTimeoutException} if the connection stays open. */
   private static void awaitClosed(Socket socket) throws IOException {
     try {
@@ -390,47 +307,5 @@ final class PeerPortLimitsTest {
     } catch (SocketException reset) {
       // The member closed the connection with unread data.
     }
-  }
-
-  /** Encodes the headers of a gRPC request as HPACK literals (RFC 7541, section 6.2.2). */
-  private byte[] headers(int stream, String method, byte... moreFields) {
-    ByteArrayOutputStream block = new ByteArrayOutputStream();
-    for (String field :
-        List.of(
-            ":method=POST",
-            ":scheme=http",
-            ":path=/" + method,
-            "content-type=application/grpc",
-            "tidemark-timeline=" + cluster.timeline(),
-            "te=trailers")) {
-      block.write(0);
-      for (String text : field.split("=", 2)) {
-        block.write(text.length());
-        block.writeBytes(text.getBytes(US_ASCII));
-      }
-    }
-    return frame(HEADERS, stream, concat(block.toByteArray(), moreFields));
-  }
-
-  private static byte[] frame(int type, int stream, byte[] payload) {
-    byte flags = (byte) (type == HEADERS ? 4 : 0); // END_HEADERS
-    return ByteBuffer.allocate(9 + payload.length)
-        .putInt(payload.length << 8 | type)
-        .put(flags)
-        .putInt(stream)
-        .put(payload)
-        .array();
-  }
-
-  private static byte[] repeat(int count, IntFunction<byte[]> frames) {
-    return concat(IntStream.range(0, count).mapToObj(frames).toArray(byte[][]::new));
-  }
-
-  private static byte[] concat(byte[]... parts) {
-    ByteArrayOutputStream all = new ByteArrayOutputStream();
-    for (byte[] part : parts) {
-      all.writeBytes(part);
-    }
-    return all.toByteArray();
   }
 }

@@ -3,6 +3,7 @@ package io.tidemark.mvcc.read;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.mvcc.model.LargeSortException;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.ResponseTooLargeException;
@@ -28,6 +29,7 @@ public final class RangeScan {
   private final RangeQuery query;
   private final EarlierWrites earlierWrites;
   private final int fieldNumber;
+  private final long revision;
   private ByteString first = ByteString.EMPTY;
   private long size;
   private long bytes;
@@ -40,25 +42,27 @@ public final class RangeScan {
   private Position current = START;
   private Position next = START;
 
-  /** The keys of a range that is sorted by another field, unless they have been evicted. */
+  /** The keys of a range that is sorted by another field, unless they have been dropped. */
   private volatile @Nullable List<KeyVersionRow> sorted;
 
   /**
    * Executes a query.
    *
-   * @param source reads at the query's revision, after the {@code earlierWrites}
+   * @param source reads at {@code revision}, after the {@code earlierWrites}
    * @param fieldNumber that of the key-values in their response
    * @param firstBytes the most to encode at once
-   * @throws ResponseTooLargeException if the keys to sort exceed {@code maxSortBytes}
+   * @throws LargeSortException if the keys to sort exceed {@code maxSortBytes}
    */
   public RangeScan(
       RevisionReader source,
+      long revision,
       RangeQuery query,
       EarlierWrites earlierWrites,
       int fieldNumber,
       long firstBytes,
       long maxSortBytes) {
     this.earlierWrites = earlierWrites;
+    this.revision = revision;
     this.query = query;
     this.fieldNumber = fieldNumber;
     if (query.countOnly() || query.range().isEmpty()) {
@@ -68,7 +72,7 @@ public final class RangeScan {
     } else {
       List<KeyVersionRow> rows = sort(source, maxSortBytes);
       measure(new ListCursor(rows, source), firstBytes);
-      sorted = isEncoded() ? null : rows;
+      sorted = rows;
     }
   }
 
@@ -151,8 +155,9 @@ public final class RangeScan {
     }
     more = query.limit() > 0 && matched > query.limit();
     count = limitBeforeSort && more ? source.count(query.range()) : passed;
-    sortBytes = sorter.peakBytes();
-    return sorter.finish();
+    List<KeyVersionRow> rows = sorter.finish();
+    sortBytes = sorter.bytes();
+    return rows;
   }
 
   /** Returns the key-values that were encoded at once, and forgets them. */
@@ -168,14 +173,16 @@ public final class RangeScan {
    *
    * @param source reads the same state as at the start
    * @param targetBytes it stops at the end of the key-value that reaches this size
+   * @throws LargeSortException if the keys must be sorted again, and exceed {@code maxSortBytes}
    */
-  public ByteString read(RevisionReader source, long offset, long maxKeys, long targetBytes) {
+  public ByteString read(
+      RevisionReader source, long offset, long maxKeys, long targetBytes, long maxSortBytes) {
     Position from = next.offset <= offset ? next : current;
     RangeKvsEncoder out = new RangeKvsEncoder(fieldNumber, !query.keysOnly());
     long index = from.index;
     long end = from.offset;
     current = from;
-    try (KeyValueCursor cursor = open(source, from)) {
+    try (KeyValueCursor cursor = open(source, from, maxSortBytes)) {
       while (index < size && index - current.index < maxKeys && end - offset < targetBytes) {
         if (!cursor.next()) {
           throw new IllegalStateException("a range has changed since it was measured");
@@ -194,29 +201,34 @@ public final class RangeScan {
     return out.finish().substring((int) (offset - current.offset));
   }
 
-  private KeyValueCursor open(RevisionReader source, Position from) {
+  private KeyValueCursor open(RevisionReader source, Position from, long maxSortBytes) {
     if (query.isInKeyOrder()) {
       return source.cursor(rangeAfter(from.lastKey), isDescending());
     }
     List<KeyVersionRow> rows = sorted;
-    rows = rows == null ? sort(source, Long.MAX_VALUE) : rows;
+    rows = rows == null ? sort(source, maxSortBytes) : rows;
     sorted = rows;
     return new ListCursor(rows.subList((int) from.index, rows.size()), source);
   }
 
   /** Drops the sorted keys, which are then sorted again if they are needed. Thread-safe. */
-  public void evict() {
+  public void dropSortedKeys() {
     sorted = null;
   }
 
-  /** Returns the heap that {@link #evict} would free. */
-  public long cachedBytes() {
+  /** Returns the heap of the sorted keys. */
+  public long sortBytes() {
     return sorted == null ? 0 : sortBytes;
   }
 
-  /** Returns the heap that a read may need, besides its target size. */
-  public long readBytes() {
-    return sortBytes + largestBytes;
+  /** Returns the size of the largest key-value, by which a read may exceed its target size. */
+  public long largestBytes() {
+    return largestBytes;
+  }
+
+  /** Returns the revision at which the range is read. */
+  public long revision() {
+    return revision;
   }
 
   public RangeQuery query() {

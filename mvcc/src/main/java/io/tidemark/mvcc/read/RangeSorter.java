@@ -1,8 +1,8 @@
 package io.tidemark.mvcc.read;
 
 import io.tidemark.mvcc.model.KeyComparator;
+import io.tidemark.mvcc.model.LargeSortException;
 import io.tidemark.mvcc.model.RangeQuery;
-import io.tidemark.mvcc.model.ResponseTooLargeException;
 import io.tidemark.mvcc.model.SortOrder;
 import io.tidemark.mvcc.model.SortTarget;
 import io.tidemark.mvcc.schema.VersionedValue;
@@ -25,24 +25,23 @@ final class RangeSorter {
   /** The values that are in memory together while a range is sorted by value. */
   private static final int MAX_LOADED_BYTES = 1 << 20;
 
-  private final ValueReader values;
+  private final RevisionReader source;
   private final RangeQuery query;
   private final Comparator<KeyVersionRow> order;
   private final long limit;
   private final long maxBytes;
   private final List<KeyVersionRow> rows = new ArrayList<>();
   private long bytes;
-  private long peakBytes;
 
   /** Once the limit has been reached, the row that a further one must precede. */
   private @Nullable KeyVersionRow last;
 
-  /** Creates a sorter that throws {@link ResponseTooLargeException} above {@code maxBytes}. */
-  RangeSorter(ValueReader values, RangeQuery query, long maxBytes) {
+  /** Creates a sorter that throws {@link LargeSortException} above {@code maxBytes}. */
+  RangeSorter(RevisionReader source, RangeQuery query, long maxBytes) {
     Comparator<KeyVersionRow> byTarget = comparatorFor(query.target());
     Comparator<KeyVersionRow> directed =
         query.order() == SortOrder.DESCEND ? byTarget.reversed() : byTarget;
-    this.values = values;
+    this.source = source;
     this.query = query;
     this.order = directed.thenComparing(KeyVersionRow::key, Arrays::compareUnsigned);
     this.limit = query.limit() > 0 ? Math.min(query.limit(), Integer.MAX_VALUE) : Integer.MAX_VALUE;
@@ -67,19 +66,27 @@ final class RangeSorter {
       }
     }
     // A short list keeps its small values, which saves their lookups.
-    boolean keepsValue = cursor.version.isInline() && bytes < MAX_LOADED_BYTES / 4;
+    boolean keepsValue =
+        cursor.version.isInline() && bytes < Math.min(MAX_LOADED_BYTES, maxBytes) / 4;
     KeyVersionRow row =
         new KeyVersionRow(cursor.key, keepsValue ? cursor.version : cursor.version.withoutValue());
     rows.add(row);
     bytes += row.heapBytes();
-    peakBytes = Math.max(peakBytes, bytes);
     // Short of memory, it sorts more often, but not for every key.
     if (rows.size() >= 2 * limit || (bytes > maxBytes && rows.size() > limit + limit / 8)) {
       last = comparable(finish().get(rows.size() - 1));
     }
     if (bytes > maxBytes && (rows.size() <= limit || bytes > maxBytes + maxBytes / 4)) {
-      throw new ResponseTooLargeException(maxBytes);
+      throw new LargeSortException(estimateBytes());
     }
+  }
+
+  /** Extrapolates from the keys so far, and adds an eighth for longer ones. */
+  private long estimateBytes() {
+    long keys = Math.min(source.count(query.range()), 2 * limit);
+    long bytesSoFar =
+        rows.stream().mapToLong(row -> row.heapBytes() - row.version().value().size()).sum();
+    return keys * (bytesSoFar / rows.size()) / 8 * 9 + MAX_LOADED_BYTES / 4;
   }
 
   /** Returns the first rows in order, up to the limit. */
@@ -91,9 +98,9 @@ final class RangeSorter {
     return rows;
   }
 
-  /** Returns the most heap that the rows have taken. */
-  long peakBytes() {
-    return peakBytes;
+  /** Returns the heap of the rows. */
+  long bytes() {
+    return bytes;
   }
 
   private boolean isByValue() {
@@ -102,7 +109,7 @@ final class RangeSorter {
 
   private KeyVersionRow comparable(KeyVersionRow row) {
     return isByValue()
-        ? new KeyVersionRow(row.key(), values.withValue(row.key(), row.version()))
+        ? new KeyVersionRow(row.key(), source.withValue(row.key(), row.version()))
         : row;
   }
 

@@ -147,7 +147,7 @@ public final class PeerClient implements AutoCloseable {
 
   /**
    * Connects a channel that is not connected, without gRPC's backoff, which grows to two minutes.
-   * The call has no effect; it names the Raft group, so that the peer keeps the connection.
+   * The call has no effect.
    */
   public void connect(ManagedChannel channel, long timeoutNanos) {
     if (channel.getState(false) != ConnectivityState.READY) {

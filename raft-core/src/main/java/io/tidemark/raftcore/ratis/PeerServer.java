@@ -22,8 +22,8 @@ import io.tidemark.common.net.TlsAcceptor;
 import io.tidemark.raftcore.config.RaftNodeConfig;
 import io.tidemark.raftcore.ratis.handler.RaftService;
 import io.tidemark.raftcore.ratis.rpc.PeerCompression;
+import io.tidemark.raftcore.ratis.transport.PeerConnectionLimiter;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
-import io.tidemark.raftcore.ratis.workaround.PeerConnectionLimiter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -36,7 +36,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -59,7 +58,6 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
   private final boolean unix;
   private final SocketGroup sockets;
   private final PeerConnectionLimiter connectionLimiter;
-  private final PeerCompression compression;
   private final EventLoopGroup eventLoop;
   private final ExecutorService blockingExecutor;
   private final Server grpcServer;
@@ -72,11 +70,8 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
   PeerServer(String id, RaftNodeConfig config, PeerTransport transport, ConnectionQuota quota) {
     this.urls = config.listenPeerUrls();
     this.unix = Urls.isUnix(urls.get(0));
-    UUID group = RatisNode.group(config.clusterId());
     this.sockets = transport.sockets();
-    this.connectionLimiter =
-        new PeerConnectionLimiter(tlsByListener(transport), quota, group, sockets);
-    this.compression = new PeerCompression(group);
+    this.connectionLimiter = new PeerConnectionLimiter(tlsByListener(transport), quota, sockets);
     this.eventLoop = EventLoops.create("tidemark-" + id + "-peer-io", 1);
     this.blockingExecutor = DaemonThreads.cachedPool("tidemark-" + id + "-peer");
     this.grpcServer = newServer(config.heap().replicationBytes());
@@ -154,9 +149,9 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
         .permitKeepAliveWithoutCalls(true)
         .maxInboundMessageSize(PeerTransport.MAX_MESSAGE_BYTES)
         .flowControlWindow(window)
-        // Reject the standard encodings, with which any client could bypass the limits on wire
-        // bytes.
-        .decompressorRegistry(DecompressorRegistry.emptyInstance().with(compression, false))
+        // Members use no other encoding.
+        .decompressorRegistry(
+            DecompressorRegistry.emptyInstance().with(PeerCompression.GZIP, false))
         .fallbackHandlerRegistry(services)
         .directExecutor() // only looks up the method
         .callExecutor(this::executorOf)
@@ -164,7 +159,7 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
   }
 
   private <Q, R> Executor executorOf(ServerCall<Q, R> call, Metadata metadata) {
-    return connectionLimiter.limit(Objects.requireNonNull(raftService).getExecutor(call, metadata));
+    return Objects.requireNonNull(raftService).getExecutor(call, metadata);
   }
 
   /** Shuts down the threads gracefully. Ratis has closed the server, but calls may be finishing. */

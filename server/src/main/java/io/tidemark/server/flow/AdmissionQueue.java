@@ -1,316 +1,175 @@
 package io.tidemark.server.flow;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.tidemark.common.flow.ClientAccount.Usage;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
-import java.util.function.LongUnaryOperator;
-import org.jspecify.annotations.Nullable;
+import java.util.function.LongSupplier;
 
 /**
- * Lets large requests take turns, so that a few finish and free their memory, while the others wait
- * in their clients. It reserves nothing: bytes are charged to the pool as they arrive.
+ * Admits requests that need much memory: at once while they fit into a limit together, and
+ * otherwise in the order of their arrival. One is admitted however large it is. The queue charges
+ * nothing to the pool; its callers do, when they allocate.
  *
- * <p>Each connection has a {@link Lane}, which lets its oldest few requests go on. Of those, the
- * queue admits as many as fit its limit, and at least one, from the client that holds the least. A
- * request that is no longer active keeps its place in its lane, but stops counting against that
- * limit, and one that is far behind a waiting one in rank gives way to it. A slow or frozen client
- * therefore delays only its own lane.
+ * <p>While others wait, a request whose client has {@linkplain Transfer frozen} loses its place.
  *
- * <p>Thread-safe. Lanes and tickets are confined to their connection's event loop.
+ * <p>Thread-safe. Callbacks run on the event loop of the request's connection.
  */
 public final class AdmissionQueue {
-  /** How often an admitted request is asked whether it is still active. */
-  static final long CHECK_MILLIS = 100;
+  /** A client that transfers less than {@link #MIN_BYTES_PER_CHECK} in this time has frozen. */
+  static final long CHECK_MILLIS = 2000;
 
-  /** Clients whose heap differs by less than this count as equal. */
-  private static final long RANK_BYTES = 256 * 1024;
+  static final long MIN_BYTES_PER_CHECK = 4096;
 
-  /** Ranks that differ less must not take turns, or their requests would all be half done. */
-  private static final int RANK_RATIO = 4;
+  /** An admitted request that can finish only as fast as its client sends or reads. */
+  interface Transfer {
+    /**
+     * Returns the bytes of all such requests of the connection so far. They share its bandwidth, so
+     * a single one may be idle for long although its client is not.
+     */
+    long connectionBytes();
 
-  private final LongUnaryOperator limit;
-  private final long laneBytes;
+    /** Returns whether the request waits for the member at the moment, and not for its client. */
+    boolean awaitsMember();
 
-  /** Oldest first. A lane has at most one ticket here that has never been admitted. */
+    /** Called when the request has lost its place. */
+    void onFrozen();
+  }
+
+  private final LongSupplier limit;
+
   @GuardedBy("this")
   private final Set<Ticket> waiting = new LinkedHashSet<>();
 
   @GuardedBy("this")
-  private long activeBytes;
+  private long admittedBytes;
 
-  private final AtomicLong stalledBytes = new AtomicLong();
-
-  /**
-   * Creates an empty queue.
-   *
-   * @param limit takes what has arrived of the requests that have lost their turn
-   * @param laneBytes what one connection may have in progress, unless that is a single request
-   */
-  AdmissionQueue(LongUnaryOperator limit, long laneBytes) {
+  AdmissionQueue(LongSupplier limit) {
     this.limit = limit;
-    this.laneBytes = laneBytes;
   }
 
-  Lane newLane(ConnectionMemory connection) {
-    return new Lane(connection);
+  /**
+   * Creates the ticket of a request, which must be {@linkplain Ticket#end ended}.
+   *
+   * @param onAdmitted runs when the request is admitted after a wait
+   */
+  public Ticket newTicket(ConnectionMemory connection, long bytes, Runnable onAdmitted) {
+    return new Ticket(connection, bytes, onAdmitted);
   }
 
   synchronized int size() {
     return waiting.size();
   }
 
-  /** Admits a ticket and returns true, or else queues it. */
-  private synchronized boolean offer(Ticket ticket) {
-    if (waiting.isEmpty() && fits(ticket)) {
-      count(ticket, ticket.bytes);
-      return true;
-    }
-    waiting.add(ticket);
-    return false;
+  /** Returns whether others wait, or over half of the room is taken. */
+  synchronized boolean isCrowded() {
+    return !waiting.isEmpty() || admittedBytes > limit.getAsLong() / 2;
   }
 
   @GuardedBy("this")
-  private boolean fits(Ticket ticket) {
-    return activeBytes == 0 || activeBytes + ticket.bytes <= limit.applyAsLong(stalledBytes.get());
-  }
-
-  private synchronized void count(Ticket ticket, long bytes) {
-    activeBytes += bytes - ticket.countedBytes;
-    ticket.countedBytes = bytes;
-  }
-
-  /**
-   * Stops counting a ticket, and admits others in its place.
-   *
-   * @param stalled whether its client has stopped. Those that came with it may well have stopped
-   *     too, so the newest goes first.
-   */
-  private synchronized void remove(Ticket ticket, boolean stalled) {
-    waiting.remove(ticket);
-    count(ticket, 0);
-    for (Ticket next = next(stalled); next != null && fits(next); next = next(stalled)) {
-      waiting.remove(next);
-      count(next, next.bytes);
-      next.lane.connection.execute(next::onTurn);
+  private boolean tryAdmit(Ticket ticket) {
+    if (admittedBytes > 0 && admittedBytes + ticket.bytes > limit.getAsLong()) {
+      return false;
     }
-  }
-
-  private synchronized boolean isOutranked(Ticket ticket) {
-    return waiting.stream().anyMatch(other -> other.rank < ticket.rank / RANK_RATIO);
+    ticket.count(ticket.bytes);
+    return true;
   }
 
   @GuardedBy("this")
-  private @Nullable Ticket next(boolean newest) {
-    Ticket next = null;
-    long least = Long.MAX_VALUE;
-    for (Ticket ticket : waiting) {
-      long held = ticket.lane.connection.client().get(Usage.HEAP_BYTES);
-      long rank = (ticket.rank << Integer.SIZE) + held / RANK_BYTES;
-      if (rank < least || (newest && rank == least)) {
-        next = ticket;
-        least = rank;
+  private void admitWaiting() {
+    for (Iterator<Ticket> oldestFirst = waiting.iterator(); oldestFirst.hasNext(); ) {
+      Ticket next = oldestFirst.next();
+      if (!tryAdmit(next)) {
+        return;
       }
-    }
-    return next;
-  }
-
-  /** The requests of one connection, in FIFO order. */
-  public final class Lane {
-    private final ConnectionMemory connection;
-
-    /** Null while it is empty, because most connections never have a large request. */
-    private @Nullable Set<Ticket> queued;
-
-    /** The ticket that waits in the shared queue. */
-    private @Nullable Ticket offered;
-
-    private long admittedBytes;
-
-    private final AtomicLong activeArrivedBytes = new AtomicLong();
-
-    private Lane(ConnectionMemory connection) {
-      this.connection = connection;
-    }
-
-    /**
-     * Queues a request. The ticket must be {@linkplain Ticket#end ended}.
-     *
-     * @param isActive whether the admitted request is arriving fast, or waits for the member
-     * @param onAdmitted runs later on the event loop, unless the ticket is admitted on return
-     */
-    public Ticket enter(long bytes, BooleanSupplier isActive, Runnable onAdmitted) {
-      return enter(bytes, 0, isActive, onAdmitted);
-    }
-
-    /** Queues a request behind those of other lanes that have a lower rank. */
-    Ticket enter(long bytes, long rank, BooleanSupplier isActive, Runnable onAdmitted) {
-      Ticket ticket = new Ticket(this, bytes, rank, isActive, onAdmitted);
-      if (queued == null && mayOffer(ticket)) {
-        offerToQueue(ticket);
-      } else {
-        queued = queued == null ? new LinkedHashSet<>() : queued;
-        queued.add(ticket);
-      }
-      return ticket;
-    }
-
-    /** Returns what has arrived of the requests that are admitted and active. Thread-safe. */
-    long activeArrivedBytes() {
-      return activeArrivedBytes.get();
-    }
-
-    private boolean mayOffer(Ticket ticket) {
-      return offered == null && (admittedBytes == 0 || admittedBytes + ticket.bytes <= laneBytes);
-    }
-
-    private void offerToQueue(Ticket ticket) {
-      if (offer(ticket)) {
-        ticket.admit();
-      } else {
-        offered = ticket;
-      }
-    }
-
-    private void advance() {
-      while (queued != null && mayOffer(queued.iterator().next())) {
-        Ticket next = queued.iterator().next();
-        dequeue(next);
-        offerToQueue(next);
-        if (next.admitted) {
-          connection.execute(next::notifyAdmitted);
-        }
-      }
-    }
-
-    private void dequeue(Ticket ticket) {
-      if (queued != null && queued.remove(ticket) && queued.isEmpty()) {
-        queued = null;
-      }
+      oldestFirst.remove();
+      next.connection.execute(next::notifyAdmitted);
     }
   }
 
-  /** The turn of one request. */
+  /** The place of one request. Its fields are guarded by the queue's monitor. */
+  @SuppressWarnings("GuardedBy") // the analysis does not see that all tickets share that monitor
   public final class Ticket {
-    private final Lane lane;
+    private final ConnectionMemory connection;
     private final long bytes;
-    private volatile long rank;
-    private BooleanSupplier isActive;
-    private Runnable onAdmitted;
-
-    /** Guarded by the queue's monitor. */
+    private final Runnable onAdmitted;
     private long countedBytes;
+    private Runnable cancelCheck = () -> {};
+    private volatile boolean ended;
 
-    private long arrivedBytes;
-    private boolean admitted;
-    private boolean stalled;
-    private boolean requeued;
-    private boolean ended;
-
-    private Ticket(
-        Lane lane, long bytes, long rank, BooleanSupplier isActive, Runnable onAdmitted) {
-      this.lane = lane;
+    private Ticket(ConnectionMemory connection, long bytes, Runnable onAdmitted) {
+      this.connection = connection;
       this.bytes = bytes;
-      this.rank = rank;
-      this.isActive = isActive;
       this.onAdmitted = onAdmitted;
     }
 
-    /** Returns whether the request has its turn, and has not stalled since. */
-    public boolean isAdmitted() {
-      return admitted && !stalled && !ended;
+    /** Admits the request and returns true, or else queues it. */
+    public boolean enter() {
+      synchronized (AdmissionQueue.this) {
+        admitWaiting(); // other things may have left the pool
+        if (waiting.isEmpty() && tryAdmit(this)) {
+          return true;
+        }
+        waiting.add(this);
+        return false;
+      }
     }
 
-    /** Queues a stalled request for another turn. It keeps its place in its lane. */
-    void requeueIfStalled() {
-      if (stalled && !ended && !requeued) {
-        requeued = true;
-        if (offer(this)) {
-          resume();
+    /** Lowers the bytes of an admitted request, which has turned out to need fewer. */
+    void shrink(long neededBytes) {
+      synchronized (AdmissionQueue.this) {
+        count(Math.min(countedBytes, neededBytes));
+        admitWaiting();
+      }
+    }
+
+    /** Stops waiting, or gives up the place. */
+    public void end() {
+      synchronized (AdmissionQueue.this) {
+        ended = true;
+        cancelCheck.run();
+        waiting.remove(this);
+        shrink(0);
+      }
+    }
+
+    /** Ends the ticket of an admitted request if its client freezes while others wait. */
+    void endIfFrozen(Transfer transfer) {
+      long bytesBefore = transfer.connectionBytes();
+      synchronized (AdmissionQueue.this) {
+        if (!ended) {
+          cancelCheck = connection.schedule(() -> check(transfer, bytesBefore), CHECK_MILLIS);
         }
       }
     }
 
-    /** Records the progress of a request. */
-    void update(long newArrivedBytes, long newRank) {
-      addArrived(newArrivedBytes - arrivedBytes);
-      arrivedBytes = newArrivedBytes;
-      rank = newRank;
-    }
-
-    private void addArrived(long addedBytes) {
-      if (isAdmitted()) {
-        lane.activeArrivedBytes.addAndGet(addedBytes);
-      } else if (admitted && !ended) {
-        stalledBytes.addAndGet(addedBytes);
-      }
-    }
-
-    private void setStalled(boolean now) {
-      addArrived(-arrivedBytes);
-      admitted = true;
-      stalled = now;
-      addArrived(arrivedBytes);
-    }
-
-    private void resume() {
-      setStalled(false);
-      requeued = false;
-      lane.connection.schedule(this::check, CHECK_MILLIS);
-    }
-
-    /** Stops waiting, or passes the turn on. */
-    public void end() {
-      if (ended) {
-        return;
-      }
-      addArrived(-arrivedBytes);
-      ended = true;
-      // A pending check must not retain the request.
-      isActive = () -> false;
-      onAdmitted = () -> {};
-      lane.admittedBytes -= admitted ? bytes : 0;
-      lane.offered = lane.offered == this ? null : lane.offered;
-      lane.dequeue(this);
-      remove(this, /* stalled= */ false);
-      lane.advance();
-    }
-
-    private void admit() {
-      lane.admittedBytes += bytes;
-      resume();
-    }
-
-    private void onTurn() {
-      if (ended) {
-        return;
-      }
-      if (requeued) {
-        resume();
+    private void check(Transfer transfer, long bytesBefore) {
+      boolean frozen =
+          transfer.connectionBytes() - bytesBefore < MIN_BYTES_PER_CHECK
+              && !transfer.awaitsMember();
+      if (!ended && othersWait() && frozen) {
+        end();
+        transfer.onFrozen();
       } else {
-        lane.offered = null;
-        admit();
-        lane.advance();
+        endIfFrozen(transfer);
       }
-      notifyAdmitted();
+    }
+
+    private boolean othersWait() {
+      synchronized (AdmissionQueue.this) {
+        admitWaiting();
+        return !waiting.isEmpty();
+      }
+    }
+
+    private void count(long newBytes) {
+      admittedBytes += newBytes - countedBytes;
+      countedBytes = newBytes;
     }
 
     private void notifyAdmitted() {
-      onAdmitted.run();
-    }
-
-    private void check() {
-      boolean active = isActive.getAsBoolean();
-      if (active && (rank < RANK_RATIO || !isOutranked(this))) {
-        lane.connection.schedule(this::check, CHECK_MILLIS);
-      } else if (!ended) {
-        setStalled(true);
-        remove(this, /* stalled= */ !active);
-        if (active) {
-          requeueIfStalled();
-        }
+      if (!ended) {
+        onAdmitted.run();
       }
     }
   }

@@ -1,14 +1,16 @@
 package io.tidemark.server.flow;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
-import io.netty.util.concurrent.EventExecutor;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.Limit;
 import io.tidemark.server.flow.MemoryPool.Region;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,13 +31,19 @@ public final class ConnectionMemory {
   }
 
   final long sequence;
+
+  /** What has arrived of the uploads that have been admitted. */
+  final AtomicLong admittedBytes = new AtomicLong();
+
+  // The totals of uploads that have had a place, and of large responses. Confined to the event
+  // loop.
+  long uploadedBytes;
+  long downloadedBytes;
+
   private final MemoryPool pool;
   private final ScheduledExecutorService eventLoop;
   private final Runnable disconnect;
-  private final AdmissionQueue.Lane uploads;
-  private final AdmissionQueue.Lane expansions;
-  private volatile AdmissionQueue.@Nullable Lane express;
-  private AdmissionQueue.@Nullable Lane reads;
+  private @Nullable AdmissionQueue reads;
   private volatile ClientAccount client;
   private volatile State state = State.OPEN;
   private volatile long heapBytes;
@@ -52,8 +60,6 @@ public final class ConnectionMemory {
     this.client = client;
     this.eventLoop = eventLoop;
     this.disconnect = disconnect;
-    this.uploads = pool.uploads.newLane(this);
-    this.expansions = pool.expansions.newLane(this);
     client.add(Usage.CONNECTIONS, 1);
   }
 
@@ -76,11 +82,10 @@ public final class ConnectionMemory {
   /**
    * Keeps unsent bytes that can be read again, for as long as they are used and the pool has room.
    *
-   * @param heapBytes what an eviction frees
    * @param onEvicted runs on any thread, and must not block
    */
-  public ResponseCache.Entry cache(ByteString bytes, long heapBytes, Runnable onEvicted) {
-    return pool.cache.add(bytes, heapBytes, this, onEvicted);
+  public ResponseCache.Entry cache(ByteString bytes, Runnable onEvicted) {
+    return pool.cache.add(bytes, this, onEvicted);
   }
 
   /** Returns how much one write of a response may have: from 4 to 128 KiB. */
@@ -93,18 +98,10 @@ public final class ConnectionMemory {
     return Math.min(partBytes(), MAX_SMALL_BYTES);
   }
 
-  /** Returns the queue of the requests that may pass slow uploads. Confined to the event loop. */
-  AdmissionQueue.Lane express() {
-    if (express == null) {
-      express = pool.express.newLane(this);
-    }
-    return express;
-  }
-
   /** Returns the queue of the responses that are read again. Confined to the event loop. */
-  AdmissionQueue.Lane reads() {
+  AdmissionQueue reads() {
     if (reads == null) {
-      reads = pool.reads.newLane(this);
+      reads = new AdmissionQueue(() -> 2 * MemoryPool.MAX_PART_BYTES);
     }
     return reads;
   }
@@ -112,16 +109,6 @@ public final class ConnectionMemory {
   /** Returns whether the client is so far behind that even small responses should wait for room. */
   public boolean hasMuchUnsent() {
     return bufferBytes > Math.max(MemoryPool.MIN_PART_BYTES, pool.spareBufferBytes() / 16);
-  }
-
-  /** Returns the queue of the requests that exceed their flow-control window. */
-  public AdmissionQueue.Lane uploads() {
-    return uploads;
-  }
-
-  /** Returns the queue of the requests that grow when they are decompressed or parsed. */
-  public AdmissionQueue.Lane expansions() {
-    return expansions;
   }
 
   public MemoryPool pool() {
@@ -195,12 +182,6 @@ public final class ConnectionMemory {
     client.add(Usage.BUFFER_BYTES, sign * bufferBytes);
   }
 
-  /** Returns what has arrived of the uploads whose turn it is. */
-  long admittedBytes() {
-    AdmissionQueue.Lane lane = express;
-    return uploads.activeArrivedBytes() + (lane == null ? 0 : lane.activeArrivedBytes());
-  }
-
   long bytes(Region region) {
     return region.usage() == Usage.HEAP_BYTES ? heapBytes : bufferBytes;
   }
@@ -229,11 +210,6 @@ public final class ConnectionMemory {
     }
   }
 
-  /** Returns the time of the event loop's timers. */
-  long nanoTime() {
-    return eventLoop instanceof EventExecutor loop ? loop.ticker().nanoTime() : System.nanoTime();
-  }
-
   void execute(Runnable task) {
     try {
       eventLoop.execute(task);
@@ -242,11 +218,14 @@ public final class ConnectionMemory {
     }
   }
 
-  void schedule(Runnable task, long millis) {
+  /** Returns what cancels the task. */
+  @CanIgnoreReturnValue
+  Runnable schedule(Runnable task, long millis) {
     try {
-      var unused = eventLoop.schedule(task, millis, TimeUnit.MILLISECONDS);
+      Future<?> scheduled = eventLoop.schedule(task, millis, TimeUnit.MILLISECONDS);
+      return () -> scheduled.cancel(false);
     } catch (RejectedExecutionException stopping) {
-      // The event loop has closed its connections.
+      return () -> {}; // the event loop has closed its connections
     }
   }
 }

@@ -30,9 +30,6 @@ public final class MemoryPool {
    */
   private static final long SMALL_HOLDER_BYTES = 64 * 1024;
 
-  /** The large requests that one connection may have in progress. */
-  private static final long LANE_BYTES = 4 << 20;
-
   /** One kind of memory. {@code used} leaves out the connections that are being closed. */
   record Region(long capacity, Usage usage, AtomicLong used) {
     long free() {
@@ -48,16 +45,12 @@ public final class MemoryPool {
 
   final Set<ConnectionMemory> connections = ConcurrentHashMap.newKeySet();
 
-  // A request may wait for its expansion while it holds its turn to upload, so one queue for both
-  // could deadlock. Expansions get less, because they also take the time of the event loops.
-  // Frozen uploads that fill the pool must be evicted, and not stall the others.
-  final AdmissionQueue uploads =
-      new AdmissionQueue(stalled -> freeBytes() / 2 + stalled / 8, LANE_BYTES);
-  final AdmissionQueue express = new AdmissionQueue(stalled -> freeBytes() / 8, LANE_BYTES);
-  final AdmissionQueue expansions = new AdmissionQueue(stalled -> freeBytes() / 32, LANE_BYTES);
-
-  // Only the lanes limit these reads.
-  final AdmissionQueue reads = new AdmissionQueue(stalled -> Long.MAX_VALUE, 2 * MAX_PART_BYTES);
+  // An upload keeps its place while it waits for its expansion, and both while they wait for their
+  // sort, so a single queue could deadlock.
+  final AdmissionQueue uploads = new AdmissionQueue(this::roomBytes);
+  final AdmissionQueue smallUploads = new AdmissionQueue(() -> roomBytes() / 4);
+  private final AdmissionQueue expansions = new AdmissionQueue(this::roomBytes);
+  final AdmissionQueue sorts = new AdmissionQueue(this::roomBytes);
 
   final ResponseCache cache = new ResponseCache(this::cacheCapacity);
 
@@ -119,9 +112,19 @@ public final class MemoryPool {
     return Math.max(0, heap.free());
   }
 
-  /** Returns the large requests that wait for a turn. */
+  /** Large requests get half of the free heap, because they are copied while they are processed. */
+  private long roomBytes() {
+    return freeBytes() / 2;
+  }
+
+  /** Returns the queue of the requests that grow when they are decompressed or parsed. */
+  public AdmissionQueue expansions() {
+    return expansions;
+  }
+
+  /** Returns the large requests that wait for room. */
   public int waitingRequests() {
-    return Math.max(uploads.size(), express.size()) + expansions.size(); // an upload waits in both
+    return uploads.size() + smallUploads.size() + expansions.size() + sorts.size();
   }
 
   /** Returns whether the heap is filling up, so that bursts should wait in their clients. */
@@ -159,15 +162,14 @@ public final class MemoryPool {
   private Comparator<ConnectionMemory> evictionOrder(Region region) {
     Map<ClientAccount, Long> admitted =
         connections.stream()
-            .filter(c -> c.admittedBytes() > 0)
-            .collect(
-                groupingBy(ConnectionMemory::client, summingLong(ConnectionMemory::admittedBytes)));
+            .filter(c -> c.admittedBytes.get() > 0)
+            .collect(groupingBy(ConnectionMemory::client, summingLong(c -> c.admittedBytes.get())));
     return Comparator.comparing(
             ConnectionMemory::client,
             Comparator.comparingLong(
                 client ->
                     rank(region, client.get(region.usage), admitted.getOrDefault(client, 0L))))
-        .thenComparingLong(c -> rank(region, c.bytes(region), c.admittedBytes()))
+        .thenComparingLong(c -> rank(region, c.bytes(region), c.admittedBytes.get()))
         .thenComparingLong(c -> -c.sequence);
   }
 

@@ -100,7 +100,7 @@ public final class MessageCursor {
   }
 
   private ResponseCache.Entry cache(ByteString bytes) {
-    return memory.cache(bytes, bytes.size(), () -> memory.execute(this::onEvicted));
+    return memory.cache(bytes, () -> memory.execute(this::onEvicted));
   }
 
   /** Lets the connection's other responses be read while this client takes nothing. */
@@ -136,6 +136,7 @@ public final class MessageCursor {
       int size = Math.min(room, bytes.size() - offset);
       part.add(bytes.substring(offset, offset + size));
       offset += size;
+      memory.downloadedBytes += size;
       remainingBytes -= size;
     }
     if (part.isEmpty()) {
@@ -162,8 +163,8 @@ public final class MessageCursor {
     endTurn();
     reading = true;
     long bytes = Math.min(remainingBytes, MemoryPool.MAX_PART_BYTES);
-    turn = memory.reads().enter(bytes, () -> false, this::startRead);
-    if (turn.isAdmitted()) {
+    turn = memory.reads().newTicket(memory, bytes, this::startRead);
+    if (turn.enter()) {
       startRead();
     }
   }

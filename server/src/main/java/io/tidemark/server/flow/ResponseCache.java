@@ -66,10 +66,9 @@ public final class ResponseCache {
    * @param connection whose event loop runs the timer that evicts unused entries
    * @param onEvicted runs on any thread, under the lock of the cache
    */
-  synchronized Entry add(
-      ByteString content, long heapBytes, ConnectionMemory connection, Runnable onEvicted) {
+  synchronized Entry add(ByteString content, ConnectionMemory connection, Runnable onEvicted) {
     Entry entry = new Entry(content, onEvicted);
-    cache.add(entry, heapBytes);
+    cache.add(entry, content.size());
     evict();
     armTimer(connection);
     return entry;

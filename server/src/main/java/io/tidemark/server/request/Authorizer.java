@@ -19,8 +19,8 @@ import java.util.function.Consumer;
  * Authenticates a call and then checks its permissions.
  *
  * <p>Reads are authorized only here, against the users and roles of the store snapshot that they
- * read ({@link ReadHandler#openViewOrFail}). Writes are authorized again when they are applied.
- * Thread-safe; no method blocks.
+ * read ({@link ViewAuthorizer}). Writes are authorized again when they are applied. Thread-safe; no
+ * method blocks.
  */
 public final class Authorizer {
   private final AuthStore authStore;

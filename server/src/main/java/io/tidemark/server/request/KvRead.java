@@ -1,6 +1,7 @@
 package io.tidemark.server.request;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.mvcc.PinnedView;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.statemachine.kv.KvResponse;
 import java.util.function.Function;
@@ -8,17 +9,14 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a response with key-values, which may have any size. It begins as a short read, and is
- * repeated as a scan if it has many keys to pass. Used by one read thread at a time.
+ * Reads a response with key-values, which may have any size. Its position is a revision and a key,
+ * so each further part comes from a new view. Used by one read thread at a time.
  */
 public class KvRead implements RepeatableRead {
-  private static final long MAX_SHORT_READ_KEYS = 2048;
-
   private final ResponseHeaders headers;
   private final Function<ReadView, KvResponse> reader;
   private volatile @Nullable KvResponse body;
   private int headerBytes;
-  private boolean repeated;
 
   /**
    * Creates a read.
@@ -37,8 +35,6 @@ public class KvRead implements RepeatableRead {
 
   @Override
   public ByteString apply(ReadView view) {
-    view.limitKeys(repeated ? Long.MAX_VALUE : MAX_SHORT_READ_KEYS);
-    repeated = true;
     KvResponse fields = reader.apply(view);
     ByteString header = headers.encodeField(revision(view));
     body = fields;
@@ -75,16 +71,8 @@ public class KvRead implements RepeatableRead {
   }
 
   @Override
-  public long cachedBytes() {
-    return ofBody(KvResponse::cachedBytes);
-  }
-
-  @Override
-  public void evict() {
-    KvResponse fields = body;
-    if (fields != null) {
-      fields.evict();
-    }
+  public PinnedView pin(ReadView view) {
+    return view.pinRevision(Math.min(view.revision(), ofBody(KvResponse::oldestRevision)));
   }
 
   private long ofBody(ToLongFunction<KvResponse> size) {

@@ -2,10 +2,9 @@ package io.tidemark.server.request;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.tidemark.mvcc.PinnedView;
 import io.tidemark.mvcc.ReadView;
-import java.util.Objects;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A read whose response, after its header and a few more numbers, depends only on its view. A large
@@ -13,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * only its first bytes.
  */
 @FunctionalInterface
-public interface RepeatableRead extends Function<ReadView, @Nullable ByteString> {
+public interface RepeatableRead extends Function<ReadView, ByteString> {
   /** The least that is kept of a response that has been read again. */
   int CHUNK_BYTES = 512 * 1024;
 
@@ -32,13 +31,10 @@ public interface RepeatableRead extends Function<ReadView, @Nullable ByteString>
     return size;
   }
 
-  /** Returns the heap that this object keeps only to make further reads cheaper. */
-  default long cachedBytes() {
-    return 0;
+  /** Keeps readable what {@link #readAgain} needs of the view that {@link #apply} has read. */
+  default PinnedView pin(ReadView view) {
+    return view.pin();
   }
-
-  /** Frees the {@link #cachedBytes}. Thread-safe. */
-  default void evict() {}
 
   /**
    * Returns the next bytes of the response, at least one. Calls follow each other, and never go
@@ -47,7 +43,7 @@ public interface RepeatableRead extends Function<ReadView, @Nullable ByteString>
    * @param remainingBytes the distance of the first byte from the end of the response
    */
   default ByteString readAgain(ReadView view, long remainingBytes) {
-    ByteString whole = Objects.requireNonNull(apply(view));
+    ByteString whole = apply(view);
     int from = Math.toIntExact(whole.size() - remainingBytes);
     int size = (int) Math.min(remainingBytes, Math.max(CHUNK_BYTES, whole.size() / 8));
     return UnsafeByteOperations.unsafeWrap(whole.substring(from, from + size).toByteArray());

@@ -9,7 +9,6 @@ import io.tidemark.server.rpc.RequestHandler;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.request.AdmissionValidator;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /** The components with which the gRPC services of a member check and execute their requests. */
 public record ServiceContext(
@@ -32,7 +31,7 @@ public record ServiceContext(
       boolean linearizable,
       RequiredPermission required,
       Responder responder,
-      Function<ReadView, @Nullable ByteString> reader) {
+      Function<ReadView, ByteString> reader) {
     readHandler.read(linearizable, readExecutors.shortReads(), required, responder, reader);
   }
 
@@ -41,8 +40,14 @@ public record ServiceContext(
       boolean linearizable,
       RequiredPermission required,
       Responder responder,
-      Function<ReadView, @Nullable ByteString> reader) {
+      Function<ReadView, ByteString> reader) {
     readHandler.read(linearizable, readExecutors.scans(), required, responder, reader);
+  }
+
+  /** Like {@link #scan}, for a step that decides itself how its call goes on. */
+  public void startScan(
+      boolean linearizable, RequiredPermission required, ReadCall call, ReadCall.Step step) {
+    readHandler.start(linearizable, readExecutors.scans(), required, call, step);
   }
 
   /** Returns a handler that passes on only the calls of users with the given permission. */

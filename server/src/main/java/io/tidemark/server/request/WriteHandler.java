@@ -21,7 +21,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -84,44 +83,46 @@ public record WriteHandler(
     Charge queued = CallAttributes.memory(responder.attributes()).newCharge();
     queued.set(result.complete() ? message.size() : 0);
     responder.onResponded(queued::release);
-    // Opening a view may block, and this is an event loop.
-    readHandler.readApplied(
-        new HeldView(hold, responder),
-        readExecutor,
-        responder,
+    ResponseRead read =
         new ResponseRead(
             responseHeaders,
             new WriteResponse(command, result),
             result.revision(),
             responder::isDone,
-            result.complete() ? message : null));
+            result.complete() ? message : null);
+    // Opening a view may block, and this is an event loop.
+    ReadCall call = readHandler.newCall(responder);
+    call.submit(readExecutor, new HeldViews(hold, read, responder), call.responding(read));
   }
 
   /**
    * Opens the views of one response. The first ends the hold, because a client decides how long the
    * read takes.
    */
-  private final class HeldView implements Supplier<@Nullable ReadView> {
+  private final class HeldViews implements ReadCall.Views {
     private final CompactionHold hold;
+    private final ResponseRead read;
     private final Responder responder;
     private @Nullable PinnedView pin;
 
-    HeldView(CompactionHold hold, Responder responder) {
+    HeldViews(CompactionHold hold, ResponseRead read, Responder responder) {
       this.hold = hold;
+      this.read = read;
       this.responder = responder;
     }
 
     @Override
-    public @Nullable ReadView get() {
-      ReadView view = pin == null ? store.view(hold) : pin.open();
-      if (view == null) {
-        responder.fail(EtcdError.COMPACTED);
-      } else if (pin == null) {
-        pin = view.pin();
+    public void withView(Consumer<ReadView> action) {
+      if (pin != null) {
+        ReadCall.views(pin, responder).withView(action);
+        return;
+      }
+      try (ReadView view = store.view(hold)) {
+        pin = read.pin(view);
         responder.onResponded(pin::close);
         hold.close();
+        action.accept(view);
       }
-      return view;
     }
   }
 
@@ -154,6 +155,11 @@ public record WriteHandler(
       ByteString first = applied;
       applied = null;
       return first == null ? super.apply(view) : first;
+    }
+
+    @Override
+    public PinnedView pin(ReadView view) {
+      return view.pinRevision(response.oldestRevision());
     }
 
     @Override

@@ -227,8 +227,8 @@ public final class MethodRegistry {
     int growth = parser.decompressionBytes(rawRequest);
     if (growth > INCLUDED_GROWTH_BYTES) {
       ConnectionMemory memory = CallAttributes.memory(attributes);
-      Ticket turn = memory.expansions().enter(growth, () -> false, () -> {});
-      if (!turn.isAdmitted()) {
+      Ticket turn = memory.pool().expansions().newTicket(memory, growth, () -> {});
+      if (!turn.enter()) {
         turn.end();
         memory.client().recordRejection(Limit.CLIENT_MEMORY);
         throw new InvalidMessageException(RpcStatus.of(EtcdError.TOO_MANY_REQUESTS));
@@ -313,7 +313,7 @@ public final class MethodRegistry {
       }
       rawRequest = null;
       work.set(CallKind.WORK_BYTES + received.bytes().size());
-      responder.setOnCloseHandler(this::onResponse);
+      responder.onResponded(this::onResponse);
       try {
         Flow flow = classify(responder.headers(), responder.attributes()).flow();
         grow(parser.decompressionBytes(received), () -> measure(received, flow));
@@ -351,14 +351,10 @@ public final class MethodRegistry {
       growth.release();
       // A client that does not read its response must not keep other requests waiting.
       Executor eventLoop = CallAttributes.eventLoop(responder.attributes());
-      responder.setOnCloseHandler(
-          () -> {
-            onResponse();
-            CallAttributes.execute(eventLoop, this::endTurn);
-          });
-      Ticket next = memory.expansions().enter(bytes, () -> !responder.hasResponded(), charged);
+      responder.onResponded(() -> CallAttributes.execute(eventLoop, this::endTurn));
+      Ticket next = memory.pool().expansions().newTicket(memory, bytes, charged);
       turn = next;
-      if (next.isAdmitted()) {
+      if (next.enter()) {
         charged.run();
       }
     }

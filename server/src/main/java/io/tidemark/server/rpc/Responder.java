@@ -85,7 +85,6 @@ public final class Responder extends CallStageTimer {
   // connection.
   private Flow flow;
   private long requestHeapBytes;
-  private Runnable closeCallback = () -> {};
 
   @GuardedBy("lock")
   private final List<Runnable> respondedCallbacks = new ArrayList<>(0);
@@ -197,14 +196,6 @@ public final class Responder extends CallStageTimer {
   }
 
   /**
-   * Sets the action to run under the lock when the call gets its status or starts a large message.
-   * It may run more than once.
-   */
-  void setOnCloseHandler(Runnable action) {
-    closeCallback = action;
-  }
-
-  /**
    * Runs an action once the call has its status, starts a large message or ends, none of which
    * waits for the client. The action runs under the lock, and must not block.
    */
@@ -270,13 +261,6 @@ public final class Responder extends CallStageTimer {
 
   public Attributes attributes() {
     return call.getAttributes();
-  }
-
-  /** Returns whether the call has sent anything, so that it may be waiting for its client. */
-  boolean hasResponded() {
-    synchronized (lock) {
-      return headersSent || !isOpen();
-    }
   }
 
   public void sendAndClose(MessageLite message) {
@@ -354,7 +338,6 @@ public final class Responder extends CallStageTimer {
           .onMessagesWritten(call.getMethodDescriptor().getFullMethodName(), 1, size);
       countSent(size);
       // The member has done its work. The rest takes as long as the client wants.
-      closeCallback.run();
       runRespondedCallbacks();
       recordCompletion(Status.OK);
       cursor = next;
@@ -429,12 +412,18 @@ public final class Responder extends CallStageTimer {
   }
 
   /**
-   * Sets the action to run exactly once when the call has been fully written or cancelled. The
-   * action runs on the event loop, or immediately if the call has already ended. A call has only
-   * one such action.
+   * Adds an action to run exactly once when the call has been fully written or cancelled. The
+   * action runs on the event loop, or immediately if the call has already ended.
    */
-  public void setOnDoneHandler(Runnable action) {
-    doneCallback.set(action);
+  public void onDone(Runnable action) {
+    doneCallback.updateAndGet(
+        earlier ->
+            earlier == null
+                ? action
+                : () -> {
+                  earlier.run();
+                  action.run();
+                });
     if (done) {
       runDoneCallback();
     }
@@ -507,7 +496,6 @@ public final class Responder extends CallStageTimer {
     closed = true;
     MessageCursor unfinished = cursor;
     closeCursor();
-    closeCallback.run();
     runRespondedCallbacks();
     audit(status, null);
     if (unfinished == null || applied) {

@@ -221,20 +221,19 @@ public record ConsoleService(
   }
 
   private void search(RevisionSearch search, boolean linearizable, long now, Responder responder) {
-    context.scan(
+    context.startScan(
         linearizable,
         RequiredPermission.AUTHENTICATED,
-        responder,
+        context.readHandler().newCall(responder),
         view -> {
           RevisionSearch.Result result = search.advance(view, STAMPS_PER_TASK);
           if (result == null) {
-            search(search, false, now, responder);
-          } else if (result.ambiguity() != null) {
-            responder.fail(Status.FAILED_PRECONDITION.withDescription(result.ambiguity()));
-          } else {
-            return describeRevision(view, result.revision(), now).toByteString();
+            return () -> search(search, false, now, responder);
           }
-          return null;
+          return result.ambiguity() == null
+              ? () -> responder.sendAndClose(describeRevision(view, result.revision(), now))
+              : () ->
+                  responder.fail(Status.FAILED_PRECONDITION.withDescription(result.ambiguity()));
         });
   }
 

@@ -69,7 +69,7 @@ public final class HealthService {
       return;
     }
     Consumer<Boolean> listener = value -> responder.sendMessage(response(status(value)));
-    responder.setOnDoneHandler(() -> removeListener(listener));
+    responder.onDone(() -> removeListener(listener));
     addListener(listener);
     responder.sendMessage(response(status(isServing())));
   }

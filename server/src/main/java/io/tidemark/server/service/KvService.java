@@ -69,14 +69,7 @@ public record KvService(ServiceContext context, int streamChunkBytes) {
       return;
     }
     context.store().counters().countRange();
-    context.scan(
-        !request.getSerializable(),
-        permissionChecker -> permissionChecker.checkRange(request),
-        responder,
-        view -> {
-          RangeStreamCall.start(context, request, responder, streamChunkBytes, view);
-          return null;
-        });
+    RangeStreamCall.start(context, request, responder, streamChunkBytes);
   }
 
   private void put(PutRequest request, Responder responder) {

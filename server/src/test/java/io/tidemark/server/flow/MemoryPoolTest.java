@@ -1,5 +1,6 @@
 package io.tidemark.server.flow;
 
+import static java.util.stream.Collectors.toList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -12,9 +13,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the rule of eviction and the order of admission, on a simulated clock. */
 final class MemoryPoolTest {
@@ -40,8 +44,17 @@ final class MemoryPoolTest {
     return open(name, new ClientAccount(name), bytes);
   }
 
-  private Ticket upload(ConnectionMemory connection, String name, int mebibytes, boolean active) {
-    return connection.express().enter(mebibytes * MIB, () -> active, () -> admitted.add(name));
+  private Ticket enter(String name, int mebibytes) {
+    Ticket ticket =
+        pool.uploads.newTicket(open(name, 0), mebibytes * MIB, () -> admitted.add(name));
+    if (ticket.enter()) {
+      admitted.add(name);
+    }
+    return ticket;
+  }
+
+  private List<Sender> senders(String name, int count) {
+    return Stream.generate(() -> new Sender(name)).limit(count).collect(toList());
   }
 
   private void advance() {
@@ -105,152 +118,102 @@ final class MemoryPoolTest {
   }
 
   @Test
-  void connectionAdmitsItsOldestFewRequestsAndAtLeastOne() {
-    ConnectionMemory connection = open("one", 0);
-    Ticket first = upload(connection, "first", 5, false);
-    assertTrue(first.isAdmitted());
-    upload(connection, "second", 2, false);
-    Ticket cancelled = upload(connection, "cancelled", 1, false);
-    upload(connection, "third", 2, false);
-    upload(connection, "fourth", 1, false);
+  void requestsWaitInOrderOnlyWhileThePoolHasNoRoom() {
+    Ticket first = enter("first", 30);
+    enter("second", 10);
+    Ticket cancelled = enter("cancelled", 1);
+    enter("third", 25);
+    enter("fourth", 10);
+    enter("small", 1);
     cancelled.end();
     advance();
-    assertEquals(List.of(), admitted);
+    assertEquals(List.of("first", "second"), admitted);
 
     first.end();
     advance();
-    assertEquals(List.of("second", "third"), admitted);
+    assertEquals(List.of("first", "second", "third"), admitted);
+    assertEquals(2, pool.waitingRequests());
   }
 
   @Test
-  void activeRequestsPassTheirTurnToTheClientThatHoldsTheLeast() {
-    Ticket active = upload(open("active", 0), "active", 9, true);
-    upload(open("rich", MIB), "rich", 6, true);
-    upload(open("older", 0), "older", 6, true);
-    upload(open("newer", 0), "newer", 6, true);
-    advance();
-    assertEquals(3, pool.express.size());
-
-    active.end();
-    advance();
-    assertEquals(List.of("older"), admitted);
+  void oneRequestIsAdmittedHoweverLargeItIs() {
+    enter("large", 79);
+    enter("next", 1);
+    assertEquals(List.of("large"), admitted);
   }
 
-  @Test
-  void fastClientWaitsForOneCheckBehindAnyNumberOfFrozenOnes() {
-    for (int i = 0; i < 1000; i++) {
-      upload(open("frozen", 0), "frozen", 6, false);
+  /** All of them come through one proxy, or each has its own connection. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void slowUploadsDelayNobodyWhileThePoolHasRoom(boolean oneConnection) {
+    ConnectionMemory proxy = open("proxy", 0);
+    for (int i = 0; i < 20; i++) {
+      (oneConnection ? new Sender(proxy) : new Sender("slow")).send(100_000);
     }
-    upload(open("fast", 0), "fast", 6, true);
-    advance();
-    assertEquals(List.of("fast"), admitted);
-    assertEquals(List.of(), closed);
+    assertTrue(new Sender(proxy).send(MIB));
   }
 
   @Test
   void uploadWhoseTurnItIsOutlastsSmallerFrozenOnes() {
-    for (int i = 0; i < 78; i++) {
-      open("frozen" + i, MIB);
+    for (int i = 0; i < 159; i++) {
+      open("frozen" + i, MIB / 2);
     }
-    ConnectionMemory fast = open("fast", 0);
-    upload(fast, "fast", 3, true).update(3 * MIB, 0);
-    fast.charge(3 * MIB);
+    assertTrue(new Sender("fast").send(MIB));
     loop.runPendingTasks();
-    assertEquals(List.of("frozen0"), closed);
+    assertEquals(List.of("frozen0", "frozen1"), closed);
   }
 
   @ParameterizedTest
   @CsvSource({"0, frozen0", "40, uploading"})
   void uploadDoesNotCostItsUserAnIdleConnection(int otherMebibytes, String evicted) {
-    for (int i = 0; i < 77 - otherMebibytes; i++) {
-      open("frozen" + i, MIB);
+    for (int i = 0; i < 159 - 2 * otherMebibytes; i++) {
+      open("frozen" + i, MIB / 2);
     }
     ClientAccount user = new ClientAccount("user");
     open("idle", user, 20 * 1024);
-    ConnectionMemory uploading = open("uploading", user, (long) otherMebibytes * MIB);
-    upload(uploading, "uploading", 3, true).update(3 * MIB, 0);
-    uploading.charge(3 * MIB);
+    new Sender(open("uploading", user, (long) otherMebibytes * MIB)).send(MIB * 3 / 4);
     loop.runPendingTasks();
     assertEquals(List.of(evicted), closed);
   }
 
   @Test
   void declaredSizeOfAnUploadShieldsNothingElse() {
-    ConnectionMemory largest = open("largest", 3 * MIB);
-    upload(largest, "largest", 3, true).update(Upload.WINDOW_BYTES, 0);
-    for (int i = 0; i < 78; i++) {
+    new Sender(open("largest", MIB + MIB / 2)).send(Upload.WINDOW_BYTES);
+    for (int i = 0; i < 79; i++) {
       open("other", MIB);
     }
     assertEquals(List.of("largest"), closed);
   }
 
-  /** The trickling uploads would fill all turns several times, and never finish. */
+  /** The others would fill the room several times, and never finish. */
   @ParameterizedTest
-  @CsvSource({
-    "1, 1, 6000",
-    "1, 10, 6000",
-    "1, 21, 6000",
-    "100, 1, 6000",
-    "1, 10, 500",
-    "20, 1, 500"
-  })
-  void tricklingUploadsLetASlowOneFinishAtItsOwnPace(int bytes, int period, int slowBytes) {
-    List<Sender> trickling = new ArrayList<>();
-    for (int i = 0; i < 150; i++) {
-      trickling.add(new Sender("trickling"));
-      trickling.get(i).send(Upload.WINDOW_BYTES / 2);
-    }
+  @CsvSource({"0, 1", "1, 1", "1, 10", "100, 1", "4000, 1"})
+  void frozenAndTricklingUploadsLoseTheirPlaces(int bytes, int period) {
+    List<Sender> trickling = senders("trickling", 150);
+    trickling.forEach(sender -> sender.send(Upload.WINDOW_BYTES / 2));
     Sender slow = new Sender("slow");
-    for (int check = 0; !slow.send(slowBytes); check++) {
-      assertTrue(check < MIB / slowBytes + 100, "the slow upload has sent " + slow.sent);
+    for (int check = 0; !slow.send(6000); check++) {
+      assertTrue(check < MIB / 6000 + 20, "the slow upload has sent " + slow.sent);
       if (check % period == 0) {
         trickling.forEach(sender -> sender.send(bytes));
       }
       advance();
     }
-    assertEquals(List.of(), closed);
   }
 
   /** The uploads are three times as large as the pool. */
   @ParameterizedTest
-  @CsvSource({"400, 0", "2000, 0", "6000, 0", "40000, 0", "150000, 0", "6000, 100", "1000000, 300"})
-  void slowUploadsAllFinishAndLetAFastOnePass(int bytesPerCheck, int frozenChecks) {
-    List<Sender> slow = new ArrayList<>();
-    for (int i = 0; i < 240; i++) {
-      slow.add(new Sender("slow"));
-    }
+  @CsvSource({"5000, 0", "40000, 0", "150000, 0", "6000, 100", "1000000, 300"})
+  void slowUploadsAllFinish(int bytesPerCheck, int frozenChecks) {
+    List<Sender> slow = senders("slow", 240);
     slow.forEach(sender -> sender.send(Upload.WINDOW_BYTES));
     for (int check = 0; !slow.isEmpty(); check++) {
       assertTrue(check < 40_000, slow.size() + " uploads do not finish");
-      if (check % 100 == 10) {
-        Sender fast = new Sender("fast");
-        // A distant client sends one window in each round trip.
-        boolean distant = check % 200 == 10;
-        for (int waited = 0; !fast.send(distant ? fast.allowed - fast.sent : MIB); waited++) {
-          assertTrue(waited < 10, "the fast upload waits");
-          advance();
-        }
-      }
       int bytes = check < frozenChecks ? 0 : bytesPerCheck;
       slow.removeIf(sender -> sender.send(bytes));
       advance();
       assertEquals(List.of(), closed);
     }
-  }
-
-  @Test
-  void uploadPassesACrowdOfSlowerOnes() {
-    List<Sender> crowd = new ArrayList<>();
-    for (int i = 0; i < 240; i++) {
-      crowd.add(new Sender("crowd"));
-    }
-    Sender faster = new Sender("faster");
-    for (int check = 0; check < 200 || !faster.send(20_000); check++) {
-      assertTrue(check < 280, "the faster upload has sent " + faster.sent);
-      crowd.removeIf(sender -> sender.send(3000));
-      advance();
-    }
-    assertEquals(List.of(), closed);
   }
 
   @Test
@@ -265,7 +228,7 @@ final class MemoryPoolTest {
       slow.add(new Sender("slow"));
     }
     for (int check = 0; !slow.isEmpty(); check++) {
-      assertTrue(check < 150, slow.size() + " uploads wait");
+      assertTrue(check < 8 * 110, slow.size() + " uploads wait");
       slow.removeIf(sender -> sender.send(10_000));
       advance();
     }
@@ -274,20 +237,52 @@ final class MemoryPoolTest {
 
   /** Each stream of a slow connection is idle for long, because they all share its bandwidth. */
   @Test
-  void burstOnASlowConnectionFinishesItsOldestUploadsFirst() {
+  void burstOnASlowConnectionFinishes() {
     ConnectionMemory connection = open("slow", 0);
     List<Sender> streams = new ArrayList<>();
-    for (int i = 0; i < 100; i++) {
+    for (int i = 0; i < 240; i++) {
       streams.add(new Sender(connection));
     }
-    while (!streams.isEmpty()) {
-      streams.removeIf(stream -> stream.send(32 * 1024));
-      for (int check = 0; check < 30; check++) {
+    for (int turn = 0; !streams.isEmpty(); turn++) {
+      Sender stream = streams.get(turn % streams.size());
+      int before = stream.sent;
+      if (stream.send(32 * 1024)) {
+        streams.remove(stream);
+      }
+      if (stream.sent > before) {
         advance();
       }
-      // The first window of each, and what the two lanes admit.
-      assertTrue(connection.heapBytes() < 15 * MIB, "holds " + connection.heapBytes());
+      loop.runPendingTasks();
+      assertEquals(List.of(), closed);
     }
+  }
+
+  @Test
+  void furtherSortsWaitUntilAListEndsOrFreezes() {
+    SortMemory first = sort("first", () -> true);
+    sort("frozen", () -> false);
+    advance();
+    assertEquals(List.of("first"), admitted);
+
+    first.close();
+    advance();
+    advance();
+    assertEquals(List.of("first", "frozen"), admitted);
+    assertEquals(30 * MIB, pool.usedBytes());
+
+    SortMemory last = sort("last", () -> true);
+    advance();
+    assertEquals(List.of("first", "frozen", "dropped frozen", "last"), admitted);
+    last.close();
+    assertEquals(0, pool.usedBytes());
+  }
+
+  private SortMemory sort(String name, BooleanSupplier awaitsMember) {
+    SortMemory memory =
+        new SortMemory(open(name, 0), awaitsMember, () -> admitted.add("dropped " + name));
+    memory.reserve(30 * MIB, () -> admitted.add(name));
+    loop.runPendingTasks();
+    return memory;
   }
 
   /** A stream that uploads 1 MiB, as far as its window allows. */

@@ -99,7 +99,7 @@ final class ReadBatchingTest {
       assertEquals(FairExecutor.TASK_OVERHEAD_BYTES, alone.bytes());
 
       List<FairExecutor.Task> shared = new ArrayList<>();
-      while (shared.size() < ReadHandler.MAX_QUEUED_SHARED_TASKS) {
+      while (shared.size() < PointReadBatcher.MAX_QUEUED_SHARED_TASKS) {
         services.eventLoop.execute(bothRead);
         shared.add(tasks.take());
       }
@@ -120,7 +120,7 @@ final class ReadBatchingTest {
   /** Takes longer than a thread works on one batch. */
   private static ByteString slowEcho(RangeRequest request) {
     long startNanos = System.nanoTime();
-    while (System.nanoTime() - startNanos <= ReadHandler.MAX_BATCH_NANOS) {
+    while (System.nanoTime() - startNanos <= PointReadBatcher.MAX_BATCH_NANOS) {
       Thread.onSpinWait();
     }
     return request.getKey();

@@ -143,6 +143,31 @@ final class LargeResponsesTest {
     assertRange(byRevision, response.getResponses(2).getResponseRange());
   }
 
+  /** The list needs nothing older than its revision, so it keeps no history and cannot expire. */
+  @ParameterizedTest
+  @EnumSource(
+      value = SortTarget.class,
+      names = {"KEY", "MOD", "VALUE"})
+  void listOutlastsWritesAndTheCompactionOfItsOwnRevision(SortTarget target) throws Exception {
+    for (KeyValue overwritten : stored.subList(0, 30)) {
+      var unused =
+          kv.txn(TxnRequest.newBuilder().addSuccess(put(overwritten.getKey(), END)).build());
+    }
+    RangeRequest request = all().setSortTarget(target).setSortOrder(SortOrder.DESCEND).build();
+    RangeResponse expected = range(request);
+    FakeServerCall call = services.callPaused(KVGrpc.getRangeMethod(), request);
+    Conditions.await(() -> services.store.pinnedViews() == 1);
+
+    long revision = services.store.revision();
+    assertEquals(KEYS, kv.deleteRange(deleteAll().toBuilder().clearPrevKv().build()).getDeleted());
+    var unused =
+        kv.compact(CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
+    assertEquals(0, services.store.pinnedBytes());
+
+    call.resumeParts();
+    assertRange(expected.getKvsList(), RangeResponse.parseFrom(awaitResponse(call)));
+  }
+
   private void occupyScanThreads(int clients, int tasksEach, CountDownLatch end) {
     Runnable scan = () -> Uninterruptibles.awaitUninterruptibly(end);
     for (int client = 0; client < clients; client++) {

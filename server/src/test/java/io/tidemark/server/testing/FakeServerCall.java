@@ -79,17 +79,31 @@ public final class FakeServerCall extends ServerCall<RawRequest, ByteString> {
       MessageLite request,
       ScheduledExecutorService loop,
       @Nullable MemoryPool pool) {
-    FakeServerCall call = new FakeServerCall(method, headers, loop, pool);
+    return new FakeServerCall(method, headers, loop, pool).deliver(request);
+  }
+
+  /** Starts a call whose client stops reading after the first part of a message. */
+  static FakeServerCall startPaused(
+      ServerMethodDefinition<RawRequest, ByteString> method,
+      MessageLite request,
+      ScheduledExecutorService loop,
+      @Nullable MemoryPool pool) {
+    FakeServerCall call = new FakeServerCall(method, new Metadata(), loop, pool);
+    call.pauseParts();
+    return call.deliver(request);
+  }
+
+  private FakeServerCall deliver(MessageLite request) {
     RawRequest message = RawRequest.of(request.toByteString(), ServiceFixture.MAX_MESSAGE_BYTES);
     // Listener callbacks must run on the event loop, which may already have tasks for this call.
     CompletableFuture.runAsync(
             () -> {
-              call.listener.onMessage(message);
-              call.listener.onHalfClose();
+              listener.onMessage(message);
+              listener.onHalfClose();
             },
-            loop)
+            CallAttributes.eventLoop(attributes))
         .join();
-    return call;
+    return this;
   }
 
   /** Makes the call ready for another message. */

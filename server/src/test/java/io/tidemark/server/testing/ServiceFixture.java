@@ -32,6 +32,7 @@ import io.tidemark.statemachine.request.RequestLimits;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -161,6 +162,11 @@ public final class ServiceFixture implements AutoCloseable {
 
   public FakeServerCall call(MethodDescriptor<?, ?> method, MessageLite request) {
     return FakeServerCall.start(methodRegistry, method, request, eventLoop, pool);
+  }
+
+  public FakeServerCall callPaused(MethodDescriptor<?, ?> method, MessageLite request) {
+    var definition = Objects.requireNonNull(methodRegistry.find(method.getFullMethodName()));
+    return FakeServerCall.startPaused(definition, request, eventLoop, pool);
   }
 
   @Override

@@ -67,11 +67,11 @@ final class BackpressureTest {
     for (int i = 0; i < 20; i++) {
       large.add(call(TestTransportServer.NEVER, LARGE));
     }
-    Conditions.await(() -> server.pendingReplies.size() >= 4);
+    Conditions.await(() -> server.pendingReplies.size() >= 3);
 
     BytesValue small = BytesValue.of(ByteString.copyFrom(new byte[60_000]));
     assertEquals(small, call(TestTransportServer.ECHO, small).get());
-    assertTrue(server.pendingReplies.size() <= 5, "four have a turn, and one an express turn");
+    assertTrue(server.pendingReplies.size() <= 6, "half of the pool has room for six");
 
     for (int i = 0; i < large.size(); i++) {
       server.pendingReplies.take().sendAndClose(small.toByteString());

@@ -12,6 +12,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
 import io.tidemark.server.flow.MemoryPool;
+import io.tidemark.server.flow.TransportLimits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +29,9 @@ class CompressedRequestsTest {
 
   @BeforeEach
   void start() throws IOException {
-    server = TestTransportServer.open(TestTransportServer.Wire.PLAIN);
+    server =
+        TestTransportServer.open(
+            new TransportLimits(12 << 20, 1 << 30, 100), TransportConfig.Timeouts.defaults());
     channel = server.client().build();
   }
 

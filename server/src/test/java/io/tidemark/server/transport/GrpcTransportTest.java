@@ -275,7 +275,7 @@ final class GrpcTransportTest {
 
   private static void awaitDone(Responder responder) throws Exception {
     CompletableFuture<Void> done = new CompletableFuture<>();
-    responder.setOnDoneHandler(() -> done.complete(null));
+    responder.onDone(() -> done.complete(null));
     done.get(5, TimeUnit.SECONDS);
   }
 

@@ -101,7 +101,7 @@ final class Http2ResponseWriterTest {
       client.call("/" + TestTransportServer.NEVER.getFullMethodName());
       Responder responder = server.pendingReplies.take();
       CountDownLatch released = new CountDownLatch(2);
-      responder.setOnDoneHandler(released::countDown);
+      responder.onDone(released::countDown);
       if (write) {
         responder.onApplied(ByteString.EMPTY);
       }

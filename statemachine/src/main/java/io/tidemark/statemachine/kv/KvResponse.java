@@ -118,7 +118,7 @@ public final class KvResponse {
    * Returns about {@code targetBytes} from an offset on, which must not be below that of an earlier
    * call. Blocks on disk I/O.
    *
-   * @param view has the state from which the response was made
+   * @param view can read the {@link #oldestRevision}
    */
   public ByteString read(ReadView view, long offset, long targetBytes) {
     while (currentOffset + parts.get(current).size() <= offset) {
@@ -131,11 +131,7 @@ public final class KvResponse {
       if (scan == null) {
         bytes = bytes.concat(parts.get(i).bytes.substring((int) from));
       } else {
-        ByteString kvs = view.read(scan, from, Long.MAX_VALUE, targetBytes - bytes.size());
-        bytes = bytes.concat(kvs);
-        if (from + kvs.size() == scan.bytes()) {
-          scan.evict();
-        }
+        bytes = bytes.concat(view.read(scan, from, Long.MAX_VALUE, targetBytes - bytes.size()));
       }
     }
     return bytes;
@@ -154,17 +150,12 @@ public final class KvResponse {
 
   /** Returns the heap that a read may need, besides its target size. */
   public long readBytes() {
-    return scans().mapToLong(RangeScan::readBytes).max().orElse(0);
+    return scans().mapToLong(RangeScan::largestBytes).max().orElse(0);
   }
 
-  /** Returns the heap that {@link #evict} would free. */
-  public long cachedBytes() {
-    return scans().mapToLong(RangeScan::cachedBytes).sum();
-  }
-
-  /** Drops what only makes further reads cheaper. Thread-safe. */
-  public void evict() {
-    scans().forEach(RangeScan::evict);
+  /** Returns the oldest revision that {@link #read} reads, or the maximum if it reads none. */
+  public long oldestRevision() {
+    return scans().mapToLong(RangeScan::revision).min().orElse(Long.MAX_VALUE);
   }
 
   private Stream<RangeScan> scans() {

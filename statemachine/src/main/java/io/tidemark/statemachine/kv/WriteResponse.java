@@ -50,6 +50,7 @@ public final class WriteResponse {
   private EarlierWrites writes = new EarlierWrites();
   private int nextSub;
   private long heapBytes;
+  private long oldestRangeRevision = Long.MAX_VALUE;
 
   /**
    * Describes a response. Does not block.
@@ -75,6 +76,11 @@ public final class WriteResponse {
   /** Returns the estimated heap of this object. */
   public long heapBytes() {
     return heapBytes;
+  }
+
+  /** Returns the oldest revision that the response reads. */
+  public long oldestRevision() {
+    return Math.min(before(), oldestRangeRevision);
   }
 
   /**
@@ -165,6 +171,9 @@ public final class WriteResponse {
   private Body range(RangeRequest request) {
     RangeQuery query = RangeEvaluator.toQuery(request);
     RangeQuery kept = query.at(keep(query.range()), query.revision());
+    if (kept.revision() > 0) {
+      oldestRangeRevision = Math.min(oldestRangeRevision, kept.revision());
+    }
     EarlierWrites earlier = writes;
     return view ->
         kept.revision() > 0

@@ -152,9 +152,7 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
 
   RaftServerProtocolServiceStub stub(ManagedChannel channel, boolean compressed) {
     RaftServerProtocolServiceStub stub = RaftServerProtocolServiceGrpc.newStub(channel);
-    return compressed
-        ? new PeerCompression(getServer().getMemberId().getGroupId().getUuid()).applyTo(stub)
-        : stub;
+    return compressed ? stub.withCompression(PeerCompression.GZIP.getMessageEncoding()) : stub;
   }
 
   private void connect(ReplicationStream newStream) {

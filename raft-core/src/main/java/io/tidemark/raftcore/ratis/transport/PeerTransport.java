@@ -25,7 +25,6 @@ import io.tidemark.common.net.TlsAcceptor;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.peer.PeerRpcMethods;
-import io.tidemark.raftcore.ratis.workaround.PeerConnectionLimiter;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -34,7 +33,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
@@ -152,13 +150,12 @@ public final class PeerTransport implements AutoCloseable {
    * Returns the builder of a server for one listen URL of a member that has no Raft log yet. It has
    * the limits of the peer port, and runs its calls on one of this transport's event loops.
    */
-  public NettyServerBuilder newBootstrapServer(
-      URI listenUrl, InetSocketAddress address, UUID group) {
+  public NettyServerBuilder newBootstrapServer(URI listenUrl, InetSocketAddress address) {
     EventLoopGroup eventLoop = eventLoops.next();
     Optional<TlsAcceptor> tls = serverTls(listenUrl);
     ConnectionQuota quota =
         new ConnectionQuota("peer", FileDescriptorLimits.ofProcess().peerConnections());
-    return new PeerConnectionLimiter(listener -> tls, quota, group, sockets)
+    return new PeerConnectionLimiter(listener -> tls, quota, sockets)
         .install(NettyServerBuilder.forAddress(address))
         .channelFactory(EventLoops::newTcpListener)
         .bossEventLoopGroup(eventLoop)

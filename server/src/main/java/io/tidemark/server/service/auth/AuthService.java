@@ -22,7 +22,7 @@ import io.tidemark.api.etcdserverpb.AuthUserListRequest;
 import io.tidemark.api.etcdserverpb.AuthUserListResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.server.request.AuthorizationResult;
-import io.tidemark.server.request.ReadHandler;
+import io.tidemark.server.request.ReadCall;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.MethodRegistry;
@@ -131,7 +131,7 @@ public record AuthService(ServiceContext context, AuthenticationManager authMana
             responder,
             RequiredPermission.ADMIN,
             authorization ->
-                ReadHandler.submit(
+                ReadCall.submit(
                     authManager.passwordHasher().executor(),
                     responder,
                     () -> hashAndPropose(password, responder, change)));

@@ -6,7 +6,7 @@ import io.grpc.Status;
 import io.tidemark.api.authpb.User;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AuthenticateRequest;
-import io.tidemark.server.request.ReadHandler;
+import io.tidemark.server.request.ReadCall;
 import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.auth.AuthState;
@@ -32,7 +32,7 @@ record AuthenticateHandler(
   }
 
   private void submitCheck(Executor executor, AuthenticateRequest request, Responder responder) {
-    ReadHandler.submit(executor, responder, () -> checkPassword(executor, request, responder));
+    ReadCall.submit(executor, responder, () -> checkPassword(executor, request, responder));
   }
 
   /**

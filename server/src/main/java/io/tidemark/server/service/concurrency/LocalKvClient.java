@@ -105,7 +105,11 @@ final class LocalKvClient {
           view -> leaderResponse(Objects.requireNonNull(view.get(key, revision)), revision);
       try (ReadView view = context.store().view()) {
         if (view.compactRevision() <= revision) {
-          source = context.readHandler().newSource(view, read, response.size(), call);
+          source =
+              context
+                  .readHandler()
+                  .newCall(call)
+                  .newSource(view.pinRevision(revision), read, response.size());
         }
       }
     }

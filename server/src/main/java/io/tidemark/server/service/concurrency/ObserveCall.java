@@ -44,7 +44,7 @@ final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.Termin
   }
 
   void start() {
-    responder.setOnDoneHandler(this::close);
+    responder.onDone(this::close);
     CallRejectedException.reportFailure(
         responder,
         client.range(WaitQueueKeys.firstCreate(prefix)).thenAccept(this::onCurrentLeader));

@@ -60,7 +60,7 @@ final class WaiterCall {
    */
   void start(
       long requestedLease, Function<Long, CompletableFuture<Void>> enqueue, Runnable onDone) {
-    responder.setOnDoneHandler(
+    responder.onDone(
         () -> {
           var unused = dequeue();
           onDone.run();

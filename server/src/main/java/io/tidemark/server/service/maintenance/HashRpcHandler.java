@@ -80,7 +80,8 @@ public final class HashRpcHandler implements AutoCloseable {
       Responder responder,
       Function<ReadView, KvHashCursor> openCursor,
       BiFunction<ResponseHeader, KvHash, MessageLite> toResponse) {
-    ReadView view = context.readHandler().openViewOrFail(RequiredPermission.ADMIN, responder);
+    ReadView view =
+        context.readHandler().openView(RequiredPermission.ADMIN, responder, responder::fail);
     if (view == null) {
       return;
     }

@@ -14,7 +14,7 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.flow.Charge;
 import io.tidemark.server.flow.ConnectionMemory;
 import io.tidemark.server.flow.ResponseCache;
-import io.tidemark.server.request.ReadHandler;
+import io.tidemark.server.request.ReadCall;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.Responder;
 import java.io.IOException;
@@ -74,7 +74,7 @@ final class SnapshotCall {
 
   /** Runs the first step, on a backup thread. */
   void start(BucketHistogram durationSeconds) {
-    responder.setOnDoneHandler(
+    responder.onDone(
         () -> {
           release();
           durationSeconds.observe((System.nanoTime() - startNanos) / 1e9);
@@ -134,7 +134,7 @@ final class SnapshotCall {
   private synchronized void onStep(Step step, ByteString pages, int offset) {
     if (!responder.isDone()) {
       heldBytes.set(2 * POSITION_BYTES);
-      cached = memory.cache(pages, pages.size(), () -> {});
+      cached = memory.cache(pages, () -> {});
       sendChunk(step, pages, offset);
     }
   }
@@ -144,9 +144,9 @@ final class SnapshotCall {
     pin.renew();
     if (offset == step.bytes) {
       dropCached();
-      ReadHandler.submit(executor, responder, () -> step(step.end, 0));
+      ReadCall.submit(executor, responder, () -> step(step.end, 0));
     } else if (pages == null) {
-      ReadHandler.submit(executor, responder, () -> step(step.start, offset));
+      ReadCall.submit(executor, responder, () -> step(step.start, offset));
     } else {
       int end = Math.min(offset + CHUNK_BYTES, step.bytes);
       remainingBytes -= end - offset;

@@ -5,7 +5,7 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.common.flow.FairExecutor;
 import io.tidemark.common.metrics.BucketHistogram;
-import io.tidemark.server.request.ReadHandler;
+import io.tidemark.server.request.ReadCall;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.MethodRegistry;
@@ -46,7 +46,7 @@ public final class SnapshotRpcHandler implements AutoCloseable {
   }
 
   private void submit(Responder responder) {
-    ReadHandler.submit(executor, responder, () -> start(responder));
+    ReadCall.submit(executor, responder, () -> start(responder));
   }
 
   private void start(Responder responder) {

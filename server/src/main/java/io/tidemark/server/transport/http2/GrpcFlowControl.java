@@ -275,11 +275,7 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
     private void onAdmitted() {
       updateWindow();
       backpressure.setConnectionWindow(ctx, (int) remaining);
-      flushLater();
-    }
-
-    /** Defers the flush, because a flush may close streams while their frames are being read. */
-    private void flushLater() {
+      // Later, because a flush may close streams while their frames are being read.
       ctx.executor().execute(ctx::flush);
     }
   }

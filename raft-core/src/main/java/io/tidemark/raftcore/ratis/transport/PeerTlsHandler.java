@@ -1,4 +1,4 @@
-package io.tidemark.raftcore.ratis.workaround;
+package io.tidemark.raftcore.ratis.transport;
 
 import io.grpc.netty.ProtocolNegotiationEvent;
 import io.netty.channel.Channel;
