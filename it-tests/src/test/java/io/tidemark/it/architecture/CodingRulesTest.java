@@ -86,8 +86,6 @@ final class CodingRulesTest {
           .resideInAnyPackage("io.tidemark.[mvcc|watch|statemachine|raftcore|member|server]..")
           .and()
           .doNotHaveFullyQualifiedName("io.tidemark.server.Main")
-          .and()
-          .doNotHaveSimpleName("RatisServerCloser")
           .should()
           .callConstructorWhere(target(owner(assignableTo(Thread.class))))
           .because("DaemonThreads creates the threads of a member");
@@ -157,6 +155,19 @@ final class CodingRulesTest {
               target(nameMatching("(?i).*leaderlease.*"))
                   .and(target(owner(resideInAPackage(RATIS)))))
           .because("a partitioned leader keeps its lease and serves stale reads");
+
+  @ArchTest
+  static final ArchRule ELECTIONS_ARE_A_FUNCTION_OF_THEIR_EVENTS =
+      noClasses()
+          .that()
+          .resideInAPackage("io.tidemark.raftcore.election")
+          .should()
+          .dependOnClassesThat(
+              resideInAnyPackage("..ratis..", "io.grpc..", "java.util.concurrent..", "java.io..")
+                  .or(
+                      nameMatching(
+                          "java[.].*[.](System|Thread|Clock|Instant|(Splittable)?Random)")))
+          .because("a simulation must be able to repeat every step");
 
   @ArchTest
   static final ArchRule RATIS_INTERNALS_ARE_REACHED_ONLY_BY_WORKAROUNDS =

@@ -12,7 +12,9 @@ import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import java.net.URI;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -109,6 +111,7 @@ public record MemberMetadata(MetadataRecord fields) {
             .clearInitialMembers()
             .addAllInitialMembers(config.initialCluster().initialMembers())
             .clearMembers()
+            .clearPreviousMembers()
             .clearMembersIndex());
   }
 
@@ -132,7 +135,42 @@ public record MemberMetadata(MetadataRecord fields) {
             || index < fields.getMembersIndex()
             || members.equals(fields.getMembersList())
         ? this
-        : of(fields.toBuilder().clearMembers().addAllMembers(members).setMembersIndex(index));
+        : of(
+            fields.toBuilder()
+                .clearMembers()
+                .addAllMembers(members)
+                .setMembersIndex(index)
+                .clearPreviousMembers()
+                .addAllPreviousMembers(previousOf(members)));
+  }
+
+  /** After two updates in a row, a member most likely still listens where it did before both. */
+  private List<Member> previousOf(List<Member> members) {
+    Map<Long, Member> known = new HashMap<>();
+    fields.getMembersList().forEach(member -> known.put(member.getID(), member));
+    fields.getPreviousMembersList().forEach(member -> known.put(member.getID(), member));
+    return members.stream()
+        .filter(member -> member.getID() != fields.getMemberId())
+        .map(member -> known.getOrDefault(member.getID(), member))
+        .filter(previous -> !members.contains(previous))
+        .toList();
+  }
+
+  /** Returns the URLs that a member had before an update, unless it has answered at a new one. */
+  public List<URI> previousUrls(long id) {
+    return toPeers(fields.getPreviousMembersList()).stream()
+        .filter(peer -> peer.id() == id)
+        .flatMap(peer -> peer.peerUrls().stream())
+        .toList();
+  }
+
+  /** Returns a copy without the previous URLs of a member, if it still has the given ones. */
+  public MemberMetadata withoutPreviousUrls(PeerInfo answered) {
+    List<Member> kept =
+        fields.getPreviousMembersList().stream()
+            .filter(previous -> previous.getID() != answered.id() || !members().contains(answered))
+            .toList();
+    return of(fields.toBuilder().clearPreviousMembers().addAllPreviousMembers(kept));
   }
 
   /** Returns a copy with a feature level, unless it has a higher one. */

@@ -20,8 +20,11 @@ import io.tidemark.statemachine.cluster.MemberTable;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -112,6 +115,12 @@ public final class MembershipManager implements ClusterAdmin {
       table = ClusterMembers.load(view);
     }
     node.setReadReplicas(table.readReplicas());
+    Map<String, String> names = new HashMap<>();
+    if (!isLoaded()) {
+      config.initialMembers().forEach(peer -> names.put(RatisNode.peerId(peer.id()), peer.name()));
+    }
+    members().forEach(member -> names.put(RatisNode.peerId(member.getID()), member.getName()));
+    node.addressBook().setNames(names);
     Stream<Long> ids =
         isLoaded() ? members().stream().map(Member::getID) : peers.stream().map(PeerInfo::id);
     peerIds = ids.filter(id -> id != config.memberId()).toList();
@@ -141,7 +150,25 @@ public final class MembershipManager implements ClusterAdmin {
   }
 
   private void putAddress(PeerInfo peer) {
-    node.addressBook().put(RatisNode.peerId(peer.id()), peer.peerUrls());
+    // An operator may update the URLs of all members first, and then restart them one by one.
+    synchronized (metadata) {
+      Set<URI> urls = new LinkedHashSet<>(metadata.get().previousUrls(peer.id()));
+      urls.addAll(peer.peerUrls());
+      node.addressBook().put(RatisNode.peerId(peer.id()), List.copyOf(urls));
+    }
+  }
+
+  /** Returns whether a member's peer URLs were updated, and the previous ones are still dialed. */
+  public boolean hasPreviousUrls(long id) {
+    return !metadata.get().previousUrls(id).isEmpty();
+  }
+
+  /** Stops dialing the previous URLs of a member that has answered at a new one. Blocks. */
+  public void onNewUrlAnswered(PeerInfo peer) throws IOException {
+    synchronized (metadata) {
+      metadata.update(stored -> stored.withoutPreviousUrls(peer));
+      metadata.get().members().forEach(this::putAddress);
+    }
   }
 
   /**

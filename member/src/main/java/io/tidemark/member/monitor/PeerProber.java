@@ -1,5 +1,6 @@
 package io.tidemark.member.monitor;
 
+import io.grpc.ManagedChannel;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.clusterconfig.TidemarkVersion;
@@ -8,11 +9,14 @@ import io.tidemark.member.bootstrap.TimelineMonitor;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.datadir.RecoveryAdvice;
 import io.tidemark.member.membership.MembershipManager;
+import io.tidemark.member.peer.DiscoveryRpc;
 import io.tidemark.member.peer.MemberRpc;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.ratis.transport.TimelineHeader;
+import java.io.IOException;
+import java.net.URI;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -86,6 +90,33 @@ public final class PeerProber {
     probes.keySet().retainAll(ids);
     updateMemory();
     peers.forEach(peer -> probes.computeIfAbsent(peer.id(), Probe::new).send(request(peer, all)));
+    peers.stream().filter(peer -> membership.hasPreviousUrls(peer.id())).forEach(this::tryNewUrls);
+  }
+
+  private void tryNewUrls(PeerInfo peer) {
+    for (URI url : peer.peerUrls()) {
+      ManagedChannel channel = node.openChannel(url);
+      Futures.whenComplete(
+          DiscoveryRpc.describe(
+              channel, DescribeClusterRequest.getDefaultInstance(), TIMEOUT_NANOS),
+          (response, failure) -> {
+            channel.shutdownNow();
+            if (response != null
+                && response.getMemberId() == peer.id()
+                && response.getDirectory().getTimeline().equals(timeline())) {
+              onNewUrlAnswered(peer);
+            }
+          },
+          executor);
+    }
+  }
+
+  private void onNewUrlAnswered(PeerInfo peer) {
+    try {
+      membership.onNewUrlAnswered(peer);
+    } catch (IOException e) {
+      LOG.atWarn().setCause(e).log("failed to record the new URL of a peer; will retry");
+    }
   }
 
   private DescribeClusterRequest request(PeerInfo recipient, List<PeerInfo> all) {
@@ -259,7 +290,10 @@ public final class PeerProber {
           membership.onRemoved();
         }
         if (peer.setActive(true)) {
-          LOG.atInfo().addKeyValue("peer-id", peerId).log("peer became active");
+          LOG.atInfo()
+              .addKeyValue("peer-id", peerId)
+              .addKeyValue("peer-name", node.addressBook().name(peerId))
+              .log("peer became active");
         }
       }
     }
@@ -269,11 +303,13 @@ public final class PeerProber {
       if (peer.setActive(false)) {
         LOG.atWarn()
             .addKeyValue("peer-id", peerId)
+            .addKeyValue("peer-name", node.addressBook().name(peerId))
             .addKeyValue("error", error)
             .log("peer became inactive (message send to peer failed)");
       } else if (now - warnAtNanos >= 0) {
         LOG.atWarn()
             .addKeyValue("remote-peer-id", peerId)
+            .addKeyValue("remote-peer-name", node.addressBook().name(peerId))
             .addKeyValue("error", error)
             .log("prober detected unhealthy status");
       } else {

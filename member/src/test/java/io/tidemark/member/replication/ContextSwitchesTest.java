@@ -35,14 +35,14 @@ import org.junit.jupiter.api.io.TempDir;
 final class ContextSwitchesTest {
   private static final int REQUESTS = 400;
 
-  /** A put takes 26, of which 8 wait for the disk, and more on a busy machine. */
+  /** A put takes about 30, of which 8 wait for the disk, and more on a busy machine. */
   private static final int MAX_PER_PUT = 48;
 
   /** A read barrier takes 4, and more on a busy machine. */
   private static final int MAX_PER_READ = 14;
 
   /** Threads that have no work of their own in a single request. */
-  private static final Pattern HAND_OFFS = Pattern.compile("-propose|-complete|-server-thread");
+  private static final Pattern HAND_OFFS = Pattern.compile("-propose|-complete");
 
   @TempDir Path directory;
 

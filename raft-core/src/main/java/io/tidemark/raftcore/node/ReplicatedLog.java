@@ -55,7 +55,6 @@ public final class ReplicatedLog implements AutoCloseable {
   private final ReverseStreamRegistry reverseStreams;
   private final PeerClient peers;
   private final ReverseStreamDialer reverseDialer;
-  private final ElectionLogger electionLogger;
   private final OnDemandTimer readIndexTimer;
   private volatile Predicate<String> isRemoved = peerId -> false;
 
@@ -94,7 +93,6 @@ public final class ReplicatedLog implements AutoCloseable {
         new ReverseStreamRegistry(methods, self, addressBook::contains, config.electionTimeout());
     this.peers = new PeerClient(methods, node::openChannel, reverseStreams, peerMetrics);
     this.reverseDialer = new ReverseStreamDialer(methods, self, peers);
-    this.electionLogger = new ElectionLogger(self);
     this.readIndexTimer =
         new OnDemandTimer(
             timer, RaftNodeConfig.tickInterval(config.electionTimeout()), this::tickReadIndex);
@@ -146,11 +144,6 @@ public final class ReplicatedLog implements AutoCloseable {
     return peerMetrics;
   }
 
-  /** Returns the number of leaders that this member has seen since it started. */
-  public long leaderChanges() {
-    return electionLogger.leaderChanges();
-  }
-
   /**
    * Tries once to append an entry to the log of a leader, which may be this member. The future
    * never completes exceptionally. Compare etcd's {@code MsgProp}.
@@ -191,12 +184,12 @@ public final class ReplicatedLog implements AutoCloseable {
   public void tick() {
     node.leadershipTransfers().checkQuorum();
     node.leadershipTransfers().checkLogStall();
-    electionLogger.sample(node);
+    node.logLeaderChange();
   }
 
   /** Must be called on the timer thread after {@link RaftEventListener#onLeadershipChanged}. */
   public void onLeadershipChanged() {
-    electionLogger.sample(node);
+    node.logLeaderChange();
     if (!node.isLeader()) {
       node.readIndexCoordinator().onLeadershipLost();
     }

@@ -86,11 +86,6 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     return blockingExecutor;
   }
 
-  /** Returns the event loop of all incoming connections. */
-  Executor eventLoop() {
-    return eventLoop;
-  }
-
   /** Sets the services. Must be called after the server is built and before it is started. */
   void setServices(RaftService raft, List<ServerServiceDefinition> others) {
     raftService = raft;

@@ -1,16 +1,22 @@
 package io.tidemark.raftcore.ratis;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import com.google.protobuf.ByteString;
+import io.tidemark.common.concurrent.Futures;
+import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.ReplicationGroup;
-import io.tidemark.raftcore.ratis.configuration.ConfigurationReader;
-import io.tidemark.raftcore.ratis.configuration.LeaderConfiguration;
+import io.tidemark.raftcore.ratis.configuration.ConfigurationEntries;
+import io.tidemark.raftcore.ratis.election.ElectionDriver;
 import io.tidemark.raftcore.ratis.replication.InlineLogAppender;
 import io.tidemark.raftcore.ratis.replication.LogAppenderRegistry;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,22 +28,19 @@ final class RatisGroup implements ReplicationGroup {
 
   private final RatisNode node;
   private final RaftServer.Division division;
-  private final ConfigurationReader reader;
-  private final LeaderConfiguration leader;
+  private final ElectionDriver elections;
   private final LogAppenderRegistry appenders;
   private final Duration electionTimeout;
 
   RatisGroup(
       RatisNode node,
       RaftServer.Division division,
-      ConfigurationReader reader,
-      LeaderConfiguration leader,
+      ElectionDriver elections,
       LogAppenderRegistry appenders,
       Duration electionTimeout) {
     this.node = node;
     this.division = division;
-    this.reader = reader;
-    this.leader = leader;
+    this.elections = elections;
     this.appenders = appenders;
     this.electionTimeout = electionTimeout;
   }
@@ -49,17 +52,38 @@ final class RatisGroup implements ReplicationGroup {
 
   @Override
   public List<ByteString> unappliedChanges() {
-    return reader.unappliedChanges();
+    try {
+      long applied = division.getStateMachine().getLastAppliedTermIndex().getIndex();
+      List<LogEntryProto> entries = ConfigurationEntries.after(division.getRaftLog(), applied);
+      return entries == null
+          ? List.of()
+          : entries.stream().map(ConfigurationEntries::command).filter(c -> !c.isEmpty()).toList();
+    } catch (IllegalStateException logNotOpen) {
+      return List.of();
+    }
   }
 
   @Override
   public boolean hasConfigurationAfter(long index) {
-    return reader.hasEntryAfter(index);
+    return ConfigurationEntries.existAfter(division.getRaftLog(), index);
   }
 
   @Override
   public OptionalLong changeConfiguration(ConfState next, ByteString command, long appliedIndex) {
-    return leader.append(next, command, appliedIndex);
+    checkArgument(!command.isEmpty(), "a change needs a command");
+    RaftLog log = division.getRaftLog();
+    long index;
+    synchronized (division) {
+      if (!elections.mayAppend(hasConfigurationAfter(appliedIndex), next)) {
+        return OptionalLong.empty();
+      }
+      Failpoint.BEFORE_LEADER_APPEND.hit();
+      index = log.getNextIndex();
+      Futures.logFailure(
+          log.appendEntry(ConfigurationEntries.encode(node.term(), index, next, command)));
+    }
+    appenders.notifyAppenders();
+    return OptionalLong.of(index);
   }
 
   @Override

@@ -16,28 +16,28 @@ import io.tidemark.raftcore.ReplicatedStateMachine;
 import io.tidemark.raftcore.ReplicationGroup;
 import io.tidemark.raftcore.WrongClusterException;
 import io.tidemark.raftcore.config.RaftNodeConfig;
+import io.tidemark.raftcore.election.Election;
 import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
-import io.tidemark.raftcore.peer.PeerClient;
-import io.tidemark.raftcore.peer.PeerRpcMethods;
 import io.tidemark.raftcore.peer.PeerServices;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.ratis.configuration.ConfigurationEntries;
-import io.tidemark.raftcore.ratis.configuration.ConfigurationReader;
-import io.tidemark.raftcore.ratis.configuration.LeaderConfiguration;
-import io.tidemark.raftcore.ratis.election.ElectionManager;
-import io.tidemark.raftcore.ratis.election.ElectionTimer;
+import io.tidemark.raftcore.ratis.election.ElectionDriver;
+import io.tidemark.raftcore.ratis.election.ElectionLogger;
 import io.tidemark.raftcore.ratis.election.LeadershipTransferManager;
+import io.tidemark.raftcore.ratis.election.VoteClient;
 import io.tidemark.raftcore.ratis.handler.AppendEntriesHandler;
 import io.tidemark.raftcore.ratis.handler.ApplyBacklog;
 import io.tidemark.raftcore.ratis.handler.RaftRequestValidator;
 import io.tidemark.raftcore.ratis.handler.RaftService;
 import io.tidemark.raftcore.ratis.handler.SnapshotHandler;
 import io.tidemark.raftcore.ratis.handler.VoteHandler;
+import io.tidemark.raftcore.ratis.log.ConflictingLogTruncator;
 import io.tidemark.raftcore.ratis.log.DivisionLog;
 import io.tidemark.raftcore.ratis.log.DurableIndexFile;
 import io.tidemark.raftcore.ratis.log.LogFlushTracker;
 import io.tidemark.raftcore.ratis.log.LogPurger;
+import io.tidemark.raftcore.ratis.log.LogSyncer;
 import io.tidemark.raftcore.ratis.replication.AppliedPositionFile;
 import io.tidemark.raftcore.ratis.replication.DivergenceDetector;
 import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
@@ -51,16 +51,15 @@ import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import io.tidemark.raftcore.ratis.transport.RaftTransport;
 import io.tidemark.raftcore.ratis.transport.TimelineHeader;
-import io.tidemark.raftcore.ratis.workaround.AppendResponseExecutor;
 import io.tidemark.raftcore.ratis.workaround.CacheEvictionFix;
 import io.tidemark.raftcore.ratis.workaround.ConfigurationPurger;
 import io.tidemark.raftcore.ratis.workaround.ElectionControl;
+import io.tidemark.raftcore.ratis.workaround.FlushIndexGuard;
 import io.tidemark.raftcore.ratis.workaround.HardStateWriter;
 import io.tidemark.raftcore.ratis.workaround.RatisServerCloser;
-import io.tidemark.raftcore.ratis.workaround.SegmentFileChannel;
+import io.tidemark.raftcore.ratis.workaround.SegmentChannel;
 import io.tidemark.raftcore.ratis.workaround.StateMachineUpdaterFix;
 import io.tidemark.raftcore.ratis.workaround.TransferTimerFix;
-import io.tidemark.raftcore.ratis.workaround.TruncationFlushIndexGuard;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.raftcore.readindex.ReadIndexCoordinator;
 import io.tidemark.raftcore.snapshot.SnapshotPolicy;
@@ -75,7 +74,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -97,7 +95,6 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageDirectory;
 import org.apache.ratis.util.CodeInjectionForTesting;
@@ -142,14 +139,13 @@ public final class RatisNode {
   private final LeadershipTransferManager leadershipTransfers;
   private final LeaderCommitTracker leaderCommitTracker;
   private final ElectionControl control;
-  private final ConfigurationReader configuration;
-  private final LeaderConfiguration leaderConfiguration;
-  private final ElectionTimer electionTimer;
+  private final TermFence fence = new TermFence();
+  private final ElectionLogger electionLog;
+  private final ElectionDriver elections;
   private final ReadIndexCoordinator readIndexCoordinator;
   private final RatisGroup ratisGroup;
   private final ExecutorService snapshotFsyncExecutor;
   private final Supplier<Boolean> closeOnce = Suppliers.memoize(this::closeServer);
-  private volatile @Nullable ElectionManager elections;
   private volatile boolean readReplica;
 
   /** The last term that this process has made durable. Guarded by Ratis's server lock. */
@@ -217,23 +213,24 @@ public final class RatisNode {
             appenders,
             config.heartbeatInterval(),
             config.electionTimeout());
-    this.control = new ElectionControl(division);
-    this.configuration =
-        new ConfigurationReader(division, stateMachine::appliedConfState, config.memberId());
-    this.leaderConfiguration =
-        new LeaderConfiguration(division, control, configuration, appenders, config.memberId());
-    this.electionTimer = new ElectionTimer(division, configuration, this::isRefused, config);
+    this.control =
+        new ElectionControl(
+            division, stateMachine::appliedConfState, appenders::stop, this::fsyncVote);
+    this.electionLog = new ElectionLogger(id, this::leader, addressBook::name);
+    this.elections =
+        new ElectionDriver(
+            config,
+            control,
+            fence,
+            new VoteClient(
+                server, RaftGroupId.valueOf(group), this::openChannel, config.electionTimeout()),
+            electionLog,
+            e -> stateMachine.events().onFatalError("electing a leader", e));
     this.leaderCommitTracker =
-        new LeaderCommitTracker(division, leadership, electionTimer::silenceNanos);
+        new LeaderCommitTracker(division, leadership, elections::silenceNanos);
     this.readIndexCoordinator = new ReadIndexCoordinator(leadership);
     this.ratisGroup =
-        new RatisGroup(
-            this,
-            division,
-            configuration,
-            leaderConfiguration,
-            appenders,
-            config.electionTimeout());
+        new RatisGroup(this, division, elections, appenders, config.electionTimeout());
     appenders.attach(readIndexCoordinator);
   }
 
@@ -249,13 +246,12 @@ public final class RatisNode {
       PeerServices services,
       List<ServerServiceDefinition> groupServices)
       throws IOException {
-    Runnable fsyncVote = () -> fsyncVote(events);
-    TruncationFlushIndexGuard truncationGuard =
-        new TruncationFlushIndexGuard(division, events, durableIndexFile, flushTracker);
+    FlushIndexGuard flushIndexGuard =
+        new FlushIndexGuard(new LogSyncer(logDirectory(), durableIndexFile, events), flushTracker);
     stateMachine.register(application, events);
-    stateMachine.beforeEachLeaderChange(() -> fsyncNewTerm(events));
+    stateMachine.beforeEachLeaderChange(this::fsyncNewTerm);
     stateMachine.beforeEachConfiguration(this::onConfigurationCommitted);
-    stateMachine.beforeEachTruncate(truncationGuard::onTruncateQueued);
+    stateMachine.beforeEachTruncate(flushIndexGuard::onTruncateQueued);
 
     TimelineHeader timeline = addressBook.timelineHeader();
     RaftRequestValidator validator =
@@ -266,7 +262,6 @@ public final class RatisNode {
             sender -> services.isRemoved().test(memberId(sender)),
             timeline,
             peerMetrics);
-    TermFence fence = new TermFence();
     AppendEntriesHandler appendEntries =
         new AppendEntriesHandler(
             validator,
@@ -279,34 +274,20 @@ public final class RatisNode {
             division,
             leadership,
             new ApplyBacklog(appliedIndex, config.heap().applyBacklogBytes()),
-            electionTimer,
+            elections,
             this::onLeaderContact);
-    ElectionManager electionManager =
-        new ElectionManager(
-            division,
-            control,
-            configuration,
-            leaderConfiguration,
-            leadership,
-            electionTimer,
-            fence,
-            config.electionTimeout(),
-            fsyncVote,
-            e -> events.onFatalError("electing a leader", e));
-    elections = electionManager;
-    VoteHandler votes = new VoteHandler(validator, fence, electionManager);
+    VoteHandler votes = new VoteHandler(validator, fence, elections);
     SnapshotHandler snapshotChunks =
         new SnapshotHandler(
             validator,
             fence,
-            newSnapshotReceiver(truncationGuard, events),
-            electionTimer::onLeaderContact);
+            newSnapshotReceiver(flushIndexGuard, events),
+            elections::onLeaderContact);
     List<ServerServiceDefinition> others = new ArrayList<>(services.publicServices());
     groupServices.forEach(service -> others.add(ServerInterceptors.intercept(service, timeline)));
     RaftService service =
         new RaftService(appendEntries, votes, snapshotChunks, peerServer.blockingExecutor());
     peerServer.setServices(service, others);
-    AppendResponseExecutor.install(division, service.responseExecutor(peerServer.eventLoop()));
 
     // Ratis's copy of the last configuration is never used, but must not contradict the log.
     Files.deleteIfExists(logDirectory().resolve("raft-meta.conf"));
@@ -315,34 +296,21 @@ public final class RatisNode {
     hardState =
         HardStateWriter.install(
             division, e -> events.onFatalError("persisting the term and vote", e));
-    truncationGuard.install();
+    flushIndexGuard.install(division.getRaftLog());
     StateMachineUpdaterFix.install(division);
     TransferTimerFix.install(division);
     var unused = threads.call(() -> CacheEvictionFix.install(division));
     Runnable insertChannel =
-        SegmentFileChannel.installer(division.getRaftLog(), config.fsync(), log::recordWrite);
+        SegmentChannel.installer(division.getRaftLog(), config.fsync(), log::recordWrite);
     stateMachine.beforeEachFlush(
         () -> {
           insertChannel.run();
           flushTracker.onFlushStarted();
           appliedPositionFile.advance(store.applied());
         });
-    restoreTermOfLastEntry();
+    control.restoreTermOfLastEntry();
     peerServer.start();
-    electionManager.start();
-  }
-
-  /**
-   * After a failed write of its term, Ratis stays in that term, and may append entries before the
-   * member stops. A member must never be in an older term than its last entry.
-   */
-  private void restoreTermOfLastEntry() {
-    long lastTerm = control.lastEntry().getTerm();
-    synchronized (division) {
-      if (lastTerm > term()) {
-        control.setHardState(lastTerm, null);
-      }
-    }
+    elections.start();
   }
 
   private void onConfigurationCommitted(LogEntryProto entry) {
@@ -350,14 +318,15 @@ public final class RatisNode {
       leaderHistory.recordFirstEntry(entry.getTerm(), entry.getIndex());
       snapshotter.onTermStarted();
     }
-    leaderConfiguration.onCommitted(entry);
+    elections.onCommitted(
+        new LogPosition(entry.getTerm(), entry.getIndex()), ConfigurationEntries.confState(entry));
   }
 
   private SnapshotReceiver newSnapshotReceiver(
-      TruncationFlushIndexGuard truncationGuard, RaftEventListener events) {
+      FlushIndexGuard flushIndexGuard, RaftEventListener events) {
     return new SnapshotReceiver(
         groupDirectory,
-        truncationGuard::truncateConflicting,
+        new ConflictingLogTruncator(division, flushIndexGuard::firstStaleIndex, events),
         stateMachine::pauseCount,
         e -> events.onFatalError("installing a snapshot", e),
         config.electionTimeout().dividedBy(2),
@@ -379,25 +348,21 @@ public final class RatisNode {
    * their file without an fsync of its directory, so after a power failure the old file may
    * reappear, and the member could vote twice in a term.
    */
-  private void fsyncVote(RaftEventListener events) {
+  private void fsyncVote() {
     CodeInjectionForTesting.execute(FSYNC_VOTE, id, null);
-    fsyncLogDirectory(events);
+    try {
+      DurableFiles.fsyncDirectory(logDirectory());
+    } catch (IOException e) {
+      stateMachine.events().onFatalError("persisting the term and vote", e);
+      throw new UncheckedIOException(e);
+    }
     durableTerm = term();
   }
 
   /** A member that has voted in the term must not keep its leader waiting for another fsync. */
-  private void fsyncNewTerm(RaftEventListener events) {
+  private void fsyncNewTerm() {
     if (term() != durableTerm) {
-      fsyncVote(events);
-    }
-  }
-
-  private void fsyncLogDirectory(RaftEventListener events) {
-    try {
-      DurableFiles.fsyncDirectory(logDirectory());
-    } catch (IOException e) {
-      events.onFatalError("persisting the term and vote", e);
-      throw new UncheckedIOException(e);
+      fsyncVote();
     }
   }
 
@@ -471,10 +436,6 @@ public final class RatisNode {
     return transport.openChannel(peerUrl, addressBook.addressMapper());
   }
 
-  private boolean isRefused(String peerId, long timeoutNanos) throws InterruptedException {
-    return PeerClient.isRefused(openChannel(peerId), new PeerRpcMethods(group), timeoutNanos);
-  }
-
   /**
    * Returns a future that completes on the log worker when the current log flush ends. It is
    * already complete if no flush is in progress.
@@ -489,8 +450,7 @@ public final class RatisNode {
 
   /** Returns the last entry of the log or of a snapshot, or (0, 0). */
   public LogPosition lastEntry() {
-    TermIndex last = control.lastEntry();
-    return new LogPosition(last.getTerm(), last.getIndex());
+    return control.lastEntry();
   }
 
   /** Returns the view of the Raft configuration and of follower progress. */
@@ -532,7 +492,7 @@ public final class RatisNode {
 
   /** A voter notices the loss of its leader, but a learner keeps its leader, as in etcd. */
   private long replicaSilenceNanos() {
-    return readReplica ? electionTimer.silenceNanos() : 0;
+    return readReplica ? elections.silenceNanos() : 0;
   }
 
   /**
@@ -574,8 +534,19 @@ public final class RatisNode {
 
   /** Returns whether this member is a candidate or pre-candidate. */
   public boolean isCandidate() {
-    ElectionManager started = elections;
-    return started != null && started.isCampaigning();
+    Election.Role role = elections.role();
+    return elections.isRunning()
+        && (role == Election.Role.PRE_CANDIDATE || role == Election.Role.CANDIDATE);
+  }
+
+  /** Logs a change of the role, term or leader, not all of which Ratis reports. */
+  public void logLeaderChange() {
+    elections.logChanges();
+  }
+
+  /** Returns the number of leaders that this member has seen since it started. */
+  public long leaderChanges() {
+    return electionLog.leaderChanges();
   }
 
   /** Returns whether Ratis has started and is not closing. */
@@ -603,7 +574,7 @@ public final class RatisNode {
 
   /** Returns the configuration by which this member campaigns. May block on disk I/O. */
   public ConfState confState() {
-    return configuration.current();
+    return Election.configuration(control.state());
   }
 
   /** Returns the tracker of the leader's commit index as seen by this member. */
@@ -708,7 +679,7 @@ public final class RatisNode {
 
   private boolean closeServer() {
     expectClose();
-    Optional.ofNullable(elections).ifPresent(ElectionManager::stop);
+    elections.stop();
     boolean logClosed =
         new RatisServerCloser(division, server, stateMachine::logWorker, peerServer::close).run();
 

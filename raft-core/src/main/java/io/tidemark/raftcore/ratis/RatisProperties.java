@@ -95,6 +95,10 @@ final class RatisProperties {
     RaftServerConfigKeys.Log.setQueueByteLimit(p, size(pendingBytes + 2 * MIB));
     RaftServerConfigKeys.Log.setQueueElementLimit(
         p, 2 * RaftServerConfigKeys.Write.ELEMENT_LIMIT_DEFAULT);
+    // Builds the responses to AppendEntries, which would otherwise get a thread each. A leadership
+    // transfer can keep a thread waiting for another member.
+    RaftServerConfigKeys.ThreadPool.setServerCached(p, false);
+    RaftServerConfigKeys.ThreadPool.setServerSize(p, 4);
     RaftServerConfigKeys.RetryCache.setExpiryTime(p, millis(100));
     RaftServerConfigKeys.Read.ReadAfterWriteConsistent.setWriteIndexCacheExpiryTime(
         p, TimeDuration.valueOf(2, TimeUnit.SECONDS));

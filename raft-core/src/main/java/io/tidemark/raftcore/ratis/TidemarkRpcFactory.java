@@ -50,7 +50,9 @@ record TidemarkRpcFactory(
       RaftServer.Division server, LeaderState state, FollowerInfo follower) {
     InlineLogAppender appender =
         new InlineLogAppender(server, state, follower, appenders, snapshotPins, heartbeatInterval);
-    appenders.add(appender);
+    if (!appender.isToSelf()) {
+      appenders.add(appender);
+    }
     return appender;
   }
 }

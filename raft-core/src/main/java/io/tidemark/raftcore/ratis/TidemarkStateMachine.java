@@ -129,7 +129,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
     return Objects.requireNonNull(application).stateMachine();
   }
 
-  private RaftEventListener events() {
+  RaftEventListener events() {
     return Objects.requireNonNull(application).events();
   }
 

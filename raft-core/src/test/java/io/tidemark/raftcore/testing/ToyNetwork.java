@@ -49,6 +49,11 @@ public final class ToyNetwork implements AutoCloseable {
             : CLOSED_PORT);
   }
 
+  /** Returns the port at which one node reaches another, which listens on 127.0.0.1. */
+  public int proxyPort(int from, int to, int targetPort) {
+    return route(from, to, new HostPort("127.0.0.1", targetPort), true).port();
+  }
+
   /** Also holds back the bytes from one node to another if the predicate matches the two. */
   public void block(BiPredicate<Integer, Integer> links) {
     update(() -> blocked = blocked.or(links));

@@ -3,7 +3,7 @@ package io.tidemark.raftcore.ratis.handler;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
-import io.tidemark.raftcore.ratis.election.ElectionTimer;
+import io.tidemark.raftcore.ratis.election.ElectionDriver;
 import io.tidemark.raftcore.ratis.replication.DivergenceDetector;
 import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
 import io.tidemark.raftcore.ratis.rpc.TermFence;
@@ -22,7 +22,7 @@ public final class AppendEntriesHandler {
   private final RaftServer.Division division;
   private final DivisionLeadership leadership;
   private final ApplyBacklog backlog;
-  private final ElectionTimer electionTimer;
+  private final ElectionDriver elections;
   private final ObjLongConsumer<String> onLeader;
 
   /**
@@ -37,7 +37,7 @@ public final class AppendEntriesHandler {
       RaftServer.Division division,
       DivisionLeadership leadership,
       ApplyBacklog backlog,
-      ElectionTimer electionTimer,
+      ElectionDriver elections,
       ObjLongConsumer<String> onLeader) {
     this.validator = validator;
     this.fence = fence;
@@ -45,7 +45,7 @@ public final class AppendEntriesHandler {
     this.division = division;
     this.leadership = leadership;
     this.backlog = backlog;
-    this.electionTimer = electionTimer;
+    this.elections = elections;
     this.onLeader = onLeader;
   }
 
@@ -80,7 +80,7 @@ public final class AppendEntriesHandler {
         onLeader.accept(
             request.getServerRequest().getRequestorId().toStringUtf8(), request.getLeaderTerm());
       }
-      electionTimer.onLeaderContact(request.getLeaderTerm());
+      elections.onLeaderContact(request.getLeaderTerm());
       String conflict = divergence.findConflict(division, request);
       if (conflict != null) {
         abort(Status.FAILED_PRECONDITION.withDescription("the logs have diverged: " + conflict));
@@ -108,7 +108,7 @@ public final class AppendEntriesHandler {
     @Override
     void onEnd() {
       if (term >= 0) {
-        electionTimer.onStreamClosed(term);
+        elections.onStreamClosed(term);
       }
     }
 

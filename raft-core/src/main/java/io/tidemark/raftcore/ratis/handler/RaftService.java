@@ -126,19 +126,6 @@ public final class RaftService {
     return PeerTransport.isOnCriticalPath(method) ? Runnable::run : blockingExecutor;
   }
 
-  /** Returns the executor that builds AppendEntries responses, which takes Ratis's log lock. */
-  public Executor responseExecutor(Executor eventLoop) {
-    return task ->
-        eventLoop.execute(
-            () -> {
-              if (blockingMessages.get() == 0) {
-                task.run();
-              } else {
-                blockingExecutor.execute(task);
-              }
-            });
-  }
-
   private void executeBlocking(Runnable task) {
     blockingMessages.incrementAndGet();
     blockingExecutor.execute(

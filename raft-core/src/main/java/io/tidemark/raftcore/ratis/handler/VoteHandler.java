@@ -3,7 +3,11 @@ package io.tidemark.raftcore.ratis.handler;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
-import io.tidemark.raftcore.ratis.election.ElectionManager;
+import io.tidemark.common.log.LogPosition;
+import io.tidemark.raftcore.election.Action;
+import io.tidemark.raftcore.election.VoteRequest;
+import io.tidemark.raftcore.ratis.election.ElectionDriver;
+import io.tidemark.raftcore.ratis.rpc.PeerIds;
 import io.tidemark.raftcore.ratis.rpc.TermFence;
 import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -11,12 +15,11 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
-import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 
 /** Handles RequestVote and StartLeaderElection. Blocks on disk I/O. Thread-safe. */
 public record VoteHandler(
-    RaftRequestValidator validator, TermFence fence, ElectionManager elections) {
+    RaftRequestValidator validator, TermFence fence, ElectionDriver elections) {
   final class RequestVote extends RaftCall<RequestVoteRequestProto, RequestVoteReplyProto> {
     RequestVote(
         ServerCall<RequestVoteRequestProto, RequestVoteReplyProto> call, Metadata metadata) {
@@ -36,7 +39,17 @@ public record VoteHandler(
 
     private RequestVoteReplyProto vote(RequestVoteRequestProto request) {
       RaftRpcRequestProto header = request.getServerRequest();
-      return elections.onRequestVote(request).mergeServerReply(replyTo(header).build()).build();
+      Action.Respond response =
+          elections.onVoteRequest(
+              new VoteRequest(
+                  sender(header),
+                  request.getCandidateTerm(),
+                  position(request.getCandidateLastEntry()),
+                  request.getPreVote()));
+      return RequestVoteReplyProto.newBuilder()
+          .setServerReply(replyTo(header).setSuccess(response.granted()))
+          .setTerm(response.term())
+          .build();
     }
   }
 
@@ -51,8 +64,8 @@ public record VoteHandler(
     @Override
     void onRequest(StartLeaderElectionRequestProto request) {
       RaftRpcRequestProto header = request.getServerRequest();
-      RaftPeerId sender = RaftPeerId.valueOf(header.getRequestorId());
-      TermIndex lastEntry = TermIndex.valueOf(request.getLeaderLastEntry());
+      long sender = sender(header);
+      LogPosition lastEntry = position(request.getLeaderLastEntry());
       respond(
           () ->
               StartLeaderElectionReplyProto.newBuilder()
@@ -60,6 +73,14 @@ public record VoteHandler(
                       replyTo(header).setSuccess(elections.onTimeoutNow(sender, lastEntry)))
                   .build());
     }
+  }
+
+  private static long sender(RaftRpcRequestProto header) {
+    return PeerIds.memberId(header.getRequestorId().toStringUtf8());
+  }
+
+  private static LogPosition position(TermIndexProto entry) {
+    return new LogPosition(entry.getTerm(), entry.getIndex());
   }
 
   private static RaftRpcReplyProto.Builder replyTo(RaftRpcRequestProto header) {

@@ -116,6 +116,9 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
     ReplicationStream current =
         new ReplicationStream(this, requests, metrics, appenders.maxInflightBytes());
     try {
+      while (isRunning() && isToSelf()) {
+        var unused = wakeUps.take();
+      }
       while (isRunning()) {
         if (current.isToReadReplica() != isReadReplica()) {
           current.close(); // a new leader may not have applied the latest member table yet
@@ -144,6 +147,11 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
   public CompletableFuture<LifeCycle.State> stopAsync() {
     grpcMetrics.unregister();
     return super.stopAsync();
+  }
+
+  /** Ratis gives a learner that leads an appender to itself, which must stay idle. */
+  public boolean isToSelf() {
+    return getFollowerId().equals(getServer().getId());
   }
 
   boolean isReadReplica() {

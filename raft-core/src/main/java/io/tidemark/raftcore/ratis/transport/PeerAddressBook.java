@@ -29,6 +29,7 @@ public final class PeerAddressBook {
   private final TimelineHeader timelineHeader;
   private final PeerAddressMapper addressMapper;
   private final Map<String, List<URI>> urls = new ConcurrentHashMap<>();
+  private volatile Map<String, String> names = Map.of();
 
   /**
    * Creates an empty address book.
@@ -46,6 +47,16 @@ public final class PeerAddressBook {
     if (!peerUrls.equals(previous)) {
       resolvers.forEach(resolver -> resolver.onUrlsChanged(memberId));
     }
+  }
+
+  /** Sets the names of the members, by peer ID. */
+  public void setNames(Map<String, String> byPeerId) {
+    names = Map.copyOf(byPeerId);
+  }
+
+  /** Returns the name of a member for the log, or an empty string if it is not known. */
+  public String name(String memberId) {
+    return names.getOrDefault(memberId, "");
   }
 
   /** Forgets the members whose IDs match, and returns whether there were any. */

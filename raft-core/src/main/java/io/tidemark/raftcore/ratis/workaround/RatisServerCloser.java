@@ -8,7 +8,6 @@ import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.AwaitToRun;
-import org.apache.ratis.util.DataBlockingQueue;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,18 +18,13 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>Ratis holds the log's write lock while it waits for the cache eviction thread, which may be
  *       waiting for that lock. This class stops that thread first.
- *   <li>An idle log worker checks for shutdown only once a second. This class interrupts its wait.
+ *   <li>An idle log worker checks for shutdown only once a second. This class stops it first.
  * </ul>
  */
 public final class RatisServerCloser {
   private static final Logger LOG = LoggerFactory.getLogger(RatisServerCloser.class);
-  private static final long POLL_INTERVAL_MILLIS = 20;
-  private static final int MAX_POLLS = 500;
+  private static final long TIMEOUT_SECONDS = 10;
   private static final long CLEANUP_WAIT_MILLIS = 300;
-
-  /** Referenced by name, because the class is not public. */
-  private static final String LOG_WORKER_CLASS =
-      "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogWorker";
 
   private final RaftServer.Division division;
   private final RaftServer server;
@@ -58,12 +52,9 @@ public final class RatisServerCloser {
         DaemonThreads.create("tidemark-" + division.getId() + "-ratis-close", this::close);
     closer.start();
     try {
-      for (int poll = 0; poll < MAX_POLLS; poll++) {
-        if (logClosed.await(POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
-          closer.join(CLEANUP_WAIT_MILLIS);
-          return true;
-        }
-        unblock(closer);
+      if (logClosed.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+        closer.join(CLEANUP_WAIT_MILLIS);
+        return true;
       }
       LOG.atWarn()
           .addKeyValue("local-member-id", division.getId())
@@ -74,36 +65,7 @@ public final class RatisServerCloser {
     return false;
   }
 
-  private void unblock(Thread closer) {
-    for (StackTraceElement frame : closer.getStackTrace()) {
-      if (frame.getClassName().equals(LOG_WORKER_CLASS) && frame.getMethodName().equals("close")) {
-        wakeIdleWorker();
-        return;
-      }
-    }
-  }
-
-  /**
-   * Interrupts the log worker only while it polls its queue, where it has no write in progress. A
-   * busy worker notices the shutdown by itself.
-   */
-  private void wakeIdleWorker() {
-    Thread worker = logWorker.get();
-    if (worker != null && isPolling(worker.getStackTrace())) {
-      worker.interrupt();
-    }
-  }
-
-  private static boolean isPolling(StackTraceElement[] frames) {
-    for (StackTraceElement frame : frames) {
-      if (frame.getClassName().equals(DataBlockingQueue.class.getName())) {
-        return frame.getMethodName().equals("poll");
-      }
-    }
-    return false;
-  }
-
-  private void stopCacheEviction() {
+  private void stopLogThreads() {
     RaftLog log;
     try {
       log = division.getRaftLog();
@@ -111,6 +73,11 @@ public final class RatisServerCloser {
       return; // the log was never opened
     }
     ((AwaitToRun) RatisReflection.getField(log, "cacheEviction")).close();
+    RatisReflection.setField(RatisReflection.getField(log, "fileLogWorker"), "running", false);
+    Thread worker = logWorker.get();
+    if (worker != null && worker.getState() == Thread.State.TIMED_WAITING) {
+      worker.interrupt(); // a busy one stops by itself, after its write
+    }
   }
 
   private void close() {
@@ -118,7 +85,7 @@ public final class RatisServerCloser {
       synchronized (division) {
         // Ratis closes without this lock, under which a last vote may still be written.
       }
-      stopCacheEviction();
+      stopLogThreads();
       division.close();
     } finally {
       logClosed.countDown();

@@ -91,8 +91,8 @@ final class LeadershipTransferTest {
   void transfereeCatchesUpFirst(boolean snapshot, boolean entryFollows) {
     leaveBehind(1);
     if (snapshot) {
-      // Beyond the entries that are in flight.
-      cluster.appendUntilPurged(0, cluster.node(0).commitIndex() + 16);
+      network.abandonConnections(0); // or the entries in flight would still arrive
+      cluster.appendUntilPurged(0, cluster.node(0).commitIndex() + 1);
       await("a snapshot of the whole log", this::trySnapshotAtLastEntry);
       if (entryFollows) {
         cluster.append(0, "after the snapshot");

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class SegmentFileChannelTest {
+class SegmentChannelTest {
   @TempDir Path directory;
 
   private FileChannel open(String name) throws IOException {
@@ -34,7 +34,7 @@ class SegmentFileChannelTest {
   void writesZerosOnlyIfFsyncsAreSmall(int bytesPerFsync, boolean expectZeros) throws IOException {
     ByteBuffer ones = ByteBuffer.allocate(1 << 20);
     Arrays.fill(ones.array(), (byte) 1); // Unlike zeros, these can be told from a hole.
-    try (FileChannel segment = new SegmentFileChannel(open("segment"), false, bytes -> {})) {
+    try (FileChannel segment = SegmentChannel.wrap(open("segment"), false, bytes -> {})) {
       assertEquals(0, segment.size());
       segment.write(ByteBuffer.allocate(bytesPerFsync));
       segment.force(false);
@@ -49,7 +49,7 @@ class SegmentFileChannelTest {
   @EnabledOnOs(OS.LINUX)
   void writesNothingAfterAFailedWrite() throws IOException {
     try (FileChannel segment =
-        new SegmentFileChannel(
+        SegmentChannel.wrap(
             FileChannel.open(Path.of("/dev/full"), StandardOpenOption.WRITE), true, bytes -> {})) {
       IOException full =
           assertThrows(IOException.class, () -> segment.write(ByteBuffer.allocate(1)));
@@ -62,7 +62,7 @@ class SegmentFileChannelTest {
   @Test
   void doesNotQueryTheFileAfterAWrite() throws IOException {
     FileChannel file = open("segment");
-    try (FileChannel segment = new SegmentFileChannel(file, true, bytes -> {})) {
+    try (FileChannel segment = SegmentChannel.wrap(file, true, bytes -> {})) {
       assertEquals(0, segment.size());
       segment.write(ByteBuffer.allocate(7));
       segment.force(false);
@@ -76,7 +76,7 @@ class SegmentFileChannelTest {
   void behavesLikePlainFileChannel() throws IOException {
     Random random = new Random(1);
     try (FileChannel plain = open("plain");
-        FileChannel segment = new SegmentFileChannel(open("segment"), true, bytes -> {})) {
+        FileChannel segment = SegmentChannel.wrap(open("segment"), true, bytes -> {})) {
       for (int step = 0; step < 200; step++) {
         byte[] bytes = new byte[1 + random.nextInt(1 << random.nextInt(19))];
         random.nextBytes(bytes);

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * -Delection.seed=N} repeats the draws of an {@link ElectionSchedule}; its timing varies.
  */
 @Timeout(600)
-final class ElectionSimulationTest {
+final class ElectionScheduleTest {
   private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(400);
 
   @TempDir Path directory;
