@@ -99,6 +99,7 @@ nav:
       - Architecture: ARCHITECTURE.md
       - internals/format.md
       - internals/ratis.md
+      - internals/ratis-bug-reports.md
       - internals/library-internals.md
       - Contributing: CONTRIBUTING.md
       - Testing:
