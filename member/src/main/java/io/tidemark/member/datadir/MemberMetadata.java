@@ -156,7 +156,7 @@ public record MemberMetadata(MetadataRecord fields) {
         .toList();
   }
 
-  /** Returns the URLs that a member had before an update, unless it has answered at a new one. */
+  /** Returns the URLs that a member had before an update, unless it has responded at a new one. */
   public List<URI> previousUrls(long id) {
     return toPeers(fields.getPreviousMembersList()).stream()
         .filter(peer -> peer.id() == id)
@@ -165,10 +165,11 @@ public record MemberMetadata(MetadataRecord fields) {
   }
 
   /** Returns a copy without the previous URLs of a member, if it still has the given ones. */
-  public MemberMetadata withoutPreviousUrls(PeerInfo answered) {
+  public MemberMetadata withoutPreviousUrls(PeerInfo responded) {
     List<Member> kept =
         fields.getPreviousMembersList().stream()
-            .filter(previous -> previous.getID() != answered.id() || !members().contains(answered))
+            .filter(
+                previous -> previous.getID() != responded.id() || !members().contains(responded))
             .toList();
     return of(fields.toBuilder().clearPreviousMembers().addAllPreviousMembers(kept));
   }

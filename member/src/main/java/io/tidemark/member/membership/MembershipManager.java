@@ -163,8 +163,8 @@ public final class MembershipManager implements ClusterAdmin {
     return !metadata.get().previousUrls(id).isEmpty();
   }
 
-  /** Stops dialing the previous URLs of a member that has answered at a new one. Blocks. */
-  public void onNewUrlAnswered(PeerInfo peer) throws IOException {
+  /** Stops dialing the previous URLs of a member that has responded at a new one. Blocks. */
+  public void onNewUrlResponded(PeerInfo peer) throws IOException {
     synchronized (metadata) {
       metadata.update(stored -> stored.withoutPreviousUrls(peer));
       metadata.get().members().forEach(this::putAddress);

@@ -104,16 +104,16 @@ public final class PeerProber {
             if (response != null
                 && response.getMemberId() == peer.id()
                 && response.getDirectory().getTimeline().equals(timeline())) {
-              onNewUrlAnswered(peer);
+              onNewUrlResponded(peer);
             }
           },
           executor);
     }
   }
 
-  private void onNewUrlAnswered(PeerInfo peer) {
+  private void onNewUrlResponded(PeerInfo peer) {
     try {
-      membership.onNewUrlAnswered(peer);
+      membership.onNewUrlResponded(peer);
     } catch (IOException e) {
       LOG.atWarn().setCause(e).log("failed to record the new URL of a peer; will retry");
     }

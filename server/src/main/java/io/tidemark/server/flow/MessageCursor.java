@@ -33,6 +33,11 @@ public final class MessageCursor {
       return 0;
     }
 
+    /** Returns whether its reads need {@link SortMemory}, and so have a queue of their own. */
+    default boolean sorts() {
+      return false;
+    }
+
     /** Does not block. */
     @Override
     void close();
@@ -162,6 +167,10 @@ public final class MessageCursor {
     dropCached();
     endTurn();
     reading = true;
+    if (source != null && source.sorts()) {
+      startRead(); // with a turn, it could keep the list waiting whose memory it waits for
+      return;
+    }
     long bytes = Math.min(remainingBytes, MemoryPool.MAX_PART_BYTES);
     turn = memory.reads().newTicket(memory, bytes, this::startRead);
     if (turn.enter()) {

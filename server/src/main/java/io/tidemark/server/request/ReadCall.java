@@ -52,7 +52,7 @@ public final class ReadCall {
 
   /** Opens the view for each attempt. */
   interface Views {
-    /** Lends a view to the action, or else fails the call. */
+    /** Runs the action on an open view, or else fails the call. */
     void withView(Consumer<ReadView> action);
   }
 
@@ -68,7 +68,7 @@ public final class ReadCall {
   /** The range whose sorted keys this call holds. */
   private volatile @Nullable RangeScan sorted;
 
-  private @Nullable SortMemory sortMemory;
+  private volatile @Nullable SortMemory sortMemory;
   private long estimatedSortBytes;
   private long requestedSortBytes;
 
@@ -260,6 +260,11 @@ public final class ReadCall {
       @Override
       public long heapBytes() {
         return ReadCall.this.heapBytes(read);
+      }
+
+      @Override
+      public boolean sorts() {
+        return sortMemory != null;
       }
 
       @Override

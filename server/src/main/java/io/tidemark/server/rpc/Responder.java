@@ -25,7 +25,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -97,7 +96,7 @@ public final class Responder extends CallStageTimer {
   /** The message that is being sent in parts, or null. Written under the lock. */
   private volatile @Nullable MessageCursor cursor;
 
-  private final AtomicReference<@Nullable Runnable> doneCallback = new AtomicReference<>();
+  private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
   Responder(
       ServerCall<RawRequest, ByteString> call,
@@ -416,17 +415,7 @@ public final class Responder extends CallStageTimer {
    * action runs on the event loop, or immediately if the call has already ended.
    */
   public void onDone(Runnable action) {
-    doneCallback.updateAndGet(
-        earlier ->
-            earlier == null
-                ? action
-                : () -> {
-                  earlier.run();
-                  action.run();
-                });
-    if (done) {
-      runDoneCallback();
-    }
+    Futures.logFailure(ended.thenRun(action));
   }
 
   void notifyDone() {
@@ -439,7 +428,7 @@ public final class Responder extends CallStageTimer {
       audit(Status.CANCELLED, null);
       recordCompletion(Status.CANCELLED);
     }
-    runDoneCallback();
+    ended.complete(true);
   }
 
   @GuardedBy("lock")
@@ -448,13 +437,6 @@ public final class Responder extends CallStageTimer {
     cursor = null;
     if (open != null) {
       open.close();
-    }
-  }
-
-  private void runDoneCallback() {
-    Runnable action = doneCallback.getAndSet(null);
-    if (action != null) {
-      action.run();
     }
   }
 

@@ -5,15 +5,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.server.flow.AdmissionQueue.Ticket;
+import io.tidemark.server.testing.RecordingWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -275,6 +278,50 @@ final class MemoryPoolTest {
     assertEquals(List.of("first", "frozen", "dropped frozen", "last"), admitted);
     last.close();
     assertEquals(0, pool.usedBytes());
+  }
+
+  /** The responses that wait for sort memory must not keep the one that has it from reading. */
+  @Test
+  void sortedListsTakeNoTurnOfTheirConnection() {
+    ConnectionMemory connection = open("shared", 0);
+    for (int i = 0; i < 5; i++) {
+      String name = "list" + i;
+      MessageCursor.Source source =
+          new MessageCursor.Source() {
+            @Override
+            public void read(long remainingBytes, Consumer<ByteString> onRead) {
+              admitted.add(name);
+            }
+
+            @Override
+            public boolean sorts() {
+              return true;
+            }
+
+            @Override
+            public void close() {}
+          };
+      new MessageCursor(
+              new RecordingWriter() {
+                @Override
+                protected void onMessage(ByteString whole) {}
+
+                @Override
+                public void send(Runnable written) {
+                  written.run();
+                }
+
+                @Override
+                public void flush() {}
+              },
+              connection,
+              source,
+              () -> {})
+          .start(ByteString.copyFromUtf8("header"), MIB);
+    }
+    advance();
+    advance();
+    assertEquals(List.of("list0", "list1", "list2", "list3", "list4"), admitted);
   }
 
   private SortMemory sort(String name, BooleanSupplier awaitsMember) {

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A gRPC channel dials only one scheme, so this class builds one for each scheme on first use.
  * If a peer has URLs of several schemes, a call uses the first whose channel has not failed. After
- * a member update, new calls use the new URLs once they answer. As in etcd, open streams continue
+ * a member update, new calls use the new URLs once they respond. As in etcd, open streams continue
  * until the peer closes its old listener, so a member keeps replicating until it is restarted.
  *
  * <p>Thread-safe; only {@link #awaitTermination} blocks.
