@@ -133,27 +133,16 @@ final class ElectionSimulationTest {
     /** One further member may run, which can send but not receive. */
     private void requireProgressOfABareMajority() {
       SimulatedMember deaf = pick(cluster.members);
-      Set<Long> running = bareMajority(deaf);
+      Set<Long> running = new TreeSet<>();
       cluster.crashRate = 0;
       cluster.faultRate = 0;
-      cluster.partition(running);
-      for (SimulatedMember member : cluster.members) {
-        member.lags = false;
-        if (running.contains(member.id)) {
-          cluster.trace(
-              member, "is among the last that run, with entries up to", member.log.size());
-          member.start();
-        } else if (member != deaf) {
-          member.crash();
-        }
-      }
-      if (!running.contains(deaf.id)) {
-        running.forEach(id -> cluster.link(deaf.id, id));
-      }
-
       int before = cluster.members.stream().mapToInt(member -> member.log.size()).max().orElse(0);
       for (int round = 0; cluster.committed.size() <= before; round++) {
         cluster.check(round < 60, "a running majority elects no leader");
+        // An entry that waited for a slow disk can still bring a member a later configuration.
+        if (addBareMajority(running, deaf)) {
+          runOnly(running, deaf);
+        }
         for (int i = 0; i <= before; i++) {
           running.forEach(id -> cluster.member(id).propose());
         }
@@ -161,16 +150,30 @@ final class ElectionSimulationTest {
       }
     }
 
+    private void runOnly(Set<Long> running, SimulatedMember deaf) {
+      cluster.partition(running);
+      running.forEach(id -> cluster.link(deaf.id, id));
+      for (SimulatedMember member : cluster.members) {
+        member.lags = false;
+        if (running.contains(member.id)) {
+          cluster.trace(member, "is among the last that run, with entries up to", member.log.size());
+          member.start();
+        } else if (member != deaf) {
+          member.crash();
+        }
+      }
+    }
+
     /**
-     * Returns members that are a majority of the committed configuration, and of any later one that
-     * one of them has in its log.
+     * Adds members until they are a majority of the committed configuration, and of any later one
+     * that one of them has in its log. Returns whether it has added any.
      */
-    private Set<Long> bareMajority(SimulatedMember deaf) {
+    private boolean addBareMajority(Set<Long> running, SimulatedMember deaf) {
+      int sizeBefore = running.size();
       List<Entry> prefix = new ArrayList<>(cluster.committed);
       while (!prefix.isEmpty() && prefix.get(prefix.size() - 1).configuration() == null) {
         prefix.remove(prefix.size() - 1);
       }
-      Set<Long> running = new TreeSet<>();
       addMajority(
           prefix.isEmpty() ? initial : prefix.get(prefix.size() - 1).configuration(), running);
       for (int size = 0; size < running.size(); ) {
@@ -185,7 +188,7 @@ final class ElectionSimulationTest {
           }
         }
       }
-      return running;
+      return running.size() > sizeBefore;
     }
 
     private void addMajority(@Nullable ConfState configuration, Set<Long> running) {
