@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the usual move to other ports or to TLS: all updates first, and then all restarts. */
 @Timeout(120)
@@ -36,8 +36,9 @@ final class UpdatedPeerUrlsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"http", "https"})
-  void theOthersTakeWritesWhileEachMemberIsDownForItsTurn(String scheme) throws Exception {
+  @CsvSource({"http, true", "https, false"})
+  void theOthersTakeWritesWhileEachMemberIsDownForItsTurn(String scheme, boolean updatedAgain)
+      throws Exception {
     List<String> oldUrls = newUrls("http");
     List<String> newUrls = newUrls(scheme);
     for (int i = 0; i < 3; i++) {
@@ -48,14 +49,9 @@ final class UpdatedPeerUrlsTest {
       member.member.ready().get();
       ids.add(put(member).getMemberId());
     }
-    for (int i = 0; i < 3; i++) {
-      var unused =
-          ClusterGrpc.newBlockingStub(members.get(0).channel)
-              .memberUpdate(
-                  MemberUpdateRequest.newBuilder()
-                      .setID(ids.get(i))
-                      .addPeerURLs(newUrls.get(i))
-                      .build());
+    update(ids, newUrls);
+    if (updatedAgain) {
+      update(ids, newUrls(scheme)); // to URLs at which the members will not listen yet
     }
 
     long revision = 0;
@@ -68,6 +64,14 @@ final class UpdatedPeerUrlsTest {
       assertEquals(++revision, put(members.get((i + 2) % 3)).getRevision());
       members.set(i, launch(i, newUrls));
       members.get(i).member.ready().get();
+    }
+  }
+
+  private void update(List<Long> ids, List<String> urls) {
+    for (int i = 0; i < 3; i++) {
+      var request = MemberUpdateRequest.newBuilder().setID(ids.get(i)).addPeerURLs(urls.get(i));
+      var unused =
+          ClusterGrpc.newBlockingStub(members.get(0).channel).memberUpdate(request.build());
     }
   }
 

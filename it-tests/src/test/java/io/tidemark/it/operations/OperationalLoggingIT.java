@@ -212,6 +212,8 @@ class OperationalLoggingIT {
           "raft.node: \\w+ (elected leader|changed leader from \\w+ to) " + id + " at term " + term,
           "leader-member-id",
           id,
+          "leader-member-name",
+          cluster.member(leader).spec().name(),
           "term",
           Long.toString(term));
       if (member != leader) {
@@ -223,6 +225,20 @@ class OperationalLoggingIT {
       }
       awaitLog(member, "warn", "peer became inactive .*", "peer-id", MEMBER_IDS.get(restarted));
       assertEquals(0, peerMetric("active_peers", member, restarted));
+      List<String> lines = cluster.member(member).output().lines();
+      assertEquals(List.of(), lines.stream().filter(line -> line.contains(" onError")).toList());
+      List<String> steps =
+          member == leader
+              ? List.of(
+                  "lost leader",
+                  "became pre-candidate",
+                  "sent MsgPreVote",
+                  "became candidate",
+                  "sent MsgVote",
+                  "became leader")
+              : List.of("lost leader", "became follower", "cast MsgVote");
+      String inOrder = "(?s).*" + String.join(".*?", steps) + "[^\n]* at term " + term + ".*";
+      assertTrue(String.join("\n", lines).matches(inOrder), lines::toString);
       assertTrue(peerMetric("disconnected_peers_total", member, restarted) >= 1);
     }
   }

@@ -12,10 +12,11 @@ import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import java.net.URI;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * What a data directory records about its member, apart from the store and the Raft log. {@link
@@ -23,6 +24,8 @@ import java.util.Optional;
  * object.
  */
 public record MemberMetadata(MetadataRecord fields) {
+  private static final int MAX_PREVIOUS_MEMBERS = 64;
+
   /** Returns the record of a directory that holds no member yet. */
   public static MemberMetadata empty(DirectoryIdentity directory) {
     return new MemberMetadata(MetadataRecord.getDefaultInstance())
@@ -144,15 +147,14 @@ public record MemberMetadata(MetadataRecord fields) {
                 .addAllPreviousMembers(previousOf(members)));
   }
 
-  /** After two updates in a row, a member most likely still listens where it did before both. */
+  /** After several updates in a row, a member may listen at any URL that it has had since. */
   private List<Member> previousOf(List<Member> members) {
-    Map<Long, Member> known = new HashMap<>();
-    fields.getMembersList().forEach(member -> known.put(member.getID(), member));
-    fields.getPreviousMembersList().forEach(member -> known.put(member.getID(), member));
-    return members.stream()
-        .filter(member -> member.getID() != fields.getMemberId())
-        .map(member -> known.getOrDefault(member.getID(), member))
-        .filter(previous -> !members.contains(previous))
+    Set<Long> ids = members.stream().map(Member::getID).collect(Collectors.toSet());
+    return Stream.concat(fields.getPreviousMembersList().stream(), fields.getMembersList().stream())
+        .filter(known -> ids.contains(known.getID()) && known.getID() != fields.getMemberId())
+        .filter(known -> !members.contains(known))
+        .distinct()
+        .limit(MAX_PREVIOUS_MEMBERS)
         .toList();
   }
 

@@ -193,7 +193,8 @@ public final class RatisNode {
     this.leaderHistory = new LeaderHistory(config.directory());
     this.appliedPositionFile = new AppliedPositionFile(config.directory());
     this.appenders =
-        new LogAppenderRegistry(peerMetrics, leaderHistory, config.heap().replicationBytes());
+        new LogAppenderRegistry(
+            peerMetrics, leaderHistory, config.heap().replicationBytes(), addressBook::name);
     this.peerServer = new PeerServer(id, config, transport, peerMetrics.connectionQuota());
     this.threads = new RatisThreadGroup(id);
     this.server = threads.call(this::buildServer);

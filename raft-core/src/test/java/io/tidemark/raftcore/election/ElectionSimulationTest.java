@@ -156,7 +156,8 @@ final class ElectionSimulationTest {
       for (SimulatedMember member : cluster.members) {
         member.lags = false;
         if (running.contains(member.id)) {
-          cluster.trace(member, "is among the last that run, with entries up to", member.log.size());
+          cluster.trace(
+              member, "is among the last that run, with entries up to", member.log.size());
           member.start();
         } else if (member != deaf) {
           member.crash();

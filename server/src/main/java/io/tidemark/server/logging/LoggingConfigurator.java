@@ -74,7 +74,7 @@ public final class LoggingConfigurator {
               var unused = context.getScheduledExecutorService().schedule(task, delay, unit);
             });
     limiter.setContext(context);
-    limiter.addFilter(new RatisNotReadyFilter());
+    limiter.addFilter(new StoppedPeerFilter());
     limiter.start();
     context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).addAppender(limiter);
     JulBridge.installStandalone();

@@ -51,8 +51,8 @@ public final class ElectionLogger {
       return; // a new leader's first message has arrived meanwhile
     }
     if (leader != null && newLeader == null) {
-      about("leader-member", leader, newTerm)
-          .log("raft.node: {} lost leader {} at term {}", self, leader, newTerm);
+      about("leader-member", leader, term)
+          .log("raft.node: {} lost leader {} at term {}", self, leader, term);
     }
     if (newRole != role || newTerm != term) {
       logRole(newRole, newTerm);

@@ -272,6 +272,7 @@ public final class LeadershipTransferManager {
         .addKeyValue("local-member-id", self)
         .addKeyValue("current-leader-member-id", self)
         .addKeyValue("transferee-member-id", target)
+        .addKeyValue("transferee-member-name", appenders.name(target))
         .log("leadership transfer starting");
     return transfer.whenComplete(
         (reply, failure) -> {
@@ -280,12 +281,14 @@ public final class LeadershipTransferManager {
                 .addKeyValue("local-member-id", self)
                 .addKeyValue("old-leader-member-id", self)
                 .addKeyValue("new-leader-member-id", target)
+                .addKeyValue("new-leader-member-name", appenders.name(target))
                 .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
                 .log("leadership transfer finished");
           } else {
             LOG.atWarn()
                 .addKeyValue("local-member-id", self)
                 .addKeyValue("transferee-member-id", target)
+                .addKeyValue("transferee-member-name", appenders.name(target))
                 .addKeyValue(
                     "error", String.valueOf(failure != null ? failure : reply.getException()))
                 .log("leadership transfer failed");

@@ -396,6 +396,7 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
           .atWarn()
           .addKeyValue("local-member-id", getServer().getId())
           .addKeyValue("remote-peer-id", getFollowerId())
+          .addKeyValue("remote-peer-name", appenders.name(id))
           .addKeyValue("error", cause.toString())
           .log("lost TCP streaming connection with remote peer");
     }

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.jspecify.annotations.Nullable;
@@ -28,11 +29,16 @@ public final class LogAppenderRegistry {
   private final PeerMetrics peerMetrics;
   private final LeaderHistory leaderHistory;
   private final long maxInflightBytes;
+  private final UnaryOperator<String> names;
   private volatile @Nullable ReadIndexCoordinator readIndexCoordinator;
   private volatile Set<String> readReplicas = Set.of();
 
   public LogAppenderRegistry(
-      PeerMetrics peerMetrics, LeaderHistory leaderHistory, long maxInflightBytes) {
+      PeerMetrics peerMetrics,
+      LeaderHistory leaderHistory,
+      long maxInflightBytes,
+      UnaryOperator<String> names) {
+    this.names = names;
     this.maxInflightBytes = maxInflightBytes;
     this.peerMetrics = peerMetrics;
     this.leaderHistory = leaderHistory;
@@ -41,6 +47,11 @@ public final class LogAppenderRegistry {
   /** Returns the bytes that an appender may send without an acknowledgement. */
   long maxInflightBytes() {
     return maxInflightBytes;
+  }
+
+  /** Returns the name of a member, for the log. */
+  public String name(String peerId) {
+    return names.apply(peerId);
   }
 
   LeaderHistory leaderHistory() {

@@ -11,7 +11,7 @@ import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the errors of a graceful shutdown are dropped and real errors are kept. */
-final class RatisNotReadyFilterTest {
+final class StoppedPeerFilterTest {
   private static final String RATIS = "org.apache.ratis.server.RaftServer$Division";
 
   @Test
@@ -23,7 +23,7 @@ final class RatisNotReadyFilterTest {
   }
 
   private static FilterReply decide(String logger, Throwable thrown) {
-    return new RatisNotReadyFilter()
+    return new StoppedPeerFilter()
         .decide(
             new LoggingEvent(
                 "", new LoggerContext().getLogger(logger), Level.ERROR, "", thrown, new Object[0]));
