@@ -137,7 +137,7 @@ final class BackpressureTest {
       int credit = 0;
       for (int left = 3 * LARGE_BYTES - WINDOW_BYTES; left > 0; ) {
         Http2FrameClient.Frame update = client.read(Http2FrameClient.WINDOW_UPDATE);
-        assertTrue(update.stream() <= 3, "only the second one has an express turn");
+        assertTrue(update.stream() <= 3, "only the first two have room");
         if (update.stream() == 1) {
           credit += update.payload().asReadOnlyByteBuffer().getInt();
         }

@@ -144,7 +144,7 @@ public final class ElectionDriver {
   /** Called on the apply thread, before a configuration entry is applied. */
   public void onCommitted(LogPosition entry, ConfState next) {
     if (control.leader() == self) { // a follower must not wait for the lock, held during fsyncs
-      send(step((state, now) -> election.onCommitted(state, entry, next)));
+      var unused = step((state, now) -> election.onCommitted(state, entry, next));
     }
   }
 
