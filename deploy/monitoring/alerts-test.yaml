@@ -334,6 +334,41 @@ tests:
 
   - interval: 1m
     input_series:
+      # A certificate for a year, and one for a day.
+      - {series: 'tidemark_tls_certificate_remaining_seconds{job="a", instance="1", file="year.crt"}', values: '2592060 2592000 2505600'}
+      - {series: 'tidemark_tls_certificate_lifetime_seconds{job="a", instance="1", file="year.crt"}', values: '31536000x2'}
+      - {series: 'tidemark_tls_certificate_remaining_seconds{job="a", instance="1", file="day.crt"}', values: '28800 8640 7200'}
+      - {series: 'tidemark_tls_certificate_lifetime_seconds{job="a", instance="1", file="day.crt"}', values: '86400x2'}
+    alert_rule_test:
+      - {alertname: TidemarkCertificateExpiring, eval_time: 1m, exp_alerts: []}
+      - alertname: TidemarkCertificateExpiring
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, instance: '1', file: year.crt}
+            exp_annotations:
+              summary: A certificate in year.crt of member 1 expires in 29d 0h 0m 0s.
+              runbook: docs/operations/monitoring.md#tidemarkcertificateexpiring
+          - exp_labels: {severity: warning, job: a, instance: '1', file: day.crt}
+            exp_annotations:
+              summary: A certificate in day.crt of member 1 expires in 2h 0m 0s.
+              runbook: docs/operations/monitoring.md#tidemarkcertificateexpiring
+
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_tls_handshake_failures_total{job="a", instance="1", listener="peer"}', values: '0+1x30'}
+      - {series: 'tidemark_tls_handshake_failures_total{job="a", instance="1", listener="client"}', values: '0 3x30'}
+    alert_rule_test:
+      - {alertname: TidemarkHandshakesFailing, eval_time: 15m, exp_alerts: []}
+      - alertname: TidemarkHandshakesFailing
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, instance: '1', listener: peer}
+            exp_annotations:
+              summary: TLS handshakes on the peer port of member 1 keep failing.
+              runbook: docs/operations/monitoring.md#tidemarkhandshakesfailing
+
+  - interval: 1m
+    input_series:
       - {series: 'tidemark_backup_lag_seconds{job="a", instance="1"}', values: '2 90 150 210 0x30'}
       - {series: 'tidemark_backup_lag_seconds{job="a", instance="2"}', values: '0x3 270+60x30'}
       - {series: 'tidemark_backup_lag_seconds{job="a", namespace="b", instance="1"}', values: '2 90 2x30'}

@@ -192,6 +192,26 @@ groups:
           summary: Member {{ $labels.instance }} spends more than 20% of its time in GC pauses.
           runbook: docs/operations/monitoring.md#tidemarkhighgctime
 
+  - name: tidemark-tls
+    rules:
+      - alert: TidemarkCertificateExpiring
+        # Short-lived certificates are renewed automatically, well before the last tenth of their lifetime.
+        expr: |
+          tidemark_tls_certificate_remaining_seconds < 30 * 86400
+          and tidemark_tls_certificate_remaining_seconds < tidemark_tls_certificate_lifetime_seconds / 10
+        labels: {severity: warning}
+        annotations:
+          summary: A certificate in {{ $labels.file }} of member {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.
+          runbook: docs/operations/monitoring.md#tidemarkcertificateexpiring
+
+      - alert: TidemarkHandshakesFailing
+        expr: rate(tidemark_tls_handshake_failures_total[5m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: TLS handshakes on the {{ $labels.listener }} port of member {{ $labels.instance }} keep failing.
+          runbook: docs/operations/monitoring.md#tidemarkhandshakesfailing
+
   - name: tidemark-backup
     rules:
       - alert: TidemarkBackupStale

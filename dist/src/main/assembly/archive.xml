@@ -46,6 +46,15 @@
       <directoryMode>0755</directoryMode>
     </fileSet>
     <fileSet>
+      <directory>../deploy/systemd</directory>
+      <outputDirectory>systemd</outputDirectory>
+      <includes>
+        <include>tidemark.*</include>
+      </includes>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
       <directory>src</directory>
       <outputDirectory>.</outputDirectory>
       <includes>

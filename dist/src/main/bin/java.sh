@@ -52,11 +52,13 @@ add_flags() {
   set -f && flags+=($1)
 }
 
+# Replaces this shell with the JVM. Its command line begins with `argv0`, if that is set.
 exec_java() {
   # Without the optimizing compiler, the cache's method profiles would mostly lengthen the start.
   if [[ ${flags[*]} = *"$c1_only"* ]]; then ignore_profiles; fi
   # Without this, RocksDB starts a shell and ldd to detect the C library.
   compgen -G '/lib/ld-musl-*' >/dev/null || export ROCKSDB_MUSL_LIBC=${ROCKSDB_MUSL_LIBC:-false}
   # The JVM decodes arguments, variables and file names by the locale, and only LC_ALL overrides all others.
-  exec /usr/bin/env LC_ALL=C.UTF-8 "$java" -cp "$classpath" "${flags[@]}" "$@"
+  { export LC_ALL=C.UTF-8; } 2>/dev/null
+  exec -a "${argv0:-$java}" "$java" -cp "$classpath" "${flags[@]}" "$@"
 }

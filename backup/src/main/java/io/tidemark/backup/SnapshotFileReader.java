@@ -2,6 +2,7 @@ package io.tidemark.backup;
 
 import io.tidemark.backup.bbolt.BboltReader;
 import io.tidemark.backup.bbolt.CorruptFileException;
+import io.tidemark.member.datadir.EtcdPlaceholders;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -58,6 +59,13 @@ public final class SnapshotFileReader implements AutoCloseable {
    */
   public static SnapshotFileReader open(Path path, HashCheck hashCheck) throws IOException {
     long size = Files.size(path);
+    if (EtcdPlaceholders.isPlaceholder(path)) {
+      throw new CorruptFileException(
+          path
+              + " holds no data: it is the placeholder member/snap/db of a Tidemark data directory."
+              + " Make a backup with `snapshot save`, which also reads the directory of a stopped"
+              + " member with --data-dir");
+    }
     boolean hasChecksum = size % SECTOR_BYTES == CHECKSUM_BYTES;
     if (!hasChecksum && hashCheck == HashCheck.REQUIRED) {
       throw new CorruptFileException("snapshot missing hash but --skip-hash-check=false");

@@ -2,6 +2,7 @@ package io.tidemark.member;
 
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.clusterconfig.tls.TlsStats;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.concurrent.OnDemandTimer;
@@ -368,6 +369,10 @@ public final class RaftMember implements AutoCloseable {
   /** Lets tests inspect the timers. */
   MemberExecutors executors() {
     return executors;
+  }
+
+  public TlsStats peerTlsStats() {
+    return transport.tlsStats();
   }
 
   /** Returns the bound peer port, or -1 for a Unix domain socket. */

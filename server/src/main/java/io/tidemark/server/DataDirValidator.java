@@ -3,6 +3,7 @@ package io.tidemark.server;
 import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.member.bootstrap.RestoredDataDir;
+import io.tidemark.member.datadir.EtcdPlaceholders;
 import io.tidemark.member.datadir.MemberMetadata;
 import io.tidemark.member.datadir.MetadataFile;
 import java.io.IOException;
@@ -66,8 +67,10 @@ final class DataDirValidator {
     }
     for (Path root : List.of(member, dataDir)) {
       for (String name : ETCD_DIRECTORIES) {
-        if (listEntries(root.resolve(name)).stream().anyMatch(DataDirValidator::mayBeEtcdFile)) {
-          throw etcdDataDirError(config, dataDir, root);
+        for (Path entry : listEntries(root.resolve(name))) {
+          if (mayBeEtcdFile(entry)) {
+            throw etcdDataDirError(config, dataDir, root);
+          }
         }
       }
     }
@@ -102,6 +105,14 @@ final class DataDirValidator {
           "holds an unfinished restore (" + RestoredDataDir.STAGING_DIRECTORY + ")",
           "Run the restore or import command again.");
     }
+    if (Files.notExists(member.resolve("kv"))
+        && EtcdPlaceholders.isPlaceholder(member.resolve("snap/db"))) {
+      throw invalidDataDir(
+          dataDir,
+          "has only the placeholder member/snap/db of a Tidemark member, which holds no data",
+          "Restore a file from `snapshot save`, or remove the member from its cluster and add it"
+              + " again with an empty directory.");
+    }
     List<String> unknown = new ArrayList<>();
     for (Path entry : listEntries(member)) {
       String name = entry.getFileName().toString();
@@ -120,14 +131,15 @@ final class DataDirValidator {
 
   /**
    * Returns whether an entry of {@code snap} or {@code wal} may have been written by etcd. False
-   * for {@code lost+found} and Tidemark's own Raft log directories, because {@code --wal-dir} may
-   * be a directory or mount point named {@code wal} inside the data directory.
+   * for the placeholders, and for {@code lost+found} and Tidemark's own Raft log directories,
+   * because {@code --wal-dir} may be a directory or mount point named {@code wal} inside the data
+   * directory.
    */
-  private static boolean mayBeEtcdFile(Path entry) {
-    return !entry
-        .getFileName()
-        .toString()
-        .matches("\\p{XDigit}+-\\p{XDigit}+(\\.old-\\d+)?|lost\\+found");
+  private static boolean mayBeEtcdFile(Path entry) throws IOException {
+    String name = entry.getFileName().toString();
+    return !name.matches("\\p{XDigit}+-\\p{XDigit}+(\\.old-\\d+)?|lost\\+found")
+        && !EtcdPlaceholders.isTemporaryFile(entry)
+        && !EtcdPlaceholders.isPlaceholder(entry);
   }
 
   private static IOException etcdDataDirError(MemberConfig config, Path dataDir, Path root) {
@@ -137,7 +149,8 @@ final class DataDirValidator {
           "holds the state of both etcd and Tidemark",
           "Move either etcd's directories snap and wal in "
               + root
-              + " or everything else there to another place, and start again.");
+              + " or everything else there to another place, and start again. To return to a"
+              + " backup, use tidemarkctl snapshot restore with an empty directory.");
     }
     Path db = root.resolve("snap/db");
     if (!Files.exists(db)) {

@@ -21,6 +21,8 @@ import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.security.Security;
 import java.util.List;
 import java.util.ServiceLoader;
@@ -66,6 +68,7 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] args) {
+    setProcessName();
     setDefaultProperties();
     exitNormallyOnSigterm();
     Runtime.getRuntime().addShutdownHook(new Thread(LoggingConfigurator::flush, "tidemark-flush"));
@@ -91,6 +94,19 @@ public final class Main {
     // server name contains an underscore.
     setDefault("jdk.tls.server.disableExtensions", "server_name");
     shortenDnsCaches();
+  }
+
+  /**
+   * Sets the name by which {@code ps -C} and {@code pgrep} find the process, which would be {@code
+   * java}. See proc_pid_comm(5).
+   */
+  private static void setProcessName() {
+    String name = System.getProperty("tidemark.process.name", "tidemark");
+    try {
+      Files.writeString(Path.of("/proc/self/comm"), name, StandardOpenOption.WRITE);
+    } catch (IOException e) {
+      // Only Linux has this file.
+    }
   }
 
   /** The JVM would exit with 143, which systemd and container runtimes report as a failure. */

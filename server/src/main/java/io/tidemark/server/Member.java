@@ -197,7 +197,7 @@ public final class Member implements AutoCloseable {
    *
    * @throws IOException if a port or the data directory cannot be opened, or discovery fails
    * @throws IllegalArgumentException if the configuration is invalid or unsupported
-   * @throws IllegalStateException if the class path has an unsupported version of Ratis
+   * @throws IllegalStateException if the class path has an unsupported version of Ratis or RocksDB
    */
   public static Member start(MemberConfig config, EmbeddingOptions options) throws IOException {
     JulBridge.installEmbedded();
@@ -208,6 +208,7 @@ public final class Member implements AutoCloseable {
   static Member start(MemberConfig config, EmbeddingOptions options, boolean ownsJvm)
       throws IOException {
     RatisVersion.check();
+    RocksDbLibrary.checkVersion();
     TidemarkVersion version = TidemarkVersion.reported(System.getenv("ETCD_COMPAT_VERSION"));
     StartupLog.logStarting(config, version);
     MemberConfig prepared = MemberBootstrap.prepare(config);
@@ -327,8 +328,11 @@ public final class Member implements AutoCloseable {
 
   private void addTransportMetrics(Scrape scrape, @Nullable TransportServer metricsTransport) {
     scrape.addConnections(transport.connectionQuota());
+    scrape.addTls("client", transport.tlsStats());
+    scrape.addTls("peer", raft.peerTlsStats());
     if (metricsTransport != null) {
       scrape.addConnections(metricsTransport.connectionQuota());
+      scrape.addTls("metrics", metricsTransport.tlsStats());
     }
     MemoryPool pool = transport.pool();
     scrape.add("tidemark_pool_used_bytes", (double) pool.usedBytes(), "kind", "heap");

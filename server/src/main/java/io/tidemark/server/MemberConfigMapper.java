@@ -13,9 +13,7 @@ import io.tidemark.server.service.auth.AuthenticationManager;
 import io.tidemark.server.transport.HttpAccessPolicy;
 import io.tidemark.server.transport.SelfSignedCertificates;
 import io.tidemark.server.transport.TransportConfig;
-import java.net.URI;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -90,21 +88,17 @@ final class MemberConfigMapper {
    * Returns the peer TLS configuration, or null if neither a certificate nor a CA is given. A
    * member needs it even if it listens in plaintext, because its peers may have TLS URLs.
    *
-   * @throws IllegalArgumentException if the peer URLs mix TCP and Unix sockets
+   * @throws IllegalArgumentException if the listen URLs mix TCP and Unix sockets
    */
   private static @Nullable TlsConfig peerTls(MemberConfig config, MemoryBudget memory) {
     boolean unix = Urls.isUnix(config.urls().listenPeer().get(0));
-    List<URI> urls = new ArrayList<>(config.urls().listenPeer());
-    if (!config.isInitialized()) {
-      config.bootstrap().initialCluster().values().forEach(urls::addAll);
-    }
-    urls.stream()
+    config.urls().listenPeer().stream()
         .filter(url -> Urls.isUnix(url) != unix)
         .findFirst()
         .ifPresent(
             url -> {
               throw new IllegalArgumentException(
-                  "peer URLs must be either all TCP or all Unix sockets: "
+                  "--listen-peer-urls must be either all TCP or all Unix sockets: "
                       + config.urls().listenPeer().get(0)
                       + ", "
                       + url);

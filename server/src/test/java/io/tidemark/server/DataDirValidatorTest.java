@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.clusterconfig.MemberConfig;
+import io.tidemark.member.datadir.EtcdPlaceholders;
 import io.tidemark.server.testing.SingleMemberCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -69,6 +70,27 @@ final class DataDirValidatorTest {
     create("member/metadata.pending.new", "member/metadata.new", "lost+found/1", "notes.txt");
     Files.createDirectories(data.resolve("member/raft"));
     SingleMemberCluster.start(data).close();
+  }
+
+  @Test
+  void everyStartCompletesThePlaceholders() throws Exception {
+    SingleMemberCluster.start(data).close();
+    Files.move(data.resolve("member/snap/db"), data.resolve("member/snap/db.new"));
+    Files.delete(data.resolve("member/wal/README"));
+    Files.delete(data.resolve("member/wal"));
+    SingleMemberCluster.start(data).close();
+    assertTrue(EtcdPlaceholders.isPlaceholder(data.resolve("member/snap/db")));
+    assertTrue(Files.isDirectory(data.resolve("member/wal")));
+  }
+
+  /** A script that backs up etcd's files has copied only the placeholders. */
+  @Test
+  void placeholdersAloneAreRejected() throws Exception {
+    EtcdPlaceholders.create(data.resolve("member"));
+    IOException rejection = assertThrows(IOException.class, () -> SingleMemberCluster.start(data));
+    assertTrue(
+        String.valueOf(rejection.getMessage()).contains("Restore a file from `snapshot save`"),
+        rejection::getMessage);
   }
 
   private void create(String... files) throws IOException {

@@ -71,7 +71,7 @@ final class StartupRemediesTest {
           # Damage | Flags | Remedy in the error | Command | Other flags | Version of the key
           | --data-dir=@data/member | Set --data-dir to its parent | | | 2
           mv data/member/metadata . | | put that file back | mv metadata data/member | | 2
-          mkdir data/member/snap && touch data/member/snap/db | | Move either | mv data/member/snap . | | 2
+          echo etcd >data/member/snap/db | | Move either | mv data/member/snap . | | 2
           cp data/member/metadata . && echo >data/member/metadata | | restore the exact same files | mv metadata data/member | | 2
           mkdir log && touch log/0-0.wal | --data-dir=@new --wal-dir=@log | use an empty --wal-dir | | --data-dir=@new --wal-dir=@empty | 0
           | --audit-log-path=@logs/audit | an existing, writable directory | mkdir logs | --audit-log-path=@logs/audit | 2

@@ -10,6 +10,7 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.server.testing.SingleMemberCluster;
+import io.tidemark.server.testing.TestPortAllocator;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -76,6 +77,26 @@ final class UnixSocketPeersTest {
     put(restarted, "third");
     for (SingleMemberCluster reader : members) {
       assertEquals("third", get(reader));
+    }
+  }
+
+  @Test
+  void aMemberOnASocketAndOneOnTcpFormACluster() throws Exception {
+    String unix = "unix://" + socket("a");
+    String tcp = "http://127.0.0.1:" + TestPortAllocator.take();
+    for (MemberConfig config :
+        List.of(
+            SingleMemberCluster.config("a", unix, directory.resolve("a"), List.of("b=" + tcp)),
+            SingleMemberCluster.config("b", tcp, directory.resolve("b"), List.of("a=" + unix)))) {
+      members.add(SingleMemberCluster.launch(config));
+    }
+    for (SingleMemberCluster writer : members) {
+      writer.member.ready().get();
+      put(writer, writer.member.name());
+      for (SingleMemberCluster reader : members) {
+        reader.member.ready().get();
+        assertEquals(writer.member.name(), get(reader));
+      }
     }
   }
 

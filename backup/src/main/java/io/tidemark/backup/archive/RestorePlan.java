@@ -116,7 +116,10 @@ public record RestorePlan(Catalog catalog, Chain chain, long bytes, long lastInd
                     catalog.gapAfter(chain),
                     "the archive ends earlier (it also does if the cluster has been idle since)")
                 + "; the last restorable point is "
-                + describe(chain.end());
+                + describe(chain.end())
+                + "; to restore that point, use --to-revision "
+                + chain.end().revision()
+                + (catalog.gapAfter(chain) == null ? " or --latest" : "");
     return new IOException("cannot restore " + point + ": " + cause);
   }
 

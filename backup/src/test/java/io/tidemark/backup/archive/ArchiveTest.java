@@ -296,7 +296,8 @@ final class ArchiveTest {
             + foreign.name()
             + " does not continue the history of "
             + snapshot(state(2)).name()
-            + "; the last restorable point is revision 4 at 2027-01-15T08:00:02.123Z",
+            + "; the last restorable point is revision 4 at 2027-01-15T08:00:02.123Z"
+            + "; to restore that point, use --to-revision 4",
         assertThrows(IOException.class, () -> plan(catalog, RestorePoint.LATEST)).getMessage());
   }
 

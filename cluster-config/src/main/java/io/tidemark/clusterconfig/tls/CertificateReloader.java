@@ -7,10 +7,13 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -105,6 +108,25 @@ public final class CertificateReloader implements AutoCloseable {
    */
   public boolean requiresClientCert() {
     return files.clientCertAuth() || files.trustedCaFile() != null;
+  }
+
+  /** Returns the validity of each file of certificates, as it was last loaded. Thread-safe. */
+  public List<CertificateValidity> validity(Instant now) {
+    // The same file can serve several purposes. Its chain then decides, which is added last.
+    Map<Path, CertificateValidity> byFile = new TreeMap<>();
+    Path caFile = files.trustedCaFile();
+    if (caFile != null) {
+      byFile.put(
+          caFile,
+          CertificateValidity.ofCas(caFile, List.of(trustManager.getAcceptedIssuers()), now));
+    }
+    Path clientFile = files.clientCertFile();
+    if (clientFile != null) {
+      byFile.put(clientFile, CertificateValidity.ofChain(clientFile, keyManager.clientChain()));
+    }
+    Path serverFile = Objects.requireNonNull(files.certFile());
+    byFile.put(serverFile, CertificateValidity.ofChain(serverFile, keyManager.serverChain()));
+    return List.copyOf(byFile.values());
   }
 
   @Override

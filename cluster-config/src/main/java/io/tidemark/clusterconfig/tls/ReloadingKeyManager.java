@@ -5,6 +5,7 @@ import java.security.Principal;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
+import java.util.List;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
@@ -35,6 +36,14 @@ final class ReloadingKeyManager extends X509ExtendedKeyManager {
   void update(KeyMaterial server, KeyMaterial client) {
     previous = current;
     current = new Generation(previous.number() + 1, server, client);
+  }
+
+  List<X509Certificate> serverChain() {
+    return List.of(current.server().chain());
+  }
+
+  List<X509Certificate> clientChain() {
+    return List.of(current.client().chain());
   }
 
   @Override

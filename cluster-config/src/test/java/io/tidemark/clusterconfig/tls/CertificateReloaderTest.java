@@ -15,6 +15,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
@@ -63,6 +64,43 @@ class CertificateReloaderTest {
       assertNotNull(reloader.keyManager().getPrivateKey(first));
       assertEquals(List.of("renewed"), events);
     }
+  }
+
+  @Test
+  void reportsTheNextExpiryOfEachLoadedFile() throws Exception {
+    Path ca = directory.resolve("ca.crt");
+    Path shown = directory.resolve("shown.crt");
+    try (CertificateReloader reloader = open(null, List.of(), List.of())) {
+      Instant now = Instant.now();
+      assertEquals(
+          List.of(validity(ca, "ca.crt"), validity(shown, "node.crt")), reloader.validity(now));
+
+      install("renewed.crt", "shown.crt"); // not loaded, because the key is still the old one
+      reloader.reloadIfChanged();
+      assertEquals(validity(shown, "node.crt"), reloader.validity(now).get(1));
+      install("renewed.key", "shown.key");
+      reloader.reloadIfChanged();
+      assertEquals(validity(shown, "renewed.crt"), reloader.validity(now).get(1));
+    }
+  }
+
+  @Test
+  void anExpiredCertificateEndsAChainButNotAListOfCas() throws Exception {
+    List<X509Certificate> both = List.of(certificate("ca.crt"), certificate("expired.crt"));
+    assertEquals(validity(directory, "expired.crt"), CertificateValidity.ofChain(directory, both));
+    assertEquals(
+        validity(directory, "ca.crt"), CertificateValidity.ofCas(directory, both, Instant.now()));
+    assertEquals(
+        validity(directory, "ca.crt"), CertificateValidity.ofCas(directory, both, Instant.MAX));
+    assertEquals(
+        validity(directory, "expired.crt"),
+        CertificateValidity.ofCas(directory, both, Instant.MIN));
+  }
+
+  private static CertificateValidity validity(Path file, String resource) throws Exception {
+    X509Certificate certificate = certificate(resource);
+    return new CertificateValidity(
+        file, certificate.getNotBefore().toInstant(), certificate.getNotAfter().toInstant());
   }
 
   @Test

@@ -32,9 +32,11 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.TrustManager;
@@ -58,6 +60,7 @@ public final class TlsAcceptor {
   private final SslContext context;
   private final @Nullable X509TrustManager clientVerifier;
   private final long maxHandshakeBytes;
+  private final LongAdder failedHandshakes = new LongAdder();
 
   /** Queues one task for each unfinished handshake. If it is full, the handshake fails. */
   private final ThreadPoolExecutor pool;
@@ -145,6 +148,14 @@ public final class TlsAcceptor {
   }
 
   /**
+   * Returns how many handshakes have failed with a TLS error. A connection that only closes does
+   * not count, because TCP health probes do that.
+   */
+  public long failedHandshakes() {
+    return failedHandshakes.sum();
+  }
+
+  /**
    * Returns the TLS handler for a new connection. The next handler gets an {@link
    * SslHandshakeCompletionEvent}, and data only after a successful one.
    */
@@ -190,7 +201,15 @@ public final class TlsAcceptor {
       if (clientVerifier != null) {
         ctx.pipeline().addAfter(ctx.name(), null, new ClientVerifier(engine(), clientVerifier));
       }
-      var unused = handshakeFuture().addListener(finished -> release(this));
+      var unused =
+          handshakeFuture()
+              .addListener(
+                  finished -> {
+                    release(this);
+                    if (finished.cause() instanceof SSLException) {
+                      failedHandshakes.increment();
+                    }
+                  });
       super.handlerAdded(ctx);
     }
 
@@ -214,7 +233,7 @@ public final class TlsAcceptor {
   }
 
   /** Drops a connection's data until its certificate is verified, and then removes itself. */
-  private static final class ClientVerifier extends ChannelInboundHandlerAdapter {
+  private final class ClientVerifier extends ChannelInboundHandlerAdapter {
     private final SSLEngine engine;
     private final X509TrustManager trustManager;
 
@@ -240,6 +259,7 @@ public final class TlsAcceptor {
             Arrays.copyOf(chain, chain.length, X509Certificate[].class), "UNKNOWN");
       } catch (CertificateException | SSLPeerUnverifiedException e) {
         Throwable failure = new SSLHandshakeException(e.getMessage()).initCause(e);
+        failedHandshakes.increment();
         ctx.fireUserEventTriggered(new SslHandshakeCompletionEvent(failure));
         var unused = ctx.close();
         return;

@@ -61,6 +61,7 @@ class TlsAcceptorTest {
           .context();
   private final List<Byte> received = new CopyOnWriteArrayList<>();
   private final List<String> verifyingThreads = new CopyOnWriteArrayList<>();
+  private final TlsAcceptor acceptor = newAcceptor();
   private final int port = listen();
   private volatile boolean revoked;
 
@@ -84,6 +85,7 @@ class TlsAcceptorTest {
     assertEquals(-1, echo(protocol, 3));
     assertEquals(1, Collections.frequency(verifyingThreads, "handshake"));
     assertEquals(List.of((byte) 1, (byte) 2), received);
+    assertEquals(1, acceptor.failedHandshakes());
   }
 
   @Test
@@ -138,7 +140,7 @@ class TlsAcceptorTest {
     }
   }
 
-  private int listen() throws Exception {
+  private TlsAcceptor newAcceptor() throws Exception {
     X509TrustManager verifier = new RevocableTrustManager();
     SslContext context =
         SslContextBuilder.forServer(bundle.toKeyManagerFactory())
@@ -146,7 +148,10 @@ class TlsAcceptorTest {
             .trustManager(verifier)
             .clientAuth(ClientAuth.REQUIRE)
             .build();
-    TlsAcceptor acceptor = new TlsAcceptor("handshake", context, verifier, MAX_HANDSHAKE_BYTES);
+    return new TlsAcceptor("handshake", context, verifier, MAX_HANDSHAKE_BYTES);
+  }
+
+  private int listen() throws Exception {
     Channel listener =
         new ServerBootstrap()
             .group(eventLoop)

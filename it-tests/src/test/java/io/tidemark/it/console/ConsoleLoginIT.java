@@ -63,12 +63,18 @@ class ConsoleLoginIT {
     login(browserPage, "reader", "reader");
     browserPage.awaitTexts(".card h2", "m0");
     browserPage.press("3");
-    browserPage.awaitTexts(".toast", "etcdserver: permission denied");
+    browserPage.awaitTexts(".tree .folder .count", "1");
+    browserPage.click(".tree .folder");
+    browserPage.awaitTexts(".tree .bytes", "/", "open/");
     browserPage.press("/");
-    browserPage.type("/open/");
+    browserPage.type("/secret/");
     browserPage.press("Enter");
-    browserPage.awaitTexts(".tree .bytes", "a");
+    browserPage.awaitTexts(".toast", "etcdserver: permission denied");
     browserPage.press("Escape");
+    browserPage.press("4");
+    browserPage.awaitText(".status", "Watching");
+    assertEquals(
+        "/open/", browserPage.evaluate("document.querySelector('.prefix').value").getAsString());
     browserPage.press("8");
     browserPage.awaitText("main .empty", "No clients to show");
     browserPage.awaitText("main .empty", "this list requires the root role");

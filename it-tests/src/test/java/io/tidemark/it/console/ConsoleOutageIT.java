@@ -54,6 +54,16 @@ class ConsoleOutageIT {
     cluster.restartAll(Set.of(1, 2));
     awaitCurrent();
 
+    cluster.all().forEach(cluster::kill);
+    page.awaitTexts("#summary", "State unknown: m0 does not respond");
+    cluster.member(0).start();
+    page.awaitText("#advice", "m0 reaches only 1 of 3 voters. Start m1, m2,");
+    page.navigate(cluster.member(0).spec().clientUrl() + "/console/");
+    page.awaitTexts(".card.unreachable h2", "m1", "m2");
+    page.awaitText("#advice", "m0 reaches only 1 of 3 voters. Start m1, m2,");
+    cluster.restartAll(Set.of(1, 2));
+    awaitCurrent();
+
     cluster.kill(0);
     page.awaitTexts("#summary", "State unknown: m0 does not respond");
     awaitStale(ALL_VIEWS);

@@ -6,12 +6,17 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.gson.Gson;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Result;
 import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.Product;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,6 +45,25 @@ final class Commands {
         ExternalCommand.of(Product.script("package").toString(), target)
             .env(Map.of("TIDEMARK_JVM_FLAGS", MemberProcess.JVM_FLAGS)),
         PACKAGE_TIMEOUT);
+  }
+
+  /** Returns the Debian package of the current installation, which is built if it is older. */
+  static synchronized Path debianPackage() throws IOException {
+    String arch = run(ExternalCommand.of("dpkg", "--print-architecture")).strip();
+    Path deb =
+        Product.installation()
+            .resolveSibling(
+                "tidemark_%s_%s.deb".formatted(TidemarkVersion.TIDEMARK.replace('-', '~'), arch));
+    try (FileChannel lock =
+        FileChannel.open(
+            deb.resolveSibling("deb.lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      lock.lock(); // against other test JVMs
+      FileTime built = Files.getLastModifiedTime(Product.installation().resolve("lib"));
+      if (!Files.exists(deb) || Files.getLastModifiedTime(deb).compareTo(built) < 0) {
+        buildPackage("deb");
+      }
+    }
+    return deb;
   }
 
   private static String run(ExternalCommand command, Duration timeout) {

@@ -12,7 +12,6 @@ import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -29,10 +28,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Follows the operations pages and the migration guide on five machines in namespaces, with the
- * installation alone. In an {@code sh} block of these pages, a comment such as {@code # On m1 and
- * m2} names the machines that run the commands below it. The test itself only copies files where a
- * page says so, starts and stops etcd, and kills members.
+ * Follows the operations pages and the migration guide on five machines that run systemd and have
+ * the Debian package installed. In an {@code sh} block of these pages, a comment such as {@code #
+ * On m1 and m2} names the machines that run the commands below it. The test itself only copies
+ * files where a page says so, starts and stops etcd, and makes members fail.
  */
 @Tag("long")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
@@ -42,9 +41,20 @@ final class OperationsPagesIT {
   private static final String BACKUP = "operations/continuous-backup.md";
   private static final String RECOVERY = "operations/disaster-recovery.md";
   private static final String MEMBERSHIP = "operations/membership.md";
+  private static final String CONSOLE = "guides/console.md";
   private static final String MIGRATION = "guides/migrating-from-etcd.md";
   private static final List<String> MEMBERS = List.of("m1", "m2", "m3");
   private static final Pattern MACHINE = Pattern.compile("\\b(admin|m\\d)\\b");
+
+  /** Defines a function that posts to m1 with the browser's certificate. */
+  private static final String BROWSER =
+      """
+      password=$(cat clients/operator.password)
+      browser() {
+        curl -fs --cacert shared/client-ca.crt --cert-type P12 --cert "clients/browser.p12:$password" \\
+          "https://10.0.1.11:2379/$1" -d "${@:2}"
+      }
+      """;
 
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
   @TempDir Path directory;
@@ -55,20 +65,22 @@ final class OperationsPagesIT {
   @BeforeEach
   void createMachines() throws IOException {
     VirtualNetwork network = clustersExtension.register(new VirtualNetwork(directory));
-    Path shared = Files.createDirectories(directory.resolve("mnt/backup")).resolve("..");
+    Files.createDirectories(directory.resolve("mnt/backup"));
+    Files.copy(Commands.debianPackage(), directory.resolve("tidemark.deb"));
     for (String name : List.of("admin", "m1", "m2", "m3", "m4")) {
       VirtualNetwork.Host host = network.addHost(name);
       String address = "10.0.1." + (10 + shells.size()) + "/24";
       Commands.run(host.command("ip", "address", "add", address, "dev", "eth0"));
-      Commands.run(host.command("mount", "--bind", shared.toString(), "/mnt"));
-      Path home = Files.createDirectory(directory.resolve(name));
-      shells.put(name, clustersExtension.register(new OperatorShell(network, host, home)));
+      SystemdMachine machine =
+          clustersExtension.register(new SystemdMachine(network, host, directory));
+      shells.put(name, new OperatorShell(network, machine));
+      shell(name).run("dpkg --install ../tidemark.deb\n");
     }
   }
 
   @Test
   void secureRestoreAndRepairACluster() throws IOException {
-    for (String page : List.of(CLUSTERING, SECURITY, BACKUP, RECOVERY, MEMBERSHIP)) {
+    for (String page : List.of(CLUSTERING, SECURITY, BACKUP, RECOVERY, MEMBERSHIP, CONSOLE)) {
       notRun.addAll(CodeBlock.parse(read(page)));
     }
     startCluster();
@@ -83,14 +95,23 @@ final class OperationsPagesIT {
   @RequiresEtcd37
   void migrateASecuredEtcdClusterAndBack() throws IOException {
     notRun.addAll(CodeBlock.parse(read(MIGRATION)));
+    Path etcd = Files.createDirectory(directory.resolve("etcd"));
+    for (String program : List.of("etcd", "etcdctl", "etcdutl")) {
+      Files.copy(EtcdBinaries.directory().resolve(program), etcd.resolve(program));
+    }
     for (OperatorShell shell : shells.values()) {
-      shell.run("PATH+=:" + EtcdBinaries.directory() + "\n");
+      shell.run("PATH=" + SystemdMachine.SHARED + "/etcd:$PATH\n");
     }
     follow(SECURITY, "Create the certificates");
     copyCertificates("m1", "m2", "m3");
     follow(CLUSTERING, "Configure the members");
-    onMembers("mv tidemark.env etcd.env\n");
-    onMembers(section(CLUSTERING, "Start the members").get(0).script().replace("\n./start", ""));
+    onMembers(
+        """
+        mkdir -p /etc/etcd/pki
+        mv /etc/tidemark/pki/* /etc/etcd/pki
+        sed s/tidemark/etcd/ /etc/default/tidemark >/etc/default/etcd
+        : >/etc/default/tidemark
+        """);
     startEtcd();
     run(section(CLUSTERING, "Check the cluster").get(0));
     follow(SECURITY, "Enable authentication", "Give an application access");
@@ -117,7 +138,7 @@ final class OperationsPagesIT {
   }
 
   private void startEtcd() throws IOException {
-    onMembers("(set -a; . ./etcd.env; exec etcd) >>etcd.log 2>&1 &\n");
+    onMembers("(set -a; . /etc/default/etcd; exec etcd) >>etcd.log 2>&1 &\n");
   }
 
   /** Returns the keys with their revisions and leases, the users, and what one user can do. */
@@ -144,24 +165,27 @@ final class OperationsPagesIT {
 
   /** Starts two members without their volumes while the third is down, and then with them. */
   private void assertEmptyMajorityFormsNoCluster() throws IOException {
-    onMembers("./stop\n");
-    for (String member : List.of("m2", "m3")) {
-      shell(member).run("mv data volume; : >tidemark.log; ./start\n");
-    }
+    onMembers("systemctl stop tidemark\n");
     for (String member : List.of("m2", "m3")) {
       shell(member)
-          .run(
-              "flock tidemark.pid true; grep 'cannot fetch cluster info' tidemark.log;"
-                  + " rm -rf data; mv volume data\n");
+          .run("mv /var/lib/tidemark/{data,volume}; systemctl start --no-block tidemark\n");
     }
-    onMembers("./start\n");
+    for (String member : List.of("m2", "m3")) {
+      awaitLog(member, "cannot fetch cluster info");
+      shell(member)
+          .run(
+              "systemctl stop tidemark; rm -rf /var/lib/tidemark/data; mv /var/lib/tidemark/{volume,data}\n");
+    }
+    onMembers("systemctl start --no-block tidemark\n");
     shell("admin").run("until tidemarkctl endpoint health; do sleep 1; done\n");
   }
 
   private void startCluster() throws IOException {
     follow(SECURITY, "Create the certificates");
     copyCertificates("m1", "m2", "m3");
+    follow(SECURITY, "Copy the files to the members");
     follow(CLUSTERING, "Configure the members", "Start the members", "Check the cluster");
+    assertEquals("tidemark tidemark\n", shell("m1").run("ps -C tidemark -o user=,comm=\n"));
     follow(SECURITY, "Enable authentication", "Give an application access");
     follow(SECURITY, "Log in with a password");
     followAndDistribute(SECURITY, "Use JSON Web Tokens");
@@ -172,10 +196,41 @@ final class OperationsPagesIT {
                 "tidemarkctl --user alice --password-file clients/alice.password"
                     + " get /app/color --print-value-only\n"));
 
+    follow(CONSOLE, "Open it on a secured cluster");
+    assertEquals(
+        "3\n",
+        shell("admin")
+            .run(
+                BROWSER
+                    + """
+                    login=$(printf '{"name":"operator","password":"%s"}' "$password")
+                    token=$(browser v3/auth/authenticate "$login" | sed 's/.*"token":"//; s/".*//')
+                    browser console/api/members '{}' -H "Authorization: $token" | grep -o '"term"' | wc -l
+                    """));
+
     followAndDistribute(SECURITY, "Renew certificates");
-    shell("m1").run("until grep 'reloaded TLS certificates' tidemark.log; do sleep 1; done\n");
+    awaitLog("m1", "reloaded TLS certificates");
     followAndDistribute(SECURITY, "Revoke a certificate");
-    shell("m1").run("grep 'rejected connection on client endpoint.*revoked' tidemark.log\n");
+    awaitLog("m1", "rejected connection on client endpoint.*revoked");
+    String metrics =
+        shell("m1").run("curl -s http://127.0.0.1:2381/metrics | grep ^tidemark_tls\n");
+    for (String series :
+        List.of(
+            "handshake_failures_total\\{listener=\"client\"} [1-9]",
+            "remaining_seconds\\{file=\"/etc/tidemark/pki/server.crt\",listener=\"client\"} 3\\.15\\d*E7",
+            "remaining_seconds\\{file=\"/etc/tidemark/pki/peer-ca.crt\",listener=\"peer\"} 3\\.15\\d*E8")) {
+      assertTrue(Pattern.compile(series).matcher(metrics).find(), series);
+    }
+  }
+
+  private void awaitLog(String member, String pattern) throws IOException {
+    shell(member)
+        .run("until journalctl -u tidemark -o cat | grep '" + pattern + "'; do sleep 1; done\n");
+  }
+
+  private void kill(String member) throws IOException {
+    shell(member)
+        .run("systemctl kill --signal=KILL tidemark || true; systemctl disable --now tidemark\n");
   }
 
   private void restoreToAPointInTime() throws IOException {
@@ -189,16 +244,23 @@ final class OperationsPagesIT {
   }
 
   private void replaceADeadMember() throws IOException {
-    shell("m3").killMember();
+    kill("m3");
     follow(MEMBERSHIP, "Replace a dead member");
     addM4();
     follow(MEMBERSHIP, "Change a member's peer URL");
-    shell("m2").killMember(); // m4 must now vote
+    kill("m2"); // m4 must now vote
     shell("admin").run("until tidemarkctl put voter m4; do sleep 1; done\n");
   }
 
   private void recoverFromQuorumLoss() throws IOException {
-    shell("m4").killMember();
+    kill("m4");
+    kill("m1"); // the power fails, and only m1 returns
+    shell("m1").run("systemctl enable --now --no-block tidemark\n");
+    String outline =
+        shell("admin").run(BROWSER + "until browser console/api/members '{}'; do sleep 1; done\n");
+    assertTrue(
+        outline.contains("\"name\":\"m2\"}}") && outline.contains("\"name\":\"m4\"}}"), outline);
+
     follow(RECOVERY, "Choose the survivor", "Force a single-member cluster");
     assertEquals(
         "m1\nm4\n",
@@ -206,6 +268,16 @@ final class OperationsPagesIT {
             .run(
                 "tidemarkctl member list | cut -d, -f3 | tr -d ' '\n"
                     + "tidemarkctl get voter --print-value-only\n"));
+    assertEquals("", shell("m1").run("find /var/lib/tidemark/data ! -user tidemark\n"));
+
+    List<CodeBlock> blocks = section(MEMBERSHIP, "Add a machine again");
+    run(blocks.get(0));
+    copy("admin", "join.env", "m2");
+    run(blocks.get(1));
+    assertEquals(
+        "m4\n",
+        shell("admin")
+            .run("tidemarkctl --endpoints=https://10.0.1.12:2379 get voter --print-value-only\n"));
   }
 
   private void addM4() throws IOException {
@@ -213,9 +285,10 @@ final class OperationsPagesIT {
     run(blocks.get(0));
     copyCertificates("m4");
     copy("admin", "join.env", "m4");
-    for (String file : List.of("tidemark.env", "start", "stop")) {
-      copy("m1", file, "m4");
-    }
+    shell("m1")
+        .run(
+            "tar -c -C / etc/default/tidemark etc/systemd/system/tidemark.service.d >../m4/m1.tar\n");
+    shell("m4").run("tar -x -C / <m1.tar\n");
     run(blocks.subList(1, blocks.size()));
   }
 
@@ -254,16 +327,12 @@ final class OperationsPagesIT {
 
   private void copyCertificates(String... members) throws IOException {
     for (String member : members) {
-      shell("admin")
-          .run("mkdir -p ../%1$s/pki; cp shared/* %1$s/* ../%1$s/pki\n".formatted(member));
+      shell(member).run("cp ../admin/shared/* ../admin/" + member + "/* /etc/tidemark/pki\n");
     }
   }
 
   private void copy(String from, String file, String to) throws IOException {
-    Files.copy(
-        shell(from).directory().resolve(file),
-        shell(to).directory().resolve(file),
-        StandardCopyOption.COPY_ATTRIBUTES);
+    shell(from).run("cp " + file + " ../" + to + "\n");
   }
 
   private OperatorShell shell(String machine) {

@@ -12,7 +12,6 @@ import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Result;
 import io.tidemark.tools.process.ExternalCommand.Running;
-import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +26,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests what systemd expects of a member, and the Debian package. systemd itself is not started.
+ * Tests what systemd expects of a member, and the Debian package. {@link OperationsPagesIT} runs
+ * both under systemd.
  */
 @Tag("operations")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
@@ -64,12 +64,7 @@ final class SystemdIT {
     assumeTrue(
         Files.exists(Path.of("/usr/bin/systemd-analyze")), "needs the Debian package systemd");
     assumeTrue(System.getProperty("user.name").equals("root"), "installing the package needs root");
-    Commands.buildPackage("deb");
-    String arch = run(ExternalCommand.of("dpkg", "--print-architecture")).strip();
-    Path deb =
-        Product.installation()
-            .resolveSibling(
-                "tidemark_%s_%s.deb".formatted(TidemarkVersion.TIDEMARK.replace('-', '~'), arch));
+    Path deb = Commands.debianPackage();
     Files.createDirectories(directory.resolve("var/lib/dpkg"));
     ExternalCommand dpkg =
         ExternalCommand.of(

@@ -95,6 +95,9 @@ class EtcdDataDirImportIT {
     assertSucceeds(
         ExternalCommand.of(Product.script("tidemarkctl").toString())
             .withArgs("snapshot", "restore", snapshot.toString(), "--data-dir=" + data));
+    // A start script may look for these before the first start.
+    assertTrue(Files.isRegularFile(data.resolve("member/snap/db")));
+    assertTrue(Files.isDirectory(data.resolve("member/wal")));
     assertServesKey(data);
   }
 

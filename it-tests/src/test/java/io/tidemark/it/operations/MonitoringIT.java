@@ -105,7 +105,8 @@ class MonitoringIT {
   @Tag("long")
   void queriesReturnDataAndAlertsFollowTheClustersHealth() throws IOException {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "applies only to Tidemark");
-    ProcessCluster cluster = clusters.start(ClusterSpec.of(3).flags("--metrics=extensive"));
+    ProcessCluster cluster =
+        clusters.start(ClusterSpec.of(3).flags("--metrics=extensive", "--peer-auto-tls"));
     try (var prometheus = new PrometheusServer(directory, configuration(cluster));
         WatchProbe watches = cluster.client(0).watch()) {
       prometheus.awaitReady();

@@ -23,7 +23,10 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -70,9 +73,30 @@ class StartWithoutLeaderIT {
     assertFalse(metrics.contains("etcd_debugging_mvcc_current_revision"), metrics);
     assertEquals(NOT_READY + "\n", get(url + "/tidemark/status").body());
 
+    // The console learns which members are missing, and nothing else.
+    String members = post(url + "/console/api/members", "{\"watchers\":{}}").get().body();
+    assertEquals(
+        Set.of(
+            "header",
+            "cluster_id",
+            "member_id",
+            "raft_term",
+            "members",
+            "member",
+            "ID",
+            "status",
+            "outline"),
+        Pattern.compile("\"(\\w+)\":")
+            .matcher(members.replaceAll(",\"name\":\"m\\d\"", ""))
+            .results()
+            .map(field -> field.group(1))
+            .collect(Collectors.toSet()),
+        members);
+
     MemberClient anonymous =
         clustersExtension.register(MemberClient.connect(cluster.member(0).spec().clientPort()));
-    CompletableFuture<HttpResponse<String>> gateway = rangeOverGateway(url);
+    CompletableFuture<HttpResponse<String>> gateway =
+        post(url + "/v3/kv/range", "{\"key\":\"c2VjcmV0\",\"serializable\":true}");
     WatchProbe watch = clustersExtension.register(anonymous.watch().create("\0", "\0", 0));
     assertTimesOut(anonymous.withTimeout(SHORT_TIMEOUT).getSerializable("secret"));
     assertTimesOut(anonymous.withTimeout(SHORT_TIMEOUT).status());
@@ -94,6 +118,8 @@ class StartWithoutLeaderIT {
     String gatewayBody = gateway.get().body();
     assertTrue(
         gatewayBody.contains("user name is empty") || gatewayBody.contains(NOT_READY), gatewayBody);
+    members = post(url + "/console/api/members", "{\"outline\":true}").get().body();
+    assertTrue(members.contains("\"ID\"") && !members.contains("\"name\""), members);
     MemberClient root = anonymous.login("root", "root");
     assertEquals(served, root.status().orThrow().getHeader().getRevision());
     assertEquals(
@@ -128,10 +154,9 @@ class StartWithoutLeaderIT {
     return http.send(request(url).build(), HttpResponse.BodyHandlers.ofString());
   }
 
-  private CompletableFuture<HttpResponse<String>> rangeOverGateway(String url) {
-    String body = "{\"key\":\"c2VjcmV0\",\"serializable\":true}";
+  private CompletableFuture<HttpResponse<String>> post(String url, String body) {
     return http.sendAsync(
-        request(url + "/v3/kv/range").POST(HttpRequest.BodyPublishers.ofString(body)).build(),
+        request(url).POST(HttpRequest.BodyPublishers.ofString(body)).build(),
         HttpResponse.BodyHandlers.ofString());
   }
 

@@ -17,7 +17,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.BeansException;
+import org.springframework.beans.TypeMismatchException;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.context.properties.bind.BindException;
+import org.springframework.cloud.autoconfigure.RefreshAutoConfiguration;
 import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
 import org.springframework.cloud.context.scope.refresh.RefreshScope;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -93,13 +98,47 @@ final class EtcdConfigRefresher implements SmartLifecycle {
     try {
       context.publishEvent(new EnvironmentChangeEvent(context, names));
     } catch (RuntimeException e) {
-      // The causes of a BindException quote the rejected value, which may be a secret.
-      Throwable reason = e.getCause() instanceof BindException bind ? bind : e;
       LOG.error(
           "cannot refresh the beans; correct the keys, or use @RefreshScope for a bean that rejects changes while it runs: {}",
-          reason.toString());
+          describe(e));
     }
     context.getBeanProvider(RefreshScope.class).ifAvailable(RefreshScope::refreshAll);
+    createRefreshScopeBeans();
+  }
+
+  /**
+   * Creates the beans that the scope also creates when the application starts. An invalid value
+   * would otherwise show only as the failure of their next caller.
+   */
+  private void createRefreshScopeBeans() {
+    ConfigurableListableBeanFactory beans = context.getBeanFactory();
+    for (String name : beans.getBeanDefinitionNames()) {
+      BeanDefinition definition = beans.getBeanDefinition(name);
+      if (RefreshAutoConfiguration.REFRESH_SCOPE_NAME.equals(definition.getScope())
+          && !definition.isLazyInit()) {
+        try {
+          beans.getBean(name);
+        } catch (BeansException e) {
+          LOG.error(
+              "cannot create the bean {}, so its callers fail until you correct the keys: {}",
+              name.replace("scopedTarget.", ""),
+              describe(e));
+        }
+      }
+    }
+  }
+
+  /** Leaves out the messages that quote the rejected value, which may be a secret. */
+  private static String describe(Throwable failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof BindException) {
+        return cause.toString();
+      }
+      if (cause instanceof TypeMismatchException mismatch) {
+        return "a value is not of the type " + mismatch.getRequiredType();
+      }
+    }
+    return failure.toString();
   }
 
   private Set<String> changedNames(EtcdConfigResource resource, Content content) {

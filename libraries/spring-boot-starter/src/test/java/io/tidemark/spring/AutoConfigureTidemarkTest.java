@@ -9,11 +9,13 @@ import io.tidemark.testkit.TidemarkCluster;
 import io.tidemark.testkit.TidemarkMember;
 import io.tidemark.testkit.spring.AutoConfigureTidemark;
 import java.nio.file.Files;
+import java.util.Set;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.cloud.context.refresh.ContextRefresher;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.test.context.TestExecutionListeners;
 
@@ -22,11 +24,8 @@ import org.springframework.test.context.TestExecutionListeners;
  */
 @SpringBootTest(
     classes = TestApplication.class,
-    properties = {
-      "spring.config.import=etcd:",
-      "etcd.endpoints=https://production:2379",
-      "etcd.user=production"
-    })
+    args = "--spring.config.import=etcd:",
+    properties = {"etcd.endpoints=https://production:2379", "etcd.user=production"})
 @AutoConfigureTidemark(keys = "/config/application/pool/name=a=b")
 @SuppressWarnings("NullAway.Init")
 @Tag("slow")
@@ -36,6 +35,13 @@ class AutoConfigureTidemarkTest {
 
   @Test
   void clusterReplacesTheConfiguredOneBeforeTheImport() {
+    assertEquals("a=b", pool.name);
+  }
+
+  /** This is what {@code /actuator/refresh} calls. */
+  @Test
+  void aRefreshImportsFromTheSameCluster(@Autowired ContextRefresher refresher) {
+    assertEquals(Set.of(), refresher.refresh());
     assertEquals("a=b", pool.name);
   }
 

@@ -25,12 +25,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,11 +40,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.actuate.health.Health;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.actuate.health.Status;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.cloud.context.config.annotation.RefreshScope;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.ScopedProxyMode;
 import org.springframework.context.support.GenericApplicationContext;
 
 /** Runs applications with the starter against a cluster. */
@@ -147,6 +156,39 @@ class StarterTest {
       put(client, prefix + "pool/max-size", "3");
       application.nextEvent();
       assertEquals(List.of(3, "new"), List.of(pool.maxSize, pool.name));
+    }
+  }
+
+  /** Beans that are bound only when they are created. */
+  static class ScopedBeans {
+    @Bean
+    @RefreshScope(proxyMode = ScopedProxyMode.INTERFACES)
+    IntSupplier byValue(@Value("${by-value.max-size:0}") int size) {
+      return () -> size;
+    }
+
+    @Bean
+    @RefreshScope(proxyMode = ScopedProxyMode.NO)
+    @ConfigurationProperties("by-prefix")
+    Pool byPrefix() {
+      return new Pool();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"by-value, byValue", "by-prefix, byPrefix"})
+  @ExtendWith(OutputCaptureExtension.class)
+  void anInvalidValueOfARefreshScopeBeanIsLoggedWithoutTheValue(
+      String property, String bean, CapturedOutput output) throws InterruptedException {
+    String prefix = "/logged-" + property + "/";
+    try (var context =
+        run(
+            "--spring.config.import=etcd:" + prefix,
+            "--spring.main.sources=" + ScopedBeans.class.getName())) {
+      put(client, prefix + property + "/max-size", "s3cret");
+      context.getBean(TestApplication.class).nextEvent();
+      assertTrue(output.getAll().contains("cannot create the bean " + bean), output::getAll);
+      assertFalse(output.getAll().contains("s3cret"), output::getAll);
     }
   }
 

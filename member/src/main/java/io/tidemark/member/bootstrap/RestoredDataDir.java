@@ -6,6 +6,7 @@ import io.tidemark.common.io.DurableFiles;
 import io.tidemark.common.log.LogPosition;
 import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.member.datadir.EtcdPlaceholders;
 import io.tidemark.member.datadir.MemberMetadata;
 import io.tidemark.member.datadir.MemberStorage;
 import io.tidemark.member.datadir.MetadataFile;
@@ -93,6 +94,7 @@ public final class RestoredDataDir {
         MemberMetadata.of(config)
             .withDirectory(
                 directory.origin() != 0 ? directory : directory.restoredFrom(contents.getValue())));
+    EtcdPlaceholders.create(staging);
     // With --autopilot, the directory ID was stored before the restore began.
     Files.deleteIfExists(member.resolve(MetadataFile.PENDING_NAME));
     DurableFiles.move(staging, member);

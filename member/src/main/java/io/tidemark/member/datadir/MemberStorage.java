@@ -52,6 +52,7 @@ public final class MemberStorage implements AutoCloseable {
       // Only the store's lock proves that no other member runs in this directory.
       this.metadata = MetadataFile.open(member);
       metadata.update(latest -> latest.withNextIncarnation(System.currentTimeMillis()));
+      EtcdPlaceholders.create(member); // before the member votes or stores an entry
       if (wal != null) {
         wal.link();
       }

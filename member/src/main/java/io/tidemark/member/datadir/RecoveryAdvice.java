@@ -5,6 +5,7 @@ import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.raftcore.CorruptDataException;
 import io.tidemark.raftcore.WrongClusterException;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.function.Predicate;
@@ -18,6 +19,10 @@ import java.util.regex.Pattern;
 public final class RecoveryAdvice {
   private static final Pattern NO_SPACE_MESSAGE =
       Pattern.compile("No space left on device|Disk quota exceeded");
+
+  /** How RocksDB and {@code java.io} report it, unlike a socket that may not bind its port. */
+  private static final Pattern FILE_DENIED_MESSAGE =
+      Pattern.compile("/[^:]*(: | \\()Permission denied");
 
   private static final String FREE_SPACE_ADVICE =
       "the disk is full: free up space or enlarge the volume; no acknowledged write was lost";
@@ -48,9 +53,17 @@ public final class RecoveryAdvice {
             : remedy(cause));
   }
 
-  /** Returns the message of a failed start, with the remedy if the disk was full. */
+  /**
+   * Returns the message of a failed start, with the remedy if the disk was full or a file was not
+   * accessible.
+   */
   public static String forFailedStart(Exception failure) {
     String message = String.valueOf(failure.getMessage());
+    if (isAccessDenied(failure)) {
+      return message
+          + "; the member runs as the user %1$s, which needs access to that file. If another user has created the data directory, run chown -R %1$s: on it"
+              .formatted(System.getProperty("user.name"));
+    }
     return isDiskFull(failure) && !message.contains(FREE_SPACE_ADVICE)
         ? message + "; " + FREE_SPACE_ADVICE
         : message;
@@ -107,6 +120,14 @@ public final class RecoveryAdvice {
   public static boolean isDiskFull(Throwable failure) {
     return anyCause(
         failure, cause -> NO_SPACE_MESSAGE.matcher(String.valueOf(cause.getMessage())).find());
+  }
+
+  private static boolean isAccessDenied(Throwable failure) {
+    return anyCause(
+        failure,
+        cause ->
+            cause instanceof AccessDeniedException
+                || FILE_DENIED_MESSAGE.matcher(String.valueOf(cause.getMessage())).find());
   }
 
   private static boolean isCorruption(Throwable failure) {

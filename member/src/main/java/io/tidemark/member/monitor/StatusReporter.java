@@ -24,6 +24,7 @@ import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.WatcherListing;
 import io.tidemark.watch.model.WatchStats;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -330,6 +331,26 @@ public final class StatusReporter {
    */
   public CompletableFuture<List<MemberView>> clusterStatus() {
     return memberViews(PeerStatusRequest.getDefaultInstance());
+  }
+
+  /**
+   * Returns the ID, name and kind of every member, with an empty status if the last probes reached
+   * it. Calls no other member.
+   */
+  public List<MemberView> clusterOutline() {
+    List<MemberView> views = new ArrayList<>();
+    for (Member member : membership.members()) {
+      MemberView.Builder view = MemberView.newBuilder();
+      view.getMemberBuilder()
+          .setID(member.getID())
+          .setName(member.getName())
+          .setIsLearner(member.getIsLearner());
+      if (member.getID() == config.memberId() || prober.isActive(member.getID())) {
+        view.setStatus(MemberStatus.getDefaultInstance());
+      }
+      views.add(view.build());
+    }
+    return views;
   }
 
   /** Like {@link #clusterStatus}, but each member also lists the watchers that overlap a range. */

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.rocksdb.NativeLibraryLoader;
+import org.rocksdb.RocksDB;
 import org.rocksdb.util.Environment;
 
 /**
@@ -13,7 +14,32 @@ import org.rocksdb.util.Environment;
 public final class RocksDbLibrary {
   private static final String NAME = "rocksdb";
 
+  /** The major and minor version in {@code pom.xml}. Others lack options that the store sets. */
+  private static final String REQUIRED_VERSION = "11.14";
+
   private RocksDbLibrary() {}
+
+  /**
+   * Checks the version of RocksDB, which an application's own dependency may have replaced. Loads
+   * the library in RocksDB's way, unless it is loaded.
+   *
+   * @throws IllegalStateException if it has another major or minor version
+   */
+  public static void checkVersion() {
+    String found;
+    try {
+      RocksDB.loadLibrary();
+      found = String.valueOf(RocksDB.rocksdbVersion());
+    } catch (NoSuchMethodError e) {
+      found = "6 or older";
+    }
+    if (!found.startsWith(REQUIRED_VERSION + ".")) {
+      throw new IllegalStateException(
+          ("the class path has org.rocksdb:rocksdbjni %s, but Tidemark needs %s; find the other"
+                  + " dependency with `mvn dependency:tree`, and declare rocksdbjni %2$s.0 yourself")
+              .formatted(found, REQUIRED_VERSION));
+    }
+  }
 
   /**
    * Loads the library, extracting it if necessary. Tries the data directory before the temporary

@@ -21,6 +21,8 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.prometheus.metrics.model.snapshots.Quantiles;
 import io.prometheus.metrics.model.snapshots.SummarySnapshot;
 import io.prometheus.metrics.model.snapshots.SummarySnapshot.SummaryDataPointSnapshot;
+import io.tidemark.clusterconfig.tls.CertificateValidity;
+import io.tidemark.clusterconfig.tls.TlsStats;
 import io.tidemark.common.metrics.BucketHistogram;
 import io.tidemark.common.metrics.LabeledMetric;
 import io.tidemark.common.net.ConnectionQuota;
@@ -29,6 +31,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -77,6 +81,27 @@ public final class Scrape {
     addValue("tidemark_connections_limit", quota.limit(), labels);
     addValue("tidemark_connections_rejected_total", (double) quota.rejections(), labels);
     addMetric("tidemark_connection_duration_seconds", quota.durationSeconds(), labels);
+  }
+
+  /** Adds the metrics of one listener's TLS. */
+  public void addTls(String listener, TlsStats stats) {
+    add(
+        "tidemark_tls_handshake_failures_total",
+        (double) stats.failedHandshakes(),
+        "listener",
+        listener);
+    for (CertificateValidity certificate : stats.certificates()) {
+      Labels labels = Labels.of("listener", listener, "file", certificate.file().toString());
+      Instant end = certificate.notAfter();
+      addValue(
+          "tidemark_tls_certificate_remaining_seconds",
+          (double) Duration.between(Instant.now(), end).toSeconds(),
+          labels);
+      addValue(
+          "tidemark_tls_certificate_lifetime_seconds",
+          (double) Duration.between(certificate.notBefore(), end).toSeconds(),
+          labels);
+    }
   }
 
   /** Adds every metric of a registry. */

@@ -79,6 +79,29 @@ public final class MethodRegistry {
   /** Registers a unary or server-streaming method. */
   public <ReqT extends Message> MethodRegistry add(
       MethodDescriptor<ReqT, ?> method, RequestHandler<ReqT> handler) {
+    return addRaw(method, MethodType.SERVER_STREAMING, gated(singleRequest(method, handler)));
+  }
+
+  /**
+   * Like {@link #add}, for a method that is also served before the member has caught up with a
+   * leader. Until then, its handler must trust neither the store nor the users and roles.
+   */
+  public <ReqT extends Message> MethodRegistry addWithoutReadinessGate(
+      MethodDescriptor<ReqT, ?> method, RequestHandler<ReqT> handler) {
+    return addRaw(method, MethodType.SERVER_STREAMING, singleRequest(method, handler));
+  }
+
+  private ServerCallHandler<RawRequest, ByteString> gated(
+      ServerCallHandler<RawRequest, ByteString> handler) {
+    return (call, headers) -> interceptors.readiness().interceptCall(call, headers, handler);
+  }
+
+  /**
+   * gRPC is told that such a method streams, which makes no difference on the wire. It would
+   * otherwise insist on sending one message itself, but a large one is sent in parts.
+   */
+  private <ReqT extends Message> ServerCallHandler<RawRequest, ByteString> singleRequest(
+      MethodDescriptor<ReqT, ?> method, RequestHandler<ReqT> handler) {
     boolean timed =
         method.getType() == MethodType.UNARY && SlowCallLogger.isTimed(method.getFullMethodName());
     String name = method.getFullMethodName();
@@ -94,18 +117,13 @@ public final class MethodRegistry {
             handler.handle(request, responder);
           }
         };
-    // gRPC is told that every method streams, which makes no difference on the wire. It would
-    // otherwise insist on sending one message itself, but a large one is sent in parts.
-    return addRaw(
-        method,
-        MethodType.SERVER_STREAMING,
-        (call, headers) ->
-            new SingleRequestListener<>(
-                prototype,
-                filtered,
-                timed,
-                call,
-                new Responder(call, headers, interceptors, operationBytes)));
+    return (call, headers) ->
+        new SingleRequestListener<>(
+            prototype,
+            filtered,
+            timed,
+            call,
+            new Responder(call, headers, interceptors, operationBytes));
   }
 
   /** Registers a client-streaming or bidirectional method. Its handler must call {@link #audit}. */
@@ -115,19 +133,20 @@ public final class MethodRegistry {
     return addRaw(
         method,
         method.getType(),
-        (call, headers) -> {
-          EtcdError rejection = interceptors.filter().check(name, headers, null);
-          try {
-            if (rejection == null) {
-              classify(headers, call.getAttributes()).client().add(Usage.REQUESTS, 1);
-              return handler.startCall(call, headers);
-            }
-            call.close(RpcStatus.of(rejection), new Metadata());
-          } catch (InvalidMessageException e) {
-            call.close(e.status(), new Metadata());
-          }
-          return new ServerCall.Listener<>() {};
-        });
+        gated(
+            (call, headers) -> {
+              EtcdError rejection = interceptors.filter().check(name, headers, null);
+              try {
+                if (rejection == null) {
+                  classify(headers, call.getAttributes()).client().add(Usage.REQUESTS, 1);
+                  return handler.startCall(call, headers);
+                }
+                call.close(RpcStatus.of(rejection), new Metadata());
+              } catch (InvalidMessageException e) {
+                call.close(e.status(), new Metadata());
+              }
+              return new ServerCall.Listener<>() {};
+            }));
   }
 
   /** Returns the default instance of the messages of a generated protobuf marshaller. */
@@ -143,11 +162,7 @@ public final class MethodRegistry {
     MethodDescriptor<RawRequest, ByteString> descriptor =
         method.toBuilder(parser, responseMarshaller).setType(grpcType).build();
     interceptors.grpcMetrics().register(method);
-    byName.put(
-        descriptor.getFullMethodName(),
-        ServerMethodDefinition.create(
-            descriptor,
-            (call, headers) -> interceptors.readiness().interceptCall(call, headers, handler)));
+    byName.put(descriptor.getFullMethodName(), ServerMethodDefinition.create(descriptor, handler));
     return this;
   }
 

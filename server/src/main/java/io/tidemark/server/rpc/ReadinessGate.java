@@ -30,8 +30,9 @@ import org.slf4j.LoggerFactory;
  * after the member has published itself through Raft. The gate opens once and stays open if the
  * leader is lost.
  *
- * <p>{@link MethodRegistry} applies the gate to every method, so it covers calls from gRPC, the
- * JSON gateway and the console. A call waits for at most 7 s and then fails with UNAVAILABLE.
+ * <p>{@link MethodRegistry} applies the gate to every method but the console's list of members, so
+ * it covers calls from gRPC, the JSON gateway and the console. A call waits for at most 7 s and
+ * then fails with UNAVAILABLE.
  *
  * <p>Thread-safe; no method blocks.
  *

@@ -24,13 +24,14 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ServiceContext;
+import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.stamp.RevisionSearch;
 import io.tidemark.statemachine.stamp.RevisionStamp;
 import io.tidemark.statemachine.stamp.StampTable;
 import java.util.List;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /**
@@ -48,17 +49,44 @@ public record ConsoleService(
   /** The search for a time yields its thread after this many rows, which take milliseconds. */
   private static final int STAMPS_PER_TASK = 10_000;
 
-  private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[] {0});
-
   public void register(MethodRegistry methodRegistry) {
     methodRegistry
-        .add(
+        .addWithoutReadinessGate(
             ConsoleGrpc.getMembersMethod(),
-            context.requiring(RequiredPermission.AUTHENTICATED, this::members))
+            (request, responder) -> {
+              if (request.getOutline() || !methodRegistry.readiness().isOpen()) {
+                outline(responder);
+              } else {
+                context
+                    .<MembersRequest>requiring(RequiredPermission.AUTHENTICATED, this::members)
+                    .handle(request, responder);
+              }
+            })
         .add(ConsoleGrpc.getChildrenMethod(), this::children)
         .add(ConsoleGrpc.getUsageMethod(), this::usage)
         .add(ConsoleGrpc.getHistoryMethod(), this::history)
         .add(ConsoleGrpc.getRevisionTimeMethod(), this::revisionTime);
+  }
+
+  /**
+   * Responds with the members that this one reaches. A login needs a quorum, so this needs none. It
+   * tells no more than {@code /metrics} does, except for the names, which need a client certificate
+   * if authentication is enabled.
+   */
+  private void outline(Responder responder) {
+    boolean mayNameMembers =
+        !context.authorizer().authState().isEnabled()
+            || CallAttributes.commonName(responder.attributes()).isPresent();
+    MembersResponse.Builder response =
+        MembersResponse.newBuilder().setHeader(context.header(0)).setOutline(true);
+    for (MemberView view : statusReporter.clusterOutline()) {
+      MemberView.Builder member = view.toBuilder();
+      if (!mayNameMembers) {
+        member.getMemberBuilder().clearName();
+      }
+      response.addMembers(member);
+    }
+    responder.sendAndClose(response.build());
   }
 
   /**
@@ -114,7 +142,8 @@ public record ConsoleService(
         request.getSeparator(),
         request.getAfter().isEmpty() ? request.getPrefix() : request.getAfter(),
         responder,
-        view -> KeyTreeLister.list(view, request).setHeader(context.header(view.revision())));
+        (view, readable) ->
+            KeyTreeLister.list(view, readable, request).setHeader(context.header(view.revision())));
   }
 
   private void usage(UsageRequest request, Responder responder) {
@@ -128,8 +157,8 @@ public record ConsoleService(
         request.getSeparator(),
         request.hasCursor() ? cursor.getKey() : request.getPrefix(),
         responder,
-        view ->
-            UsageCounter.count(view, request, StepoutClock.nowMillis())
+        (view, readable) ->
+            UsageCounter.count(view, readable, request, StepoutClock.nowMillis())
                 .setHeader(context.header(view.revision())));
   }
 
@@ -138,7 +167,7 @@ public record ConsoleService(
       ByteString separator,
       ByteString start,
       Responder responder,
-      Function<ReadView, Message.Builder> reader) {
+      BiFunction<ReadView, ReadableKeys, Message.Builder> reader) {
     if (separator.isEmpty()) {
       responder.fail(Status.INVALID_ARGUMENT.withDescription("console: separator is not provided"));
       return;
@@ -149,13 +178,9 @@ public record ConsoleService(
           Status.INVALID_ARGUMENT.withDescription("console: after does not start with prefix"));
       return;
     }
-    KeyRange range = KeyRange.prefix(prefix);
-    ByteString first = range.key().isEmpty() ? FIRST_KEY : range.key();
+    ReadableKeys readable = new ReadableKeys(KeyRange.prefix(prefix));
     context.scan(
-        false,
-        permissionChecker -> permissionChecker.checkRead(first, range.rangeEnd()),
-        responder,
-        view -> reader.apply(view).build().toByteString());
+        false, readable, responder, view -> reader.apply(view, readable).build().toByteString());
   }
 
   private void history(HistoryRequest request, Responder responder) {

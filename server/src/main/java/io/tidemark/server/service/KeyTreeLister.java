@@ -6,6 +6,7 @@ import io.tidemark.api.tidemarkpb.Child;
 import io.tidemark.api.tidemarkpb.ChildrenRequest;
 import io.tidemark.api.tidemarkpb.ChildrenResponse;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.KeyRange;
 import org.jspecify.annotations.Nullable;
 
@@ -24,18 +25,23 @@ final class KeyTreeLister {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
   private final ReadView view;
+  private final ReadableKeys readable;
   private final ChildrenRequest request;
   private final KeyRange prefixRange;
   private final int limit;
   private final ChildrenResponse.Builder response = ChildrenResponse.newBuilder();
 
-  /** The key at which the scan resumes; null when the scan is complete. */
+  /** No earlier key belongs to a further child; null if there can be none. */
   private @Nullable ByteString nextKey;
+
+  /** Whether the last scan stopped at a folder, which the next one skips. */
+  private boolean atFolder;
 
   private long keyBytes;
 
-  private KeyTreeLister(ReadView view, ChildrenRequest request) {
+  private KeyTreeLister(ReadView view, ReadableKeys readable, ChildrenRequest request) {
     this.view = view;
+    this.readable = readable;
     this.request = request;
     this.prefixRange = KeyRange.prefix(request.getPrefix());
     this.limit = limit(request.getLimit());
@@ -50,23 +56,35 @@ final class KeyTreeLister {
    * @throws io.tidemark.mvcc.model.RevisionException if the requested revision is compacted or in
    *     the future
    */
-  static ChildrenResponse.Builder list(ReadView view, ChildrenRequest request) {
-    KeyTreeLister lister = new KeyTreeLister(view, request);
-    lister.walk();
+  static ChildrenResponse.Builder list(
+      ReadView view, ReadableKeys readable, ChildrenRequest request) {
+    KeyTreeLister lister = new KeyTreeLister(view, readable, request);
+    readable.within(lister.prefixRange).forEach(lister::walk);
     if (request.getCount()) {
-      lister.response.setCount(view.count(lister.prefixRange, request.getRevision()));
+      lister.response.setCount(lister.count(lister.prefixRange));
     }
     return lister.response;
   }
 
-  private void walk() {
+  /** Lists one readable part. A folder of an earlier part may extend into it or beyond it. */
+  private void walk(KeyRange part) {
     while (nextKey != null && !response.getMore()) {
-      KeyRange remaining = new KeyRange(nextKey, prefixRange.rangeEnd());
-      nextKey = null;
+      ByteString start = KeyComparator.compare(nextKey, part.key()) > 0 ? nextKey : part.key();
+      KeyRange remaining = new KeyRange(start, part.rangeEnd());
+      atFolder = false;
       if (!remaining.isEmpty()) {
         view.forEach(remaining, request.getRevision(), true, this::visit);
       }
+      if (!atFolder) {
+        return;
+      }
     }
+  }
+
+  private long count(KeyRange range) {
+    return readable.within(range).stream()
+        .mapToLong(part -> view.count(part, request.getRevision()))
+        .sum();
   }
 
   private boolean visit(KeyValue kv) {
@@ -91,10 +109,11 @@ final class KeyTreeLister {
     ByteString folder = key.substring(0, folderEnd);
     Child.Builder child = Child.newBuilder().setKey(folder).setFolder(true);
     if (request.getCount()) {
-      child.setCount(view.count(KeyRange.prefix(folder), request.getRevision()));
+      child.setCount(count(KeyRange.prefix(folder)));
     }
     response.addChildren(child);
     nextKey = keyAfter(folder, true);
+    atFolder = true;
     return false;
   }
 

@@ -40,17 +40,23 @@ final class UsageCounter {
    * Returns the response without a header. A cursor must have a key with the prefix, and a positive
    * revision.
    */
-  static UsageResponse.Builder count(ReadView view, UsageRequest request, long nowMillis) {
+  static UsageResponse.Builder count(
+      ReadView view, ReadableKeys readable, UsageRequest request, long nowMillis) {
     UsageCounter counter = new UsageCounter(view, request);
     KeyRange range = KeyRange.prefix(request.getPrefix());
     if (!request.hasCursor()) {
       counter.cursor.setKey(range.key()).setRevision(Long.MAX_VALUE);
-      counter.response.setCount(view.count(range, 0));
+      counter.response.setCount(
+          readable.within(range).stream().mapToLong(part -> view.count(part, 0)).sum());
       counter.findRecentPeriod(nowMillis);
     }
-    KeyRange remaining = new KeyRange(counter.cursor.getKey(), range.rangeEnd());
-    if (!view.scanUsage(remaining, counter.cursor.getRevision(), counter::visit)) {
-      counter.response.setCursor(counter.cursor);
+    UsageCursor start = counter.cursor.build();
+    for (KeyRange part : readable.within(new KeyRange(start.getKey(), range.rangeEnd()))) {
+      long before = part.key().equals(start.getKey()) ? start.getRevision() : Long.MAX_VALUE;
+      if (!view.scanUsage(part, before, counter::visit)) {
+        counter.response.setCursor(counter.cursor);
+        break;
+      }
     }
     counter.addLargestChildren();
     return counter.response;

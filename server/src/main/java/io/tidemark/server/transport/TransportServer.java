@@ -17,6 +17,7 @@ import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.tidemark.clusterconfig.tls.CertificateReloader;
 import io.tidemark.clusterconfig.tls.LoggingReloadListener;
 import io.tidemark.clusterconfig.tls.TlsConfig;
+import io.tidemark.clusterconfig.tls.TlsStats;
 import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.common.net.ConnectionQuota;
 import io.tidemark.common.net.EventLoops;
@@ -37,6 +38,7 @@ import java.net.SocketAddress;
 import java.net.URI;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -175,6 +177,12 @@ public final class TransportServer implements AutoCloseable {
 
   public ConnectionQuota connectionQuota() {
     return quota;
+  }
+
+  public TlsStats tlsStats() {
+    return certificates == null || tls == null
+        ? TlsStats.NONE
+        : new TlsStats(certificates.validity(Instant.now()), tls.failedHandshakes());
   }
 
   public MemoryPool pool() {

@@ -8,8 +8,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.util.JsonFormat;
+import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.tidemark.api.authpb.Permission;
+import io.tidemark.api.etcdserverpb.AuthGrpc;
+import io.tidemark.api.etcdserverpb.AuthRoleAddRequest;
+import io.tidemark.api.etcdserverpb.AuthRoleGrantPermissionRequest;
+import io.tidemark.api.etcdserverpb.AuthUserAddRequest;
+import io.tidemark.api.etcdserverpb.AuthUserGrantRoleRequest;
 import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.KVGrpc;
@@ -43,6 +50,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeEach;
@@ -62,7 +70,7 @@ class ConsoleServiceTest {
 
   @BeforeEach
   void start() throws Exception {
-    server = SingleMemberCluster.start(data);
+    server = SingleMemberCluster.start(data, "--bcrypt-cost=4");
     kv = KVGrpc.newBlockingStub(server.channel);
     console = ConsoleGrpc.newBlockingStub(server.channel);
   }
@@ -388,6 +396,74 @@ class ConsoleServiceTest {
     } while (page.hasCursor());
     assertEquals(expected.keySet(), actual.keySet());
     expected.forEach((key, sums) -> assertArrayEquals(sums, actual.get(key), key));
+  }
+
+  /** Compares the listings of a user with random ranges to those that her keys alone give. */
+  @Test
+  void listingsLeaveOutWhatTheUserMayNotRead() {
+    List<String> keys = new ArrayList<>();
+    for (int i = 0; i < 4 * 4 * 4; i++) {
+      keys.add("" + "/abc".charAt(i / 16) + "/abc".charAt(i / 4 % 4) + "/abc".charAt(i % 4));
+    }
+    keys.forEach(key -> put(key, "v"));
+    server.enableAuth();
+    Channel root = server.asRoot("r");
+    AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(root);
+    Random random = new Random(1);
+    for (int round = 0; round < 10; round++) {
+      String user = "user" + round;
+      auth.userAdd(AuthUserAddRequest.newBuilder().setName(user).setPassword("p").build());
+      TreeSet<String> readable = new TreeSet<>();
+      for (int i = 0; i < 5; i++) {
+        int first = random.nextInt(keys.size() - 8);
+        int count = random.nextInt(8);
+        Permission.Type type = Permission.Type.forNumber(i % 3);
+        Permission.Builder permission =
+            Permission.newBuilder()
+                .setPermType(type)
+                .setKey(bytes(keys.get(first)))
+                .setRangeEnd(bytes(count == 0 ? "" : keys.get(first + count)));
+        auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(user + i).build());
+        auth.roleGrantPermission(
+            AuthRoleGrantPermissionRequest.newBuilder()
+                .setName(user + i)
+                .setPerm(permission)
+                .build());
+        auth.userGrantRole(
+            AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(user + i).build());
+        if (type != Permission.Type.WRITE) {
+          readable.addAll(keys.subList(first, first + Math.max(1, count)));
+        }
+      }
+      console = ConsoleGrpc.newBlockingStub(server.login(user, "p"));
+      assertListsOnly(readable);
+    }
+  }
+
+  private void assertListsOnly(TreeSet<String> readable) {
+    Map<String, long[]> usage = new TreeMap<>();
+    for (String key : readable) {
+      long[] sums = usage.computeIfAbsent(key.replaceAll("/.*", "/"), child -> new long[4]);
+      sums[0]++;
+      sums[1] += 48 + 2 * key.length() + 1;
+      sums[3]++;
+    }
+    assertUsage(usage, "");
+
+    List<String> listed = new ArrayList<>();
+    ChildrenRequest.Builder request = childrenOf("").setCount(true).setLimit(2);
+    ChildrenResponse page;
+    do {
+      page = console.children(request.build());
+      assertEquals(readable.size(), page.getCount());
+      listed.addAll(describe(page));
+      page.getChildrenList().forEach(child -> request.setAfter(child.getKey()));
+    } while (page.getMore());
+    List<String> expected = new ArrayList<>();
+    usage.forEach(
+        (child, sums) ->
+            expected.add(child + (child.endsWith("/") ? " holds " + sums[0] : " = 1 B")));
+    assertEquals(expected, listed);
   }
 
   @Test

@@ -74,10 +74,15 @@ public final class SingleMemberCluster implements AutoCloseable {
    * Authenticates as root and returns a channel that sends the token. Requires {@link #enableAuth}.
    */
   public Channel asRoot(String password) {
+    return login("root", password);
+  }
+
+  /** Authenticates, and returns a channel that sends the token. */
+  public Channel login(String user, String password) {
     String token =
         AuthGrpc.newBlockingStub(channel)
             .authenticate(
-                AuthenticateRequest.newBuilder().setName("root").setPassword(password).build())
+                AuthenticateRequest.newBuilder().setName(user).setPassword(password).build())
             .getToken();
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);

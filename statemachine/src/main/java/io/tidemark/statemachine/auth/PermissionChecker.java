@@ -92,6 +92,21 @@ public final class PermissionChecker {
   }
 
   /**
+   * Returns the keys that the user's roles may read. Unlike {@link #checkRead}, this does not check
+   * that the credentials are current.
+   */
+  public KeyRangeSet readableKeys() {
+    KeyRangeSet keys = new KeyRangeSet();
+    User user = state.user(authInfo.user());
+    if (checkAdmin() == null) {
+      keys.add(KeyRange.ALL);
+    } else if (user != null) {
+      state.permittedKeys(user, false).forEach(keys::addAll);
+    }
+    return keys;
+  }
+
+  /**
    * Requires write permission on a range. {@code rangeEnd} has the semantics of etcd's {@code
    * range_end}.
    */

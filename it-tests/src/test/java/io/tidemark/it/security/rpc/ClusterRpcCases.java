@@ -174,9 +174,9 @@ final class ClusterRpcCases {
             RequiredAccess.KEYS,
             OK),
         new RpcCase(
-            "Usage of the whole keyspace",
+            "Usage of a prefix that no role covers",
             ConsoleGrpc.getUsageMethod(),
-            UsageRequest.newBuilder().setSeparator(bytes("/")).build(),
+            UsageRequest.newBuilder().setPrefix(bytes("~")).setSeparator(bytes("/")).build(),
             RequiredAccess.ROOT,
             OK),
         new RpcCase(
@@ -192,9 +192,9 @@ final class ClusterRpcCases {
             RequiredAccess.ANY_USER,
             OK),
         new RpcCase(
-            "Children of the whole keyspace",
+            "Children of a prefix that no role covers",
             ConsoleGrpc.getChildrenMethod(),
-            ChildrenRequest.newBuilder().setSeparator(bytes("/")).build(),
+            ChildrenRequest.newBuilder().setPrefix(bytes("~")).setSeparator(bytes("/")).build(),
             RequiredAccess.ROOT,
             OK));
   }

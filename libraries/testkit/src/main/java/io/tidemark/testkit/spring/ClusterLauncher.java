@@ -43,6 +43,10 @@ final class ClusterLauncher implements ApplicationListener<SpringApplicationEven
   /** Spring Boot keeps the property source with this name behind all others. */
   private static final String DEFAULT_PROPERTIES = "defaultProperties";
 
+  /** {@code /actuator/refresh} repeats the import with the standard sources, and with these. */
+  private static final String RETAINED_SOURCES =
+      "spring.cloud.refresh.additional-property-sources-to-retain";
+
   private static final Duration PUT_TIMEOUT = Duration.ofSeconds(30);
 
   private final AtomicReference<@Nullable TidemarkCluster> running = new AtomicReference<>();
@@ -91,7 +95,8 @@ final class ClusterLauncher implements ApplicationListener<SpringApplicationEven
         cluster.clientEndpoints().stream().map(URI::toString).collect(Collectors.joining(","));
     // The application's production credentials do not exist in this cluster.
     sources.addFirst(
-        new MapPropertySource(NAME, Map.of("etcd.endpoints", endpoints, "etcd.user", "")));
+        new MapPropertySource(
+            NAME, Map.of("etcd.endpoints", endpoints, "etcd.user", "", RETAINED_SOURCES, NAME)));
     application.addInitializers(context -> register(cluster, context));
     if (!sources.contains(DEFAULT_PROPERTIES)) {
       sources.addLast(

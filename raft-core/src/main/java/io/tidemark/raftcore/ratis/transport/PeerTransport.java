@@ -14,6 +14,7 @@ import io.tidemark.clusterconfig.tls.CertificateReloader;
 import io.tidemark.clusterconfig.tls.ClientTls;
 import io.tidemark.clusterconfig.tls.LoggingReloadListener;
 import io.tidemark.clusterconfig.tls.TlsConfig;
+import io.tidemark.clusterconfig.tls.TlsStats;
 import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.concurrent.ThreadCounts;
@@ -29,6 +30,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.security.GeneralSecurityException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -133,6 +135,12 @@ public final class PeerTransport implements AutoCloseable {
   /** Returns the member's peer listeners, and its incoming and outgoing peer connections. */
   public SocketGroup sockets() {
     return sockets;
+  }
+
+  public TlsStats tlsStats() {
+    return certificates == null || acceptor == null
+        ? TlsStats.NONE
+        : new TlsStats(certificates.validity(Instant.now()), acceptor.failedHandshakes());
   }
 
   void onShutdown(PeerChannel channel) {

@@ -1,6 +1,8 @@
 // The HTTP client for the serving member's JSON gateway, console API and metrics. It contacts no
 // other host.
 
+import { fromBase64, prefixEnd, toBase64 } from "./bytes.js";
+
 const LOGIN_PATH = "/v3/auth/authenticate";
 const TOKEN_KEY = "tidemark.token";
 const USER_KEY = "tidemark.user";
@@ -107,6 +109,19 @@ export function stream(path, body, onResponse, signal) {
       reader.cancel().catch(() => {});
     }
   });
+}
+
+/**
+ * Returns the range that a watch of the user may cover by default, as a prefix in base64: all keys
+ * if the user may read them, or else the first prefix that a role may read.
+ */
+export async function readablePrefix() {
+  if (!user()) return "";
+  const { roles = [] } = await call("/v3/auth/user/get", { name: user() });
+  if (roles.includes("root")) return "";
+  const permissions = await Promise.all(roles.map(async (role) => (await call("/v3/auth/role/get", { role })).perm ?? []));
+  const prefixes = permissions.flat().filter(({ permType, key, range_end: end }) => permType !== "WRITE" && (end === toBase64(prefixEnd(fromBase64(key))) || (key === "AA==" && end === "AA==")));
+  return prefixes.some(({ key }) => key === "AA==") ? "" : prefixes[0]?.key ?? "";
 }
 
 /** Returns /metrics in the Prometheus text format. */

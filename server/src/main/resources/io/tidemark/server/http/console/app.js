@@ -97,11 +97,11 @@ async function startView(parameters) {
 
 // A hidden tab makes no requests.
 function onVisibilityChange() {
-  if (loggingIn) return;
   if (document.hidden) {
     cluster.stop();
     current?.stop?.();
-  } else {
+  } else if (loggingIn) cluster.start(true);
+  else {
     cluster.start().then(() => (current && routedHash === location.hash ? startView(new URLSearchParams()) : route()));
     renderStatus();
   }
@@ -132,11 +132,12 @@ function setNotice(id, text) {
 }
 
 function renderStatus() {
-  const [level, headline, advice] = loggingIn ? ["warn", "Not logged in"] : clusterStatus(cluster);
+  const status = clusterStatus(cluster);
+  const [level, headline, advice] = loggingIn && status[0] !== "bad" ? ["warn", "Not logged in"] : status;
   const leader = cluster.leader();
   const localMember = cluster.localMember();
   const reachable = `${cluster.members.filter((member) => member.reachable).length} of ${cluster.members.length} reachable`;
-  const details = loggingIn || cluster.memberPoller.stale ? [] : [reachable, leader ? `Leader ${leader.name}` : "No leader", `Revision ${count(localMember?.revision ?? 0)}`];
+  const details = loggingIn || cluster.outline || cluster.memberPoller.stale ? [] : [reachable, leader ? `Leader ${leader.name}` : "No leader", `Revision ${count(localMember?.revision ?? 0)}`];
   show(document.getElementById("summary"), h("i", { class: `dot ${level}` }), h("b", {}, headline), details.join(" · "));
   show(document.getElementById("identity"), localMember ? [h("b", {}, localMember.name), h("code", { title: "Cluster ID" }, cluster.id ? hex(cluster.id) : "")] : null);
   setNotice("advice", advice).className = level;
@@ -153,7 +154,7 @@ function staleText({ updatedAt, failure, stale }) {
 function showLogin() {
   if (loggingIn) return;
   loggingIn = true;
-  cluster.stop();
+  cluster.start(true);
   current?.stop?.();
   current = null;
   viewInstances.clear();

@@ -18,12 +18,16 @@ export class Cluster {
     this.events = [];
     this.lags = new Map();
     this.syncedAt = 0;
-    this.memberPoller = new Poller(POLL_MS, async (timeout) => this.applyResponse(await call("/console/api/members", {}, timeout())), onChange);
+    this.memberPoller = new Poller(POLL_MS, async (timeout) => this.applyResponse(await call("/console/api/members", { outline: this.anonymous }, timeout())), onChange);
     this.healthPoller = new Poller(POLL_MS, (timeout) => this.checkHealth(timeout()), onChange);
   }
 
-  /** Resolves after the first attempt to list the members. */
-  start() {
+  /**
+   * Resolves after the first attempt to list the members. If the user is anonymous, it asks only
+   * for the outline, which tells why a login fails.
+   */
+  start(anonymous = false) {
+    this.anonymous = anonymous;
     this.lags.clear();
     this.healthPoller.start();
     return this.memberPoller.start();
@@ -58,6 +62,8 @@ export class Cluster {
     this.self = response.header.member_id;
     this.id = response.header.cluster_id;
     this.members = parseMembers(response);
+    this.outline = Boolean(response.outline);
+    if (this.outline) return;
     const highestCommit = Math.max(0, ...this.members.map((member) => member.commit ?? 0));
     for (const member of this.members) {
       member.lag = member.reachable ? Math.max(0, lagTarget(member, highestCommit) - member.applied) : null;
@@ -104,7 +110,7 @@ export class Cluster {
   }
 
   localMember() {
-    return this.members.find((member) => member.id === this.self && member.reachable);
+    return this.outline ? undefined : this.members.find((member) => member.id === this.self && member.reachable);
   }
 }
 
@@ -117,13 +123,13 @@ function lagTarget(member, highestCommit) {
 
 /** Returns the members of a response, sorted by name. */
 export function parseMembers(response) {
-  return (response.members ?? []).map(parseMember).sort((a, b) => a.name.localeCompare(b.name));
+  return (response.members ?? []).map((view) => parseMember(view, response.outline)).sort((a, b) => a.name.localeCompare(b.name));
 }
 
 // Converts one member of the response. Counters become numbers; 64-bit IDs stay strings to keep
 // their precision.
-function parseMember({ member, status, is_read_replica: readReplica = false, round_trip_micros: roundTrip = "0" }) {
-  const view = { id: member.ID, name: member.name || "(not started)", urls: member.clientURLs ?? [], learner: Boolean(member.isLearner), readReplica, reachable: Boolean(status) };
+function parseMember({ member, status, is_read_replica: readReplica = false, round_trip_micros: roundTrip = "0" }, outline) {
+  const view = { id: member.ID, name: member.name || (outline ? hex(member.ID) : "(not started)"), urls: member.clientURLs ?? [], learner: Boolean(member.isLearner), readReplica, reachable: Boolean(status) };
   if (!status) return view;
   const number = (name) => Number(status[name] ?? 0);
   const watchers = status.watchers ?? {};

@@ -1,8 +1,8 @@
 // The Watch view: a live feed of events. Events that arrive faster than they can be rendered are
 // counted and dropped.
 
-import { ApiError, isAbort, stream, UNAVAILABLE } from "./api.js";
-import { fromBase64, prefixEnd, renderBytes, toBase64, parseInput } from "./bytes.js";
+import { ApiError, isAbort, readablePrefix, stream, UNAVAILABLE } from "./api.js";
+import { formatInput, fromBase64, prefixEnd, renderBytes, toBase64, parseInput } from "./bytes.js";
 import { formatTime, count, h, heading, show } from "./dom.js";
 import { kubernetesObject } from "./kubernetes.js";
 
@@ -29,6 +29,7 @@ export function create({ showError, cluster }) {
 
   // The watch that the user has started, as { start, next }. It outlives its streams.
   let watching = null;
+  let active = false;
   let aborter;
   let connected = false;
   let disconnectedAt = 0;
@@ -172,11 +173,18 @@ export function create({ showError, cluster }) {
   setStatus("Not watching.");
   return {
     element,
-    start() {
-      if (watching) watch(watching);
-      else if (total === 0) submit();
+    async start() {
+      active = true;
+      if (watching) return void watch(watching);
+      if (total > 0) return;
+      const readable = prefix.value === "" ? await readablePrefix() : "";
+      prefix.value ||= formatInput(fromBase64(readable));
+      if (active && !watching) submit();
     },
-    stop: disconnect,
+    stop() {
+      active = false;
+      disconnect();
+    },
     freshness: () => (watching ? cluster.localFreshness(connected ? Date.now() : disconnectedAt) : { stale: false }),
     update() {
       startRevision.placeholder = cluster.localMember() ? `rev ${count(cluster.localMember().revision)}` : "current";

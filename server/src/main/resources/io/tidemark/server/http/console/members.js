@@ -38,6 +38,7 @@ function card(member, cluster) {
   const header = h("header", {}, h("h2", {}, member.name), h("code", { title: "Member ID" }, hex(member.id)), h("span", { class: `pill ${kind}` }, text));
   const urls = h("p", { class: "urls" }, member.urls.map((url) => [link(url), " "]), member.id === cluster.self ? h("em", {}, "(connected)") : null);
   if (!member.reachable) return h("article", { class: "card unreachable", "data-member": member.name }, header, h("p", { class: "muted" }, "Not reachable from the member that serves this console."), urls);
+  if (cluster.outline) return h("article", { class: `card ${kind}`, "data-member": member.name }, header, h("p", { class: "muted" }, "Running. The rest of its state is shown once a majority of the members runs."), urls);
   return h(
     "article",
     { class: `card ${kind}`, "data-member": member.name },

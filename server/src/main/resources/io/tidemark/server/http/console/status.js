@@ -25,7 +25,7 @@ export function clusterStatus(cluster) {
   if (healthPoller.stale || health.error) return ["bad", ...(quorumAdvice ? [`No writes through ${self}: no quorum`, quorumAdvice] : outage(cluster, self))];
   const alarms = health.alarms.toSorted();
   if (alarms.length) return ["bad", `Writes rejected: ${alarms.join(" and ")} alarm`, alarms.map((alarm) => ALARMS[alarm]).join(" ")];
-  if (memberPoller.stale) return ["warn", "The state of the members is unknown", memberPoller.failure?.message];
+  if (memberPoller.stale || cluster.outline) return ["warn", "The state of the members is unknown", memberPoller.failure?.message];
   if (quorumAdvice) return ["warn", "The quorum is in doubt", quorumAdvice];
   const missing = members.filter((member) => !member.reachable || member.leader === "0");
   if (missing.length) return ["warn", "Accepts writes", `Unreachable or without a leader: ${names(missing)}. Check the process and the peer network of each before another member fails.`];
