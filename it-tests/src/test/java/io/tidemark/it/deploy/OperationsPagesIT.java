@@ -217,8 +217,8 @@ final class OperationsPagesIT {
     for (String series :
         List.of(
             "handshake_failures_total\\{listener=\"client\"} [1-9]",
-            "remaining_seconds\\{file=\"/etc/tidemark/pki/server.crt\",listener=\"client\"} 3\\.15\\d*E7",
-            "remaining_seconds\\{file=\"/etc/tidemark/pki/peer-ca.crt\",listener=\"peer\"} 3\\.15\\d*E8")) {
+            "remaining_seconds\\{file=\"/etc/tidemark/pki/server.crt\",listener=\"client\"} 315\\d{5}\n",
+            "remaining_seconds\\{file=\"/etc/tidemark/pki/peer-ca.crt\",listener=\"peer\"} 315\\d{6}\n")) {
       assertTrue(Pattern.compile(series).matcher(metrics).find(), series);
     }
   }

@@ -85,9 +85,13 @@ public record MemberMetadata(MetadataRecord fields) {
   }
 
   /** Returns the latest recorded members, or the initial ones before the first entry. */
+  public List<Member> memberList() {
+    return fields.getMembersCount() > 0 ? fields.getMembersList() : fields.getInitialMembersList();
+  }
+
+  /** Returns the addresses of the {@link #memberList}. */
   public List<PeerInfo> members() {
-    return toPeers(
-        fields.getMembersCount() > 0 ? fields.getMembersList() : fields.getInitialMembersList());
+    return toPeers(memberList());
   }
 
   /** Returns whether the store has ever held members, even if it has lost them in a crash. */
@@ -130,10 +134,7 @@ public record MemberMetadata(MetadataRecord fields) {
    */
   public MemberMetadata withMembers(long index, List<Member> table) {
     List<Member> members =
-        table.stream()
-            .map(m -> Member.newBuilder().setID(m.getID()).addAllPeerURLs(m.getPeerURLsList()))
-            .map(Member.Builder::build)
-            .toList();
+        table.stream().map(m -> m.toBuilder().clearClientURLs().build()).toList();
     return members.isEmpty()
             || index < fields.getMembersIndex()
             || members.equals(fields.getMembersList())
@@ -144,13 +145,20 @@ public record MemberMetadata(MetadataRecord fields) {
                 .addAllMembers(members)
                 .setMembersIndex(index)
                 .clearPreviousMembers()
-                .addAllPreviousMembers(previousOf(members)));
+                .addAllPreviousMembers(previousOf(addressesOf(members))));
+  }
+
+  private static List<Member> addressesOf(List<Member> members) {
+    return members.stream()
+        .map(m -> Member.newBuilder().setID(m.getID()).addAllPeerURLs(m.getPeerURLsList()).build())
+        .toList();
   }
 
   /** After several updates in a row, a member may listen at any URL that it has had since. */
   private List<Member> previousOf(List<Member> members) {
     Set<Long> ids = members.stream().map(Member::getID).collect(Collectors.toSet());
-    return Stream.concat(fields.getPreviousMembersList().stream(), fields.getMembersList().stream())
+    return Stream.concat(
+            fields.getPreviousMembersList().stream(), addressesOf(fields.getMembersList()).stream())
         .filter(known -> ids.contains(known.getID()) && known.getID() != fields.getMemberId())
         .filter(known -> !members.contains(known))
         .distinct()

@@ -360,6 +360,13 @@ public final class MembershipManager implements ClusterAdmin {
     return peerIds;
   }
 
+  /**
+   * Returns the members without their client URLs. After a crash, the table may still lack them.
+   */
+  public List<Member> recordedMembers() {
+    return metadata.get().memberList();
+  }
+
   /** Returns the members with their peer URLs, including this one. */
   public List<PeerInfo> peers() {
     return peers;

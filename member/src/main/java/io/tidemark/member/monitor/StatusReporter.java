@@ -339,7 +339,7 @@ public final class StatusReporter {
    */
   public List<MemberView> clusterOutline() {
     List<MemberView> views = new ArrayList<>();
-    for (Member member : membership.members()) {
+    for (Member member : membership.recordedMembers()) {
       MemberView.Builder view = MemberView.newBuilder();
       view.getMemberBuilder()
           .setID(member.getID())
