@@ -42,6 +42,7 @@
     <module>member</module>
     <module>backup</module>
     <module>backup/s3</module>
+    <module>values</module>
     <module>server</module>
     <module>ctl</module>
     <module>libraries/testkit</module>
@@ -103,6 +104,10 @@
     <jspecify.version>1.0.1</jspecify.version>
     <testcontainers.version>1.21.4</testcontainers.version>
     <junit.version>5.14.5</junit.version>
+    <java-diff-utils.version>4.18</java-diff-utils.version>
+    <!-- The source of the names of Kubernetes' fields, and the protobuf that its classes need in the build. -->
+    <kubernetes-proto.version>27.0.0</kubernetes-proto.version>
+    <kubernetes-proto.protobuf.version>4.35.1</kubernetes-proto.protobuf.version>
     <logback.version>1.6.10</logback.version>
     <metrics.version>4.2.40</metrics.version>
     <prometheus.version>1.10.0</prometheus.version>
@@ -231,6 +236,11 @@
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
         <version>${guava.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.github.java-diff-utils</groupId>
+        <artifactId>java-diff-utils</artifactId>
+        <version>${java-diff-utils.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>
@@ -389,6 +399,11 @@
       </dependency>
       <dependency>
         <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-values</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
         <artifactId>tidemark-watch</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -500,6 +515,11 @@
         <plugin>
           <artifactId>maven-dependency-plugin</artifactId>
           <version>3.8.1</version>
+        </plugin>
+        <plugin>
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>exec-maven-plugin</artifactId>
+          <version>3.5.1</version>
         </plugin>
         <plugin>
           <artifactId>maven-install-plugin</artifactId>

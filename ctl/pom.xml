@@ -27,6 +27,10 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-values</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
       <artifactId>tidemark-backup</artifactId>
     </dependency>
     <dependency>

@@ -98,6 +98,10 @@
                   <shadedPattern>io.tidemark.shaded.com.codahale.</shadedPattern>
                 </relocation>
                 <relocation>
+                  <pattern>com.github.difflib.</pattern>
+                  <shadedPattern>io.tidemark.shaded.com.github.difflib.</shadedPattern>
+                </relocation>
+                <relocation>
                   <pattern>com.google.</pattern>
                   <shadedPattern>io.tidemark.shaded.com.google.</shadedPattern>
                 </relocation>

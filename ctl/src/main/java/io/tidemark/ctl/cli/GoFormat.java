@@ -14,7 +14,6 @@ import java.util.function.Function;
  */
 public final class GoFormat {
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
-  private static final int ABBREVIATED_BYTES = 40;
 
   private GoFormat() {}
 
@@ -41,11 +40,19 @@ public final class GoFormat {
     return quote(ByteString.copyFromUtf8(text));
   }
 
-  /** Quotes the first 40 bytes of a value, and gives the size of a longer one. */
-  public static String quoteAbbreviated(ByteString value) {
-    return value.size() <= ABBREVIATED_BYTES
-        ? quote(value)
-        : quote(value.substring(0, ABBREVIATED_BYTES)) + "... (" + formatSize(value.size()) + ")";
+  /** Escapes only the characters that a terminal would hide or obey, except for tabs. */
+  public static String escapeUnprintable(String text) {
+    StringBuilder escaped = new StringBuilder();
+    text.codePoints()
+        .forEach(
+            codePoint -> {
+              if (codePoint == '\t' || isPrintable(codePoint)) {
+                escaped.appendCodePoint(codePoint);
+              } else {
+                appendQuoted(escaped, codePoint);
+              }
+            });
+    return escaped.toString();
   }
 
   private static void appendQuoted(StringBuilder text, int codePoint) {

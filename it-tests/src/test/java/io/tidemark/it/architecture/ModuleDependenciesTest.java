@@ -23,6 +23,8 @@ final class ModuleDependenciesTest {
 
   @ArchTest static final ArchRule CHECKER_DEPENDENCIES = dependsOnlyOn("checker", "api");
 
+  @ArchTest static final ArchRule VALUES_DEPENDENCIES = dependsOnlyOn("values");
+
   @ArchTest static final ArchRule CLUSTER_CONFIG_DEPENDENCIES = dependsOnlyOn("clusterconfig");
 
   @ArchTest
@@ -77,6 +79,7 @@ final class ModuleDependenciesTest {
   static final ArchRule SERVER_DEPENDENCIES =
       dependsOnlyOn(
           "server",
+          "values",
           "backup",
           "member",
           "raftcore",
@@ -102,7 +105,14 @@ final class ModuleDependenciesTest {
   @ArchTest
   static final ArchRule CTL_DEPENDENCIES =
       dependsOnlyOn(
-          "ctl", "api", "common", "backup", "member.datadir", "clusterconfig", "mvcc.model");
+          "ctl",
+          "values",
+          "api",
+          "common",
+          "backup",
+          "member.datadir",
+          "clusterconfig",
+          "mvcc.model");
 
   @ArchTest
   static final ArchRule TESTKIT_DEPENDENCIES =

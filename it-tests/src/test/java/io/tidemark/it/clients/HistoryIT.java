@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.protobuf.ByteString;
+import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
@@ -116,19 +118,27 @@ final class HistoryIT {
               "user add root:p", "user grant-role root root", "user add ann:p", "auth enable")) {
         ctl(command);
       }
-      ctl("--user=root:p put k " + "3".repeat(41));
+      ctl("--user=root:p put k 3");
       ctl("--user=root:p del k");
 
       String history = ctl("--user=root:p history k");
       assertEquals(
           """
-          REVISION TIME USER CHANGE VALUE
-          6 TIME "root" deleted
-          5 TIME "root" created "3333333333333333333333333333333333333333"... (41 B)
-          4 TIME - expired
-          3 TIME - updated "2"
-          2 TIME - created "1"
-          """,
+          REVISION TIME USER CHANGE KEY
+          6 TIME "root" deleted "k"
+           - 3
+          5 TIME "root" created "k"
+           + 3
+          4 TIME - expired "k"
+           - 2
+          3 TIME - updated "k"
+           - 1
+           + 2
+           # with lease %s
+          2 TIME - created "k"
+           + 1
+          """
+              .formatted(lease),
           maskTimes(history));
       List<String> times = TIME.matcher(history).results().map(MatchResult::group).toList();
       assertTrue(empty.compareTo(times.get(4)) < 0 && times.get(4).compareTo(first) <= 0, history);
@@ -138,6 +148,11 @@ final class HistoryIT {
         assertEquals("k\n1\n", ctl("--user=root:p get k --at " + first));
       }
       assertEquals("", ctl("--user=root:p get k --at " + empty));
+      assertEquals(
+          "REVISION TIME USER CHANGE KEY\n5 TIME \"root\" created \"k\"\n6 TIME \"root\" deleted \"k\"\n",
+          maskTimes(ctl("--user=root:p history --prefix k --by root --keys-only")));
+      assertEquals(
+          "1 Error: etcdserver: permission denied", error("--user=ann:p history --prefix k"));
       assertEquals("1 Error: etcdserver: permission denied", error("--user=ann:p history k"));
       assertEquals(
           "1 Error: etcdserver: permission denied", error("--user=ann:p get k --at " + first));
@@ -165,10 +180,18 @@ final class HistoryIT {
     assertEquals(
         "128 Error: `--at` and `--rev` cannot be set at the same time, choose one",
         error("get k --at 1m --rev 2"));
-    for (String options : List.of("", " --to-revision -1", " --to-revision 2 --to-time 1m")) {
+    for (String options :
+        List.of(
+            "",
+            " --to-revision -1",
+            " --to-revision 2 --to-time 1m",
+            " --revision 2 --to-revision 1")) {
       assertEquals(
-          "128 Error: give either --to-time or a positive --to-revision",
+          "128 Error: give either --to-time, a positive --to-revision or a positive --revision",
           error("revert /" + options));
+    }
+    for (String options : List.of("--to-revision 2", "--prefix --revision 2")) {
+      assertEquals("128 Error: give a key, or a prefix with --prefix", error("revert " + options));
     }
   }
 
@@ -184,8 +207,86 @@ final class HistoryIT {
       for (int i = 0; i < 120; i++) {
         client.put("k", "v" + i).orThrow();
       }
-      assertEquals(1 + 120, ctl("history k --limit 0").lines().count());
+      assertEquals(1 + 120, ctl("history k --limit 0 --keys-only").lines().count());
       assertEquals("0 There are older versions; raise --limit to see them.", error("history k"));
+    }
+  }
+
+  @Test
+  void aChangeIsFoundWithoutItsKeyAndUndone() {
+    try (TidemarkCluster cluster = TidemarkCluster.builder().start()) {
+      MemberClient client = use(cluster.member(0));
+      ctl("put /svc/db {\"db\":{\"host\":\"db1\",\"pool\":20}}");
+      String since = mark();
+      ctl("put /svc/db {\"db\":{\"host\":\"db2\",\"pool\":20}}");
+      ctl("put /svc/noise/1 x");
+      ctl("put /svc/db-replica \033[2J");
+      assertEquals(
+          """
+          REVISION TIME USER CHANGE KEY
+          3 TIME - updated "/svc/db"
+           db:
+           - host: db1
+           + host: db2
+          5 TIME - created "/svc/db-replica"
+           + \\x1b[2J
+          """,
+          maskTimes(ctl("history --prefix /svc/ --exclude /svc/noise/ --since " + since)));
+      assertEquals(
+          "0 There are later changes; raise --limit to see them.",
+          error("history --prefix /svc/ --limit 3"));
+
+      assertEquals(
+          "0 This covers only the key \"/svc/\"; add --prefix for the keys that begin with it.",
+          error("revert /svc/ --to-revision 2"));
+      assertTrue(ctl("revert /svc/db --to-revision 2").endsWith("\nReverted 1 key\n"));
+      assertEquals("/svc/db\n\n/svc/db-replica\n\n", ctl("get --prefix /svc/db --keys-only"));
+
+      List.of("/a", "/b", "/c", "/d").forEach(key -> ctl("put /t" + key + " 1"));
+      long deletion =
+          client
+              .delete(
+                  DeleteRangeRequest.newBuilder()
+                      .setKey(ByteString.copyFromUtf8("/t/"))
+                      .setRangeEnd(ByteString.copyFromUtf8("/t0"))
+                      .build())
+              .orThrow()
+              .getHeader()
+              .getRevision();
+      List.of("put /t/b 2", "put /t/c 2", "del /t/c", "put /t/e 2").forEach(this::ctl);
+      assertEquals(
+          "create \"/t/d\"\n    + 1\nRevision 11: 1 key to change, 0 skipped\n",
+          ctl("revert /t/d --dry-run --revision " + deletion));
+      assertEquals(
+          new Result(
+              0,
+              """
+              skip "/t/b": it has changed since
+              skip "/t/c": it has changed since
+              create "/t/a"
+                  + 1
+              create "/t/d"
+                  + 1
+              Revision 11: 2 keys to change, 2 skipped
+              Reverted 2 keys
+              """,
+              "To discard the later changes of a key as well, run: revert KEY --to-revision 10\n"),
+          run("revert --revision " + deletion));
+      assertEquals("1\n2\n1\n2\n", ctl("get --prefix /t/ --print-value-only"));
+      assertTrue(ctl("revert --revision " + deletion).endsWith("0 keys to change, 4 skipped\n"));
+
+      ctl("compaction " + deletion);
+      assertEquals(
+          "0 The changes before revision 11 (TIME) have been compacted.",
+          maskTimes(error("history --prefix /t/ --since 10m")));
+      for (long revision : List.of(deletion - 1, deletion)) {
+        assertEquals(
+            "1 Error: etcdserver: mvcc: required revision has been compacted",
+            error("revert --revision " + revision));
+      }
+      assertEquals(
+          "1 Error: etcdserver: mvcc: required revision is a future revision",
+          error("revert --revision 99"));
     }
   }
 
@@ -198,7 +299,7 @@ final class HistoryIT {
         target = client.put("/a/" + i, "old").orThrow().getHeader().getRevision();
       }
       String before = ctl("get --prefix /a/");
-      String revert = "revert /a/ --to-time " + mark();
+      String revert = "revert --prefix /a/ --to-time " + mark();
       ctl("del /a/100 /a/390");
       List.of("/a/0", "/a/101", "/a/399", "/a/new").forEach(key -> ctl("put " + key + " new"));
 
@@ -234,16 +335,16 @@ final class HistoryIT {
 
       File plan = Objects.requireNonNull(plans.toFile().listFiles())[0];
       assertEquals(
-          "1 A revert of this prefix is unfinished. Finish it with --to-revision "
+          "1 A revert of these keys is unfinished. Finish it with --to-revision "
               + target
               + ", or delete "
               + plan
               + " to abandon it.\nError: etcdserver: mvcc: required revision has been compacted",
-          error("revert /a/ --to-revision 2"));
+          error("revert --prefix /a/ --to-revision 2"));
       assertTrue(
           ctl(revert + " --dry-run")
               .endsWith(" to " + target + ": 293 keys to change, 0 skipped\n"));
-      Result resumed = run("revert /a/ --to-revision " + target);
+      Result resumed = run("revert --prefix /a/ --to-revision " + target);
       assertEquals(1, resumed.exitCode());
       assertTrue(
           resumed
@@ -258,7 +359,7 @@ final class HistoryIT {
 
       assertEquals(
           "1 Error: etcdserver: mvcc: required revision has been compacted",
-          error("revert /a/ --to-revision " + target));
+          error("revert --prefix /a/ --to-revision " + target));
       assertEquals(0, Objects.requireNonNull(plans.toFile().list()).length);
     }
   }
@@ -281,7 +382,13 @@ final class HistoryIT {
     endpoint = etcd.endpoint(0);
     assertGuardedRevert(etcd.client(0), () -> "--to-revision=7");
     assertRevertsADeletion(etcd.client(0), 300, 10);
-    for (String command : List.of("history k", "get k --at 1s", "revert / --to-time 1s")) {
+    for (String command :
+        List.of(
+            "history k",
+            "history --prefix k",
+            "revert --revision 2",
+            "get k --at 1s",
+            "revert --prefix / --to-time 1s")) {
       assertEquals(
           "4 Error: the server does not record the time of revisions; with etcd, use get --rev, watch --rev or revert --to-revision",
           error(command));
@@ -300,7 +407,7 @@ final class HistoryIT {
     ctl("put /a/same 2");
     String history = ctl("history /a/same --limit 1");
     assertEquals(
-        "REVISION TIME USER CHANGE VALUE\n# TIME - updated \"2\"\n",
+        "REVISION TIME USER CHANGE KEY\n# TIME - updated \"/a/same\"\n - 1\n + 2\n",
         maskTimes(history).replaceAll("\n\\d+", "\n#"));
     Path second = directory.resolve("tidemark.db");
     ctl("snapshot save " + second);
@@ -320,10 +427,12 @@ final class HistoryIT {
     String before = ctl("get --prefix /many/");
     ctl("del --prefix /many/");
     assertTrue(
-        ctl("revert /many/ --to-revision " + revision).endsWith("\nReverted " + keys + " keys\n"));
+        ctl("revert --prefix /many/ --to-revision " + revision)
+            .endsWith("\nReverted " + keys + " keys\n"));
     assertTrue(before.equals(ctl("get --prefix /many/")), "the keys differ");
     assertTrue(
-        ctl("revert /many/ --to-revision " + revision).endsWith(": 0 keys to change, 0 skipped\n"));
+        ctl("revert --prefix /many/ --to-revision " + revision)
+            .endsWith(": 0 keys to change, 0 skipped\n"));
     ctl("del --prefix /many/");
   }
 
@@ -337,18 +446,26 @@ final class HistoryIT {
       ctl("put /a/lease" + lease + " 1 --lease=" + lease);
     }
     List.of("raced", "same", "updated").forEach(key -> ctl("put /a/" + key + " 1"));
-    String revert = "revert /a/ " + target.get();
+    String revert = "revert --prefix /a/ " + target.get();
     ctl("del --prefix /a/");
     List.of("/a/new 2", "/a/same 1", "/a/updated 2", "/b 2").forEach(put -> ctl("put " + put));
     ctl("lease revoke 2");
     String difference =
         """
-        create "/a/lease1": "1" with lease 0000000000000001
+        create "/a/lease1"
+            + 1
+            # with lease 0000000000000001
         skip "/a/lease2": lease 0000000000000002 no longer exists
-        create "/a/lease3": "1" with lease 0000000000000003
-        delete "/a/new": "2"
-        create "/a/raced": "1"
-        update "/a/updated": "2" -> "1"
+        create "/a/lease3"
+            + 1
+            # with lease 0000000000000003
+        delete "/a/new"
+            - 2
+        create "/a/raced"
+            + 1
+        update "/a/updated"
+            - 2
+            + 1
         From revision 12 to 7: 5 keys to change, 1 skipped
         """;
     assertEquals(difference, ctl(revert + " --dry-run"));
@@ -388,7 +505,7 @@ final class HistoryIT {
     }
     assertEquals(
         "1 Error: etcdserver: mvcc: required revision is a future revision",
-        error("revert /a/ --to-revision 1000"));
+        error("revert --prefix /a/ --to-revision 1000"));
   }
 
   private static String describe(Event event) {

@@ -168,13 +168,11 @@ class ConsoleIT {
         ".versions button span:first-of-type", "updated", "updated", "updated", "created");
     browserPage.awaitTexts(
         ".diff .added",
-        "+\n\"timeoutMs\": 380,",
-        "+\n\"owner\": \"payments\",",
-        "+\n\"regions\": [",
-        "+\n\"ams\",",
-        "+\n\"fra\"",
-        "+\n],",
-        "+\n\"budget\": 12345678901234567890");
+        "+\nbudget: 12345678901234567890",
+        "+\nregions:",
+        "+\n- ams",
+        "+\n- fra",
+        "+\ntimeoutMs: 380");
     screenshot("keys");
     browserPage.press("x");
     browserPage.awaitText("pre.code", "000000  7b 22 72 65");
@@ -211,8 +209,8 @@ class ConsoleIT {
     browserPage.awaitText(".json", "\"timeoutMs\": 400");
     browserPage.press(",");
     browserPage.awaitText(".json", "\"timeoutMs\": 250");
-    browserPage.awaitTexts(".diff .removed", "-\n\"retries\": 3,");
-    browserPage.awaitTexts(".diff .added", "+\n\"retries\": 5,");
+    browserPage.awaitTexts(".diff .removed", "-\nretries: 3");
+    browserPage.awaitTexts(".diff .added", "+\nretries: 5");
     browserPage.awaitTexts(TREE_ROW + "[aria-level='2']", "▾\nconfig/\n9", "▸\nregistry/\n900");
     String year = Year.now(ZoneId.systemDefault()) + "-";
     browserPage.awaitText(".timeline .time", year);
@@ -446,36 +444,42 @@ class ConsoleIT {
     browserPage.awaitTexts(
         ".json",
         """
-        apiVersion: "v1"
-        kind: "Pod"
+        apiVersion: v1
+        kind: Pod
         metadata:
-        name: "web"
         labels:
-        key: "app"
-        value: "shop"
-        2:
-        2:
-        1: "web"
-        2: "nginx:1.28"
-        4: 30\
+        app: shop
+        name: web
+        spec:
+        containers:
+        - image: nginx:1.28
+        name: web
+        terminationGracePeriodSeconds: 30\
         """);
-    browserPage.awaitTexts(".diff .added", "+\n2: \"nginx:1.28\"");
+    browserPage.awaitTexts(".diff .added", "+\nimage: nginx:1.28");
     browserPage.await("two marks", "document.querySelectorAll('.marks i').length === 2");
     screenshot("kubernetes");
 
     assertEquals(
-        List.of("2: \"<b>\\u{202e}\\n\"", "3: -1"),
-        showObject("Odd", field(2, "<b>\u202E\n").concat(field(3, -1))).subList(2, 4));
-    ByteString deep = field(2, 1);
-    for (int i = 0; i < 5000; i++) {
-      deep = field(2, deep);
-    }
-    assertEquals(2 + 17, showObject("Deep", deep).size());
+        List.of("2: \"<b>\\u{202e}\"", "3: -1"),
+        showObject("Odd", field(2, "<b>\u202E").concat(field(3, -1))).subList(2, 4));
     List<String> wide =
-        showObject("Wide", ByteString.copyFrom(Collections.nCopies(500_000, field(2, 1))));
-    assertEquals(List.of("2: 1", "… (more fields are not shown)"), wide.subList(3999, wide.size()));
-    assertEquals(
-        "raw: 0x12ffffffff0f", showObject("Cut", ByteString.fromHex("12ffffffff0f")).get(2));
+        showObject("Wide", ByteString.copyFrom(Collections.nCopies(5_000, field(2, 1))));
+    assertEquals(List.of("- 1", "# 1003 more lines"), wide.subList(3999, wide.size()));
+    fixture.putBytes(
+        ByteString.copyFromUtf8("k8s/secret"), ByteString.copyFromUtf8("k8s:enc:aescbc:v1:key1:x"));
+    selectKey("k8s/secret");
+    browserPage.awaitText(
+        ".json", "# the value is encrypted by the Kubernetes API server (aescbc)");
+
+    browserPage.press("9");
+    browserPage.press("/");
+    browserPage.type("k8s/p");
+    browserPage.press("Enter");
+    browserPage.awaitTexts(".changes .pill", "update", "create");
+    browserPage.click(".change-row");
+    browserPage.awaitTexts(".changes .diff .removed", "-\nimage: nginx:1.27");
+    browserPage.press("Escape");
 
     fixture.putBytes(ByteString.copyFromUtf8("k8s/bad"), ByteString.fromHex("6b3873000aff"));
     selectKey("k8s/bad");
@@ -485,7 +489,7 @@ class ConsoleIT {
   private List<String> showObject(String kind, ByteString object) {
     fixture.putBytes(ByteString.copyFromUtf8("k8s/" + kind), kubernetesValue(kind, object));
     selectKey("k8s/" + kind);
-    browserPage.awaitText(".json", "kind: \"" + kind + "\"");
+    browserPage.awaitText(".json", "kind: " + kind);
     return browserPage.texts(".json").get(0).lines().toList();
   }
 
@@ -514,7 +518,7 @@ class ConsoleIT {
         new JsonPrimitive("rgb(13, 20, 19)"),
         browserPage.evaluate("getComputedStyle(document.documentElement).backgroundColor"));
     for (String view :
-        List.of("members", "rates", "keys", "watchers", "leases", "alarms", "clients")) {
+        List.of("members", "rates", "keys", "watchers", "leases", "alarms", "clients", "changes")) {
       browserPage.resize(400, 800, 1);
       var unused = browserPage.evaluate("location.hash = '#/" + view + "'");
       browserPage.awaitText("main h1", view.substring(0, 1).toUpperCase(Locale.ROOT));

@@ -240,7 +240,7 @@ final class OperationsPagesIT {
     copy("m1", "backup.db", "m2");
     copy("m1", "backup.db", "m3");
     follow(RECOVERY, "Restore a backup");
-    assertEquals("alice\nroot\nweb\n", shell("admin").run("tidemarkctl user list\n"));
+    assertEquals("alice\noperator\nroot\nweb\n", shell("admin").run("tidemarkctl user list\n"));
   }
 
   private void replaceADeadMember() throws IOException {

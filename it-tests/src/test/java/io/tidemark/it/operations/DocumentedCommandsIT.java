@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tidemark.it.browser.Browser;
+import io.tidemark.it.browser.BrowserPage;
 import io.tidemark.it.support.CodeBlock;
 import io.tidemark.tools.process.EtcdBinaries;
 import io.tidemark.tools.process.ExternalCommand;
@@ -44,13 +46,14 @@ import org.junit.jupiter.params.provider.MethodSource;
 class DocumentedCommandsIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(6);
 
+  private static final Path KUBERNETES = Product.repositoryRoot().resolve(".tools/kubernetes/bin");
+
   /** Maps each document in {@code docs} to a string that its commands must print. */
   private static final Map<String, String> EXPECTED_OUTPUT =
       Map.ofEntries(
           Map.entry("getting-started/install.md", "\nOK\n"),
           Map.entry("getting-started/quick-start.md", "\nstill here\n"),
           Map.entry("getting-started/tour.md", "holding the lock\n"),
-          Map.entry("guides/history.md", "Reverted 2 keys\n"),
           Map.entry("operations/maintenance.md", "Snapshot saved at backup.db\n"),
           Map.entry("guides/watch-options.md", "\n/pods/a\nrunning\n"),
           Map.entry("operations/upgrading.md", "Downgrade cancel success"),
@@ -98,18 +101,68 @@ class DocumentedCommandsIT {
     assertTrue(result.out().contains(EXPECTED_OUTPUT.getOrDefault(page, "")), result::describe);
   }
 
+  /**
+   * Follows the guide with a real API server, and finds the same change in the console. {@code
+   * -Dconsole.images=docs/images} regenerates the screenshot of the guide and the README.
+   */
+  @Tag("long")
+  @Test
+  void theHistoryGuideFindsAndUndoesAChangeInKubernetes() throws IOException {
+    assumeTrue(Files.isDirectory(KUBERNETES), "needs Kubernetes: run scripts/tools kubernetes");
+    assumeTrue(Browser.isInstalled(), "Chromium is not installed");
+    List<CodeBlock> blocks = blocksOf("guides/history.md");
+    try {
+      String output = run("", blocks.subList(0, blocks.size() - 1)).out();
+      assertTrue(
+          output.contains("\nreplicas: 3\n") && output.contains("    +   replicas: 0\n"), output);
+      findTheChangeInTheConsole();
+    } finally {
+      run("", blocks.subList(blocks.size() - 1, blocks.size()));
+    }
+  }
+
+  private void findTheChangeInTheConsole() throws IOException {
+    try (Browser browser = Browser.start(Files.createDirectory(directory.resolve("browser")));
+        BrowserPage page = browser.openPage(1360, 640)) {
+      page.navigate("http://127.0.0.1:" + basePort + "/console/#/changes");
+      page.awaitText(".status", " changes.");
+      page.press("/");
+      page.type("/registry/");
+      page.evaluate("document.querySelector('input[name=excluded]').focus()");
+      page.type("/registry/leases/ /registry/events/");
+      page.press("Enter");
+      page.await(
+          "the update before the revert",
+          "(window.scaled = [...document.querySelectorAll('.change-row')]"
+              + ".filter(row => !row.parentNode.textContent.includes('/app/') && /update.*deployments/.test(row.textContent))[1])");
+      page.evaluate("scaled.click(); document.activeElement.blur()");
+      page.awaitTexts(".diff .added", "+\ngeneration: 2", "+\nreplicas: 0");
+      String images = System.getProperty("console.images");
+      if (images != null) {
+        page.screenshot(Product.repositoryRoot().resolve(images).resolve("changes.png"));
+      }
+      assertEquals(List.of(), page.consoleErrors());
+    }
+  }
+
   static List<String> pages() {
     return List.copyOf(new TreeSet<>(EXPECTED_OUTPUT.keySet()));
   }
 
+  private static List<CodeBlock> blocksOf(String page) throws IOException {
+    return CodeBlock.parse(
+        Files.readString(Product.repositoryRoot().resolve("docs").resolve(page)));
+  }
+
   private Result run(String page) throws IOException {
-    String text = Files.readString(Product.repositoryRoot().resolve("docs").resolve(page));
-    List<CodeBlock> blocks = CodeBlock.parse(text);
-    String script = blocks.stream().map(CodeBlock::script).collect(Collectors.joining());
-    if (CLUSTER_OPTIONS.containsKey(page)) {
-      script =
-          "scripts/cluster up --detach --data data " + CLUSTER_OPTIONS.get(page) + "\n" + script;
-    }
+    String options = CLUSTER_OPTIONS.get(page);
+    return run(
+        options == null ? "" : "scripts/cluster up --detach --data data " + options + "\n",
+        blocksOf(page));
+  }
+
+  private Result run(String setup, List<CodeBlock> blocks) {
+    String script = setup + blocks.stream().map(CodeBlock::script).collect(Collectors.joining());
     script = withFreePorts(script).replace("scripts/", Product.repositoryRoot() + "/scripts/");
     Result result =
         ExternalCommand.of(List.of("bash", "-euo", "pipefail", "-c", "exec 2>&1\n" + script))
@@ -126,6 +179,8 @@ class DocumentedCommandsIT {
                         + ":"
                         + Product.installation()
                         + "/bin:"
+                        + KUBERNETES
+                        + ":"
                         + System.getenv("PATH")))
             .inDirectory(directory)
             .run(TIMEOUT);
@@ -139,7 +194,9 @@ class DocumentedCommandsIT {
         Pattern.compile("127\\.0\\.0\\.1:([2-5]?)(23(?:79|80))\\b")
             .matcher(script)
             .replaceAll(port -> Matcher.quoteReplacement("127.0.0.1:" + mapPort(port)));
-    return rewritten.replace("scripts/cluster up", "scripts/cluster up --base-port " + basePort);
+    return rewritten
+        .replace("scripts/cluster up", "scripts/cluster up --base-port " + basePort)
+        .replace("6443", Integer.toString(basePort + 9));
   }
 
   private int mapPort(MatchResult port) {

@@ -45,6 +45,7 @@ class PublishIT {
           "tidemark-testkit",
           "tidemark-testkit-compat",
           "tidemark-testkit-shaded",
+          "tidemark-values",
           "tidemark-watch");
 
   @Test

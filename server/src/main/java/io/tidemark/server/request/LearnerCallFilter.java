@@ -26,6 +26,8 @@ public record LearnerCallFilter(BooleanSupplier isLearner) implements CallFilter
           ConsoleGrpc.getChildrenMethod().getFullMethodName(),
           ConsoleGrpc.getUsageMethod().getFullMethodName(),
           ConsoleGrpc.getHistoryMethod().getFullMethodName(),
+          ConsoleGrpc.getChangesMethod().getFullMethodName(),
+          ConsoleGrpc.getFormatMethod().getFullMethodName(),
           ConsoleGrpc.getRevisionTimeMethod().getFullMethodName());
 
   @Override

@@ -3,6 +3,7 @@ package io.tidemark.server.rpc;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
+import io.netty.handler.ssl.SslHandler;
 import io.tidemark.clusterconfig.tls.SubjectNames;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.Flow;
@@ -43,6 +44,10 @@ public final class CallAttributes {
   public static final Attributes.Key<ClientAccount> ACCOUNT =
       Attributes.Key.create("tidemark-account");
 
+  /** Whether the connection has presented a trusted certificate. It does not name a user. */
+  public static final Attributes.Key<Boolean> HAS_CLIENT_CERTIFICATE =
+      Attributes.Key.create("tidemark-has-client-certificate");
+
   private CallAttributes() {}
 
   /**
@@ -50,7 +55,9 @@ public final class CallAttributes {
    * etcd, a client certificate does not authenticate gateway calls.
    */
   public static Attributes.Builder of(ClientConnection connection) {
+    SslHandler ssl = connection.channel().pipeline().get(SslHandler.class);
     return Attributes.newBuilder()
+        .set(HAS_CLIENT_CERTIFICATE, ssl != null && ssl.engine().getNeedClientAuth())
         .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, connection.channel().localAddress())
         .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, connection.channel().remoteAddress())
         .set(EVENT_LOOP, connection.channel().eventLoop())

@@ -4,8 +4,11 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.tidemarkpb.ChangesCursor;
+import io.tidemark.api.tidemarkpb.ChangesRequest;
 import io.tidemark.api.tidemarkpb.ChildrenRequest;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
+import io.tidemark.api.tidemarkpb.FormatRequest;
 import io.tidemark.api.tidemarkpb.HistoryRequest;
 import io.tidemark.api.tidemarkpb.HistoryResponse;
 import io.tidemark.api.tidemarkpb.KeyVersion;
@@ -42,6 +45,7 @@ public record ConsoleService(
     ServiceContext context, StatusReporter statusReporter, Supplier<String> timeline) {
   private static final int MAX_VERSIONS = 100;
   private static final int DEFAULT_VERSIONS = 20;
+  private static final int MAX_EXCLUDED_PREFIXES = 100;
 
   /** A soft limit on the size of a History response, because values may be large. */
   private static final int MAX_HISTORY_BYTES = 4 << 20;
@@ -65,6 +69,8 @@ public record ConsoleService(
         .add(ConsoleGrpc.getChildrenMethod(), this::children)
         .add(ConsoleGrpc.getUsageMethod(), this::usage)
         .add(ConsoleGrpc.getHistoryMethod(), this::history)
+        .add(ConsoleGrpc.getChangesMethod(), this::changes)
+        .add(ConsoleGrpc.getFormatMethod(), this::format)
         .add(ConsoleGrpc.getRevisionTimeMethod(), this::revisionTime);
   }
 
@@ -76,7 +82,8 @@ public record ConsoleService(
   private void outline(Responder responder) {
     boolean mayNameMembers =
         !context.authorizer().authState().isEnabled()
-            || CallAttributes.commonName(responder.attributes()).isPresent();
+            || Boolean.TRUE.equals(
+                responder.attributes().get(CallAttributes.HAS_CLIENT_CERTIFICATE));
     MembersResponse.Builder response =
         MembersResponse.newBuilder().setHeader(context.header(0)).setOutline(true);
     for (MemberView view : statusReporter.clusterOutline()) {
@@ -210,14 +217,8 @@ public record ConsoleService(
             response.setMore(true);
             return false;
           }
-          KeyVersion.Builder keyVersion = KeyVersion.newBuilder().setRevision(version.revision());
-          RevisionStamp stamp = StampTable.find(view, version.revision());
-          if (stamp != null) {
-            keyVersion
-                .setTimeMillis(stamp.timeMillis())
-                .setUser(stamp.user())
-                .setLeaseExpired(stamp.leaseExpiry());
-          }
+          KeyVersion.Builder keyVersion =
+              ChangeLister.stamped(version.revision(), StampTable.find(view, version.revision()));
           if (version.kv() == null) {
             response.addVersions(keyVersion.setDeleted(true));
           } else {
@@ -230,12 +231,80 @@ public record ConsoleService(
     return response.build();
   }
 
+  private void changes(ChangesRequest request, Responder responder) {
+    ChangesCursor cursor = request.getCursor();
+    long now = StepoutClock.nowMillis();
+    long since = request.getSinceMillis();
+    if (request.getKey().isEmpty()) {
+      responder.fail(EtcdError.EMPTY_KEY);
+    } else if (request.getExcludedPrefixesCount() > MAX_EXCLUDED_PREFIXES) {
+      responder.fail(
+          Status.INVALID_ARGUMENT.withDescription(
+              "console: more than " + MAX_EXCLUDED_PREFIXES + " prefixes are excluded"));
+    } else if (since < 0 || cursor.getRevision() < 0 || cursor.getSubRevision() < 0) {
+      responder.fail(Status.INVALID_ARGUMENT.withDescription("console: negative time or revision"));
+    } else if (request.hasCursor() || since == 0) {
+      listChanges(request, cursor, responder);
+    } else {
+      // A time that is compacted or ambiguous gives revision 0. Each change is then judged by its
+      // own time.
+      search(
+          new RevisionSearch(since, Math.max(since, now)),
+          request.getLinearizable(),
+          responder,
+          (view, result) -> {
+            ChangesCursor start =
+                ChangesCursor.newBuilder().setRevision(result.revision() + 1).build();
+            return () -> listChanges(request, start, responder);
+          });
+    }
+  }
+
+  private void listChanges(ChangesRequest request, ChangesCursor from, Responder responder) {
+    KeyRange range = new KeyRange(request.getKey(), request.getRangeEnd());
+    ReadableKeys readable = new ReadableKeys(range);
+    context.scan(
+        request.getLinearizable(),
+        readable,
+        responder,
+        view ->
+            ChangeLister.list(view, readable.within(range), request, from)
+                .setHeader(context.header(view.revision()))
+                .build()
+                .toByteString());
+  }
+
+  private void format(FormatRequest request, Responder responder) {
+    if (request.getKey().isEmpty()) {
+      responder.fail(EtcdError.EMPTY_KEY);
+      return;
+    }
+    context.scan(
+        false,
+        permissionChecker -> permissionChecker.checkRead(request.getKey(), ByteString.EMPTY),
+        responder,
+        view ->
+            VersionFormatter.format(view, request)
+                .setHeader(context.header(view.revision()))
+                .build()
+                .toByteString());
+  }
+
   /** Any authenticated user may call this, so the response names no user and no key. */
   private void revisionTime(RevisionTimeRequest request, Responder responder) {
     long now = StepoutClock.nowMillis();
     long time = request.getTimeMillis();
     if (request.getRevision() == 0 && time >= 0 && time <= now) {
-      search(new RevisionSearch(time, now), request.getLinearizable(), now, responder);
+      search(
+          new RevisionSearch(time, now),
+          request.getLinearizable(),
+          responder,
+          (view, result) ->
+              result.ambiguity() == null
+                  ? () -> responder.sendAndClose(describeRevision(view, result.revision(), now))
+                  : () ->
+                      responder.fail(
+                          Status.FAILED_PRECONDITION.withDescription(result.ambiguity())));
     } else {
       context.scan(
           request.getLinearizable(),
@@ -245,20 +314,21 @@ public record ConsoleService(
     }
   }
 
-  private void search(RevisionSearch search, boolean linearizable, long now, Responder responder) {
+  /** Runs a search in steps, and then what {@code onResult} returns, while the view is open. */
+  private void search(
+      RevisionSearch search,
+      boolean linearizable,
+      Responder responder,
+      BiFunction<ReadView, RevisionSearch.Result, Runnable> onResult) {
     context.startScan(
         linearizable,
         RequiredPermission.AUTHENTICATED,
         context.readHandler().newCall(responder),
         view -> {
           RevisionSearch.Result result = search.advance(view, STAMPS_PER_TASK);
-          if (result == null) {
-            return () -> search(search, false, now, responder);
-          }
-          return result.ambiguity() == null
-              ? () -> responder.sendAndClose(describeRevision(view, result.revision(), now))
-              : () ->
-                  responder.fail(Status.FAILED_PRECONDITION.withDescription(result.ambiguity()));
+          return result == null
+              ? () -> search(search, false, responder, onResult)
+              : onResult.apply(view, result);
         });
   }
 

@@ -22,6 +22,9 @@ import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.tidemarkpb.ChangesCursor;
+import io.tidemark.api.tidemarkpb.ChangesRequest;
+import io.tidemark.api.tidemarkpb.ChangesResponse;
 import io.tidemark.api.tidemarkpb.Child;
 import io.tidemark.api.tidemarkpb.ChildrenRequest;
 import io.tidemark.api.tidemarkpb.ChildrenResponse;
@@ -398,6 +401,70 @@ class ConsoleServiceTest {
     expected.forEach((key, sums) -> assertArrayEquals(sums, actual.get(key), key));
   }
 
+  /** The history is larger than a page, and so are a transaction and a deletion in it. */
+  @Test
+  void listsEveryChangeOnceAcrossPages() {
+    List<String> expected = new ArrayList<>();
+    for (int txn = 0; txn < 40; txn++) {
+      TxnRequest.Builder writes = TxnRequest.newBuilder();
+      for (int i = 0; i < 100; i++) {
+        String key = (i % 10 == 0 ? "/a/noise/" : "/a/") + (1000 + txn * 100 + i);
+        writes
+            .addSuccessBuilder()
+            .getRequestPutBuilder()
+            .setKey(bytes(key))
+            .setValue(bytes("v".repeat(txn == 7 ? 12_000 : 300)));
+        if (i % 10 != 0) {
+          expected.add(txn + 2 + " " + key);
+        }
+      }
+      kv.txn(writes.build());
+    }
+    kv.deleteRange(
+        DeleteRangeRequest.newBuilder().setKey(bytes("/a/")).setRangeEnd(bytes("/a0")).build());
+    List.copyOf(expected).forEach(put -> expected.add(put.replaceFirst("\\d+", "42") + " deleted"));
+    put("/b", "outside");
+
+    ChangesRequest.Builder request =
+        ChangesRequest.newBuilder()
+            .setKey(bytes("/a/"))
+            .setRangeEnd(bytes("/a0"))
+            .addExcludedPrefixes(bytes("/a/noise/"));
+    assertEquals(expected, listChanges(request.clone().setValues(true)));
+    assertEquals(expected, listChanges(request.clone().setSinceMillis(1).setUser("")));
+    assertEquals(List.of(), listChanges(request.clone().setUser("nobody")));
+    assertEquals(List.of(), listChanges(request.clone().setSinceMillis(Long.MAX_VALUE)));
+    assertEquals(
+        expected.subList(7 * 90, 8 * 90),
+        listChanges(
+            request
+                .clone()
+                .setCursor(ChangesCursor.newBuilder().setRevision(9).setLastRevision(9))));
+
+    kv.compact(CompactionRequest.newBuilder().setRevision(41).build());
+    assertEquals(
+        expected.subList(39 * 90, expected.size()), listChanges(request.clone().setSinceMillis(1)));
+    assertEquals(41, console.changes(request.build()).getCompactRevision());
+  }
+
+  private List<String> listChanges(ChangesRequest.Builder request) {
+    List<String> listed = new ArrayList<>();
+    ChangesResponse page;
+    do {
+      page = console.changes(request.build());
+      assertTrue(page.getSerializedSize() < 3 << 20);
+      for (KeyVersion change : page.getChangesList()) {
+        listed.add(
+            change.getRevision()
+                + " "
+                + change.getKv().getKey().toStringUtf8()
+                + (change.getDeleted() ? " deleted" : ""));
+      }
+      request.setCursor(page.getCursor());
+    } while (page.hasCursor());
+    return listed;
+  }
+
   /** Compares the listings of a user with random ranges to those that her keys alone give. */
   @Test
   void listingsLeaveOutWhatTheUserMayNotRead() {
@@ -449,6 +516,12 @@ class ConsoleServiceTest {
       sums[3]++;
     }
     assertUsage(usage, "");
+    assertEquals(
+        List.copyOf(readable),
+        listChanges(ChangesRequest.newBuilder().setKey(bytes("\0")).setRangeEnd(bytes("\0")))
+            .stream()
+            .map(change -> change.replaceFirst("\\d+ ", ""))
+            .toList());
 
     List<String> listed = new ArrayList<>();
     ChildrenRequest.Builder request = childrenOf("").setCount(true).setLimit(2);

@@ -2,6 +2,8 @@ package io.tidemark.ctl.command.history;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.tidemark.api.tidemarkpb.ChangesRequest;
+import io.tidemark.api.tidemarkpb.ChangesResponse;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc.ConsoleBlockingStub;
 import io.tidemark.api.tidemarkpb.RevisionTimeRequest;
 import io.tidemark.api.tidemarkpb.RevisionTimeResponse;
@@ -10,6 +12,7 @@ import io.tidemark.ctl.cli.TimeArgument;
 import io.tidemark.ctl.client.ClusterConnection;
 import java.time.Instant;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** Calls the RPCs that know the time of revisions, which only Tidemark has. Blocks. */
 public final class HistoryClient {
@@ -56,6 +59,17 @@ public final class HistoryClient {
     } catch (CommandException unimplemented) {
       return "";
     }
+  }
+
+  /** Visits the pages of a listing of changes, until the visitor returns false. */
+  static void forEachPage(
+      ClusterConnection connection, ChangesRequest first, Predicate<ChangesResponse> visitor) {
+    ChangesRequest.Builder request = first.toBuilder();
+    ChangesResponse page;
+    do {
+      page = call(connection, stub -> stub.changes(request.build()));
+      request.setCursor(page.getCursor());
+    } while (visitor.test(page) && page.hasCursor());
   }
 
   static <T> T call(ClusterConnection connection, Function<ConsoleBlockingStub, T> rpc) {

@@ -8,10 +8,7 @@ import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.mvcc.model.KeyComparator;
-import java.util.Objects;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -118,18 +115,10 @@ record KeyRevert(
     return op.build();
   }
 
-  /** Returns the key's line in the difference. */
+  /** Returns the key's lines in the preview. */
   String describe() {
     String action = target == null ? "delete" : current == null ? "create" : "update";
-    return Stream.of(current, target)
-        .filter(Objects::nonNull)
-        .map(KeyRevert::describe)
-        .collect(Collectors.joining(" -> ", action + " " + GoFormat.quote(key) + ": ", ""));
-  }
-
-  private static String describe(KeyValue kv) {
-    return GoFormat.quoteAbbreviated(kv.getValue())
-        + (kv.getLease() == 0 ? "" : " with lease %016x".formatted(kv.getLease()));
+    return action + " " + GoFormat.quote(key) + "\n" + DiffPrinter.format(current, target);
   }
 
   /** Returns the line that replaces {@link #describe()} if the lease has expired or was revoked. */

@@ -1,11 +1,19 @@
 package io.tidemark.ctl.command.history;
 
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.LeaseTimeToLiveRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
+import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.api.tidemarkpb.ChangesCursor;
+import io.tidemark.api.tidemarkpb.ChangesRequest;
+import io.tidemark.api.tidemarkpb.KeyVersion;
+import io.tidemark.api.tidemarkpb.RevisionTimeRequest;
 import io.tidemark.ctl.cli.CommandException;
+import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.cli.KeyRangeArgument;
 import io.tidemark.ctl.cli.RpcErrorFormatter;
 import io.tidemark.ctl.cli.TimeArgument;
@@ -19,28 +27,43 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * The {@code revert PREFIX} command. It saves the difference between the target revision and the
- * revision at its start as a {@link RevertPlan}, and then prints and writes it from there. It thus
- * needs no history after its first write, and its memory does not grow with the number of keys.
+ * The {@code revert} command. It saves the changes to make as a {@link RevertPlan}, and then prints
+ * and writes them from there. It thus needs no history after its first write, and its memory does
+ * not grow with the number of keys.
  */
 @Command(
     name = "revert",
-    description = "Return the keys with a prefix to an earlier state, by writing new revisions.")
+    description =
+        "Return keys to an earlier state, or undo one revision, by writing new revisions.")
 public final class RevertCommand extends CliCommand implements Runnable {
   private static final int MAX_CACHED_LEASES = 100_000;
 
   private final Map<Long, Boolean> leaseExists = new HashMap<>();
   private long changes;
   private long skipped;
+  private long superseded;
 
-  @Parameters(paramLabel = "PREFIX")
-  String prefix = "";
+  @Parameters(
+      paramLabel = "KEY",
+      arity = "0..1",
+      description = "The key; optional with --revision.")
+  @Nullable String key;
+
+  @Option(names = "--prefix", description = "Revert all keys with this prefix.")
+  boolean prefix;
+
+  @Option(
+      names = "--revision",
+      paramLabel = "REVISION",
+      description = "Undo only this revision, and skip the keys that have changed since.")
+  long undoneRevision;
 
   @Option(
       names = "--to-revision",
@@ -66,14 +89,19 @@ public final class RevertCommand extends CliCommand implements Runnable {
 
   @Override
   public void run() {
-    if (toRevision < 0 || (toRevision == 0) == (toTime == null)) {
-      throw CommandException.badArguments("give either --to-time or a positive --to-revision");
+    if (Math.min(toRevision, undoneRevision) < 0
+        || Long.signum(toRevision) + Long.signum(undoneRevision) + (toTime == null ? 0 : 1) != 1) {
+      throw CommandException.badArguments(
+          "give either --to-time, a positive --to-revision or a positive --revision");
+    }
+    if (key == null && (prefix || undoneRevision == 0)) {
+      throw CommandException.badArguments("give a key, or a prefix with --prefix");
     }
     if (!context().format().equals("simple")) {
       throw CommandException.unsupportedFormat(context().options().writeOut);
     }
     Instant time = toTime == null ? null : TimeArgument.parse(toTime);
-    KeyRange range = KeyRangeArgument.of(prefix, "", true, false);
+    KeyRange range = KeyRangeArgument.of(key == null ? "" : key, "", prefix || key == null, false);
     Path directory =
         planDir != null
             ? planDir
@@ -95,22 +123,25 @@ public final class RevertCommand extends CliCommand implements Runnable {
   private void revert(
       ClusterConnection connection, KeyRange range, @Nullable Instant time, Path directory)
       throws IOException {
-    RangeRequest probe = RangeRequest.newBuilder().setKey(range.key()).setCountOnly(true).build();
-    ResponseHeader header = connection.kv().range(probe).getHeader();
+    ResponseHeader header = currentHeader(connection, range);
+    String mode = (undoneRevision > 0 ? "undo " : "") + (range.isSingle() ? "key " : "prefix ");
     Path stem =
         RevertPlan.stem(
-            directory, header.getClusterId(), HistoryClient.timeline(connection), range.key());
+            directory,
+            header.getClusterId(),
+            HistoryClient.timeline(connection),
+            ByteString.copyFromUtf8(mode).concat(range.key()));
     long timeMillis = time == null ? 0 : time.toEpochMilli();
-    long target = toRevision;
+    long target = undoneRevision > 0 ? undoneRevision - 1 : toRevision;
     List<RevertPlan> unfinished = RevertPlan.list(stem);
     for (RevertPlan saved : unfinished) {
       if (time != null && saved.timeMillis() == timeMillis) {
         target = saved.target();
-      } else if (saved.target() != toRevision) {
+      } else if (saved.target() != target) {
         err()
             .print(
-                "A revert of this prefix is unfinished. Finish it with --to-revision %d, or delete %s to abandon it.\n"
-                    .formatted(saved.target(), saved.file()));
+                "A revert of these keys is unfinished. Finish it with %s, or delete %s to abandon it.\n"
+                    .formatted(optionFor(saved), saved.file()));
       }
     }
     if (time != null && target == 0) {
@@ -119,16 +150,15 @@ public final class RevertCommand extends CliCommand implements Runnable {
     RevertPlan plan =
         new RevertPlan(
             Path.of(stem.toString() + target + ".plan"), header.getRevision(), target, timeMillis);
-    RangePager currentKeys = new RangePager(connection, range, plan.from());
-    RangePager targetKeys = new RangePager(connection, range, target);
+    Consumer<Consumer<KeyRevert>> source = readChanges(connection, range, plan);
     try {
       if (dryRun) {
-        KeyRevert.forEach(currentKeys, targetKeys, change -> print(connection, change));
+        source.accept(change -> print(connection, change));
         printSummary(plan);
         return;
       }
       // The history is preferred to a saved plan, which does not know about later changes.
-      plan.save(visitor -> KeyRevert.forEach(currentKeys, targetKeys, visitor));
+      plan.save(source);
     } catch (StatusRuntimeException e) {
       Path file = plan.file();
       if (!EtcdError.COMPACTED.message().equals(e.getStatus().getDescription())
@@ -145,18 +175,106 @@ public final class RevertCommand extends CliCommand implements Runnable {
     execute(connection, plan);
   }
 
+  /** A user who undoes a revision need not be able to read the first key of the range. */
+  private ResponseHeader currentHeader(ClusterConnection connection, KeyRange range) {
+    if (undoneRevision > 0) {
+      RevisionTimeRequest probe =
+          RevisionTimeRequest.newBuilder().setRevision(1).setLinearizable(true).build();
+      return HistoryClient.call(connection, stub -> stub.revisionTime(probe)).getHeader();
+    }
+    RangeRequest probe = RangeRequest.newBuilder().setKey(range.key()).setCountOnly(true).build();
+    return connection.kv().range(probe).getHeader();
+  }
+
+  /** Returns what reads the changes to make from the history, and passes each to its argument. */
+  private Consumer<Consumer<KeyRevert>> readChanges(
+      ClusterConnection connection, KeyRange range, RevertPlan plan) {
+    if (undoneRevision == 0) {
+      return visitor ->
+          KeyRevert.forEach(
+              new RangePager(connection, range, plan.from()),
+              new RangePager(connection, range, plan.target()),
+              visitor);
+    }
+    if (undoneRevision > plan.from()) {
+      throw CommandException.failure(EtcdError.FUTURE_REV.message());
+    }
+    ChangesRequest request =
+        ChangesRequest.newBuilder()
+            .setKey(range.key())
+            .setRangeEnd(range.rangeEnd())
+            .setValues(true)
+            .setLinearizable(true)
+            .setCursor(
+                ChangesCursor.newBuilder()
+                    .setRevision(undoneRevision)
+                    .setLastRevision(undoneRevision))
+            .build();
+    return visitor ->
+        HistoryClient.forEachPage(
+            connection,
+            request,
+            page -> {
+              // At the compact revision, the changes are left but the versions before them are not.
+              if (page.getCompactRevision() > 0
+                  || page.getChangesList().stream()
+                      .anyMatch(
+                          change -> !change.hasPrevKv() && change.getKv().getVersion() != 1)) {
+                throw Status.OUT_OF_RANGE
+                    .withDescription(EtcdError.COMPACTED.message())
+                    .asRuntimeException();
+              }
+              page.getChangesList().forEach(change -> undo(change, visitor));
+              return true;
+            });
+  }
+
+  private void undo(KeyVersion change, Consumer<KeyRevert> visitor) {
+    KeyValue current = change.getDeleted() ? null : change.getKv();
+    KeyValue target = change.hasPrevKv() ? change.getPrevKv() : null;
+    if (change.getSuperseded()) {
+      superseded++;
+      out().print("skip " + GoFormat.quote(change.getKv().getKey()) + ": it has changed since\n");
+    } else if (!KeyRevert.isSame(current, target)) {
+      visitor.accept(new KeyRevert(change.getKv().getKey(), current, target));
+    }
+  }
+
+  private String optionFor(RevertPlan plan) {
+    return undoneRevision > 0
+        ? "--revision " + (plan.target() + 1)
+        : "--to-revision " + plan.target();
+  }
+
   private void printSummary(RevertPlan plan) {
     out()
         .printf(
-            "From revision %s to %s: %s to change, %s skipped\n",
-            plan.from(), plan.target(), keys(changes), skipped);
+            "%s: %s to change, %s skipped\n",
+            undoneRevision > 0
+                ? "Revision " + undoneRevision
+                : "From revision " + plan.from() + " to " + plan.target(),
+            keys(changes),
+            skipped + superseded);
     out().flush();
+    if (superseded > 0) {
+      err()
+          .print(
+              "To discard the later changes of a key as well, run: revert KEY --to-revision "
+                  + plan.target()
+                  + "\n");
+    } else if (changes + skipped == 0 && key != null && !prefix) {
+      err()
+          .print(
+              "This covers only the key "
+                  + GoFormat.quote(key)
+                  + "; add --prefix for the keys that begin with it.\n");
+    }
   }
 
   private void print(ClusterConnection connection, KeyRevert change) {
     if (isPossible(connection, change)) {
       changes++;
-      out().print(change.describe() + "\n");
+      out().print(change.describe());
     } else {
       skipped++;
       out().print(change.describeSkipped() + "\n");
@@ -166,8 +284,8 @@ public final class RevertCommand extends CliCommand implements Runnable {
   private void execute(ClusterConnection connection, RevertPlan plan) throws IOException {
     RevertWriter writer = new RevertWriter(connection, out());
     String rerun =
-        "run the command again with --to-revision "
-            + plan.target()
+        "run the command again with "
+            + optionFor(plan)
             + (toTime == null ? "" : " instead of --to-time");
     try {
       plan.forEach((change, number) -> print(connection, change));

@@ -34,9 +34,13 @@ import java.util.function.ObjLongConsumer;
 record RevertPlan(Path file, long from, long target, long timeMillis) {
   private static final int PROGRESS_OFFSET = 3 * Long.BYTES;
 
-  /** Returns the path with which the files of all plans for a cluster and a prefix start. */
-  static Path stem(Path directory, long clusterId, String timeline, ByteString prefix) {
-    byte[] identity = ByteString.copyFromUtf8(timeline + "/").concat(prefix).toByteArray();
+  /**
+   * Returns the path with which the files of all plans for a cluster and a scope start.
+   *
+   * @param scope tells apart the commands that must not finish each other's plans
+   */
+  static Path stem(Path directory, long clusterId, String timeline, ByteString scope) {
+    byte[] identity = ByteString.copyFromUtf8(timeline + "/").concat(scope).toByteArray();
     String hash = Hashing.sha256().hashBytes(identity).toString();
     return directory.resolve("revert-%x-%.32s-".formatted(clusterId, hash));
   }

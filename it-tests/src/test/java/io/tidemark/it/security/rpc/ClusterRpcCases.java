@@ -23,8 +23,10 @@ import io.tidemark.api.etcdserverpb.SnapshotRequest;
 import io.tidemark.api.etcdserverpb.StatusRequest;
 import io.tidemark.api.healthpb.HealthCheckRequest;
 import io.tidemark.api.healthpb.HealthGrpc;
+import io.tidemark.api.tidemarkpb.ChangesRequest;
 import io.tidemark.api.tidemarkpb.ChildrenRequest;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
+import io.tidemark.api.tidemarkpb.FormatRequest;
 import io.tidemark.api.tidemarkpb.HistoryRequest;
 import io.tidemark.api.tidemarkpb.MembersRequest;
 import io.tidemark.api.tidemarkpb.RevisionTimeRequest;
@@ -183,6 +185,18 @@ final class ClusterRpcCases {
             "History",
             ConsoleGrpc.getHistoryMethod(),
             HistoryRequest.newBuilder().setKey(bytes("k")).build(),
+            RequiredAccess.KEYS,
+            OK),
+        new RpcCase(
+            "Changes",
+            ConsoleGrpc.getChangesMethod(),
+            ChangesRequest.newBuilder().setKey(bytes("k")).setSinceMillis(1).build(),
+            RequiredAccess.KEYS,
+            OK),
+        new RpcCase(
+            "Format",
+            ConsoleGrpc.getFormatMethod(),
+            FormatRequest.newBuilder().setKey(bytes("k")).setRevision(2).build(),
             RequiredAccess.KEYS,
             OK),
         new RpcCase(

@@ -107,6 +107,8 @@ record FuzzSeed(
       Console/Members /console/api/members
       Console/Children /console/api/children
       Console/History /console/api/history
+      Console/Changes /console/api/changes
+      Console/Format /console/api/format
       Console/RevisionTime /console/api/revision-time
       Console/Usage /console/api/usage
       """;

@@ -44,6 +44,7 @@ public final class ConsoleAssetHandler implements HttpHandler {
           "prometheus.js",
           "status.js",
           "alarms.js",
+          "changes.js",
           "clients.js",
           "feed.js",
           "history.js",

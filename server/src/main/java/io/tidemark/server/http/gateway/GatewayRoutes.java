@@ -76,6 +76,8 @@ final class GatewayRoutes {
           route("children", ConsoleGrpc.getChildrenMethod()),
           route("usage", ConsoleGrpc.getUsageMethod()),
           route("history", ConsoleGrpc.getHistoryMethod()),
+          route("changes", ConsoleGrpc.getChangesMethod()),
+          route("format", ConsoleGrpc.getFormatMethod()),
           route("revision-time", ConsoleGrpc.getRevisionTimeMethod()));
 
   private GatewayRoutes() {}

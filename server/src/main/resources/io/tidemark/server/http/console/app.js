@@ -11,6 +11,7 @@ import { loginForm } from "./login.js";
 import { GRACE_MS } from "./poller.js";
 import { clusterStatus } from "./status.js";
 import * as alarms from "./alarms.js";
+import * as changes from "./changes.js";
 import * as clients from "./clients.js";
 import * as feed from "./feed.js";
 import * as keys from "./keys.js";
@@ -28,6 +29,7 @@ const VIEWS = [
   ["leases", "Leases", leases],
   ["alarms", "Alarms", alarms],
   ["clients", "Clients", clients],
+  ["changes", "Changes", changes],
 ];
 const THEME_KEY = "tidemark.theme";
 const TOAST_MS = 6000;

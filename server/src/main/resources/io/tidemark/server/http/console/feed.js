@@ -4,7 +4,7 @@
 import { ApiError, isAbort, readablePrefix, stream, UNAVAILABLE } from "./api.js";
 import { formatInput, fromBase64, prefixEnd, renderBytes, toBase64, parseInput } from "./bytes.js";
 import { formatTime, count, h, heading, show } from "./dom.js";
-import { kubernetesObject } from "./kubernetes.js";
+import { kubernetesSummary } from "./kubernetes.js";
 
 const MAX_ROWS = 400;
 const RENDER_INTERVAL_MS = 100;
@@ -12,8 +12,7 @@ const RETRY_MS = 1000;
 
 function preview(base64) {
   const value = fromBase64(base64);
-  const object = kubernetesObject(value);
-  return object ? [object.apiVersion, object.kind, object.name].map((bytes) => bytes && [renderBytes(bytes, { maxBytes: 160 }), " "]) : renderBytes(value, { maxBytes: 160 });
+  return kubernetesSummary(value)?.map((word) => [renderBytes(word, { maxBytes: 160 }), " "]) ?? renderBytes(value, { maxBytes: 160 });
 }
 
 export function create({ showError, cluster }) {

@@ -3,7 +3,7 @@
 import { h } from "./dom.js";
 
 const GROUPS = [
-  ["Global", [["1 … 8", "Switch view"], ["d", "Toggle dark theme"], ["?", "Show this dialog"], ["Esc", "Leave an input field, or close this dialog"]]],
+  ["Global", [["1 … 9", "Switch view"], ["d", "Toggle dark theme"], ["?", "Show this dialog"], ["Esc", "Leave an input field, or close this dialog"]]],
   [
     "Keys",
     [
@@ -17,6 +17,7 @@ const GROUPS = [
     ],
   ],
   ["Watch", [["/", "Edit the prefix"], ["p", "Pause or resume"]]],
+  ["Changes", [["/", "Edit the prefix"]]],
   ["Watchers", [["/", "Edit the key"]]],
 ];
 

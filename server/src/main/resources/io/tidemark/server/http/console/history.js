@@ -3,7 +3,7 @@
 import { call, isAbort } from "./api.js";
 import { fromBase64, EMPTY, renderBytes, toBase64, utf8 } from "./bytes.js";
 import { button, count, formatDateTime, h, show, size } from "./dom.js";
-import { renderDiff } from "./diff.js";
+import { loadDiff } from "./diff.js";
 
 const PAGE_SIZE = 50;
 
@@ -41,6 +41,7 @@ export class HistoryView {
     if (keyChanged) {
       this.versions = [];
       this.element.hidden = true;
+      this.shown = null;
     }
     await this.load(false);
   }
@@ -99,7 +100,7 @@ export class HistoryView {
     show(this.list, this.versions.map((version, i) => this.row(version, i, i === current)));
     this.older.hidden = !this.more;
     this.note.textContent = this.more ? "" : this.compactRevision > 0 ? `Compact revision: ${count(this.compactRevision)}.` : "No older versions.";
-    show(this.change, current < 0 ? h("p", { class: "muted" }, "The key did not exist at this revision.") : this.changes(current));
+    this.showChange(current);
   }
 
   row({ revision, deleted, version, value, time, user, leaseExpired }, i, current) {
@@ -122,12 +123,23 @@ export class HistoryView {
     );
   }
 
-  changes(i) {
+  // A version never changes, so its diff is loaded once while it stays selected.
+  async showChange(i) {
     const version = this.versions[i];
+    if (version && this.shown?.revision === version.revision) return;
+    const shown = (this.shown = { revision: version?.revision });
+    if (!version) return void show(this.change, h("p", { class: "muted" }, "The key did not exist at this revision."));
+    const revision = count(version.revision);
     const before = this.versions[i + 1];
-    if (version.deleted) return [h("h3", {}, `Deleted at revision ${count(version.revision)}`), before ? renderDiff(before.value, EMPTY) : null];
-    if (version.version === 1) return [h("h3", {}, `Created at revision ${count(version.revision)}`), renderDiff(EMPTY, version.value)];
-    if (!before) return h("p", { class: "muted" }, this.more ? "Load older versions to see the diff." : "The previous version has been compacted.");
-    return [h("h3", {}, `Revision ${count(before.revision)} to ${count(version.revision)}`), renderDiff(before.value, version.value)];
+    const title = version.deleted ? `Deleted at revision ${revision}` : version.version === 1 ? `Created at revision ${revision}` : before ? `Revision ${count(before.revision)} to ${revision}` : `Updated at revision ${revision}`;
+    try {
+      const diff = await loadDiff(this.key, version.revision);
+      if (this.shown === shown) show(this.change, h("h3", {}, title), diff);
+    } catch (failure) {
+      if (this.shown !== shown) return;
+      this.shown = null;
+      show(this.change);
+      this.onFailure(failure);
+    }
   }
 }

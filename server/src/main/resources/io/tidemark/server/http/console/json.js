@@ -60,11 +60,6 @@ export function jsonLines(text) {
   return lines;
 }
 
-/** Returns the lines as strings, for diffing. */
-export function lineTexts(lines) {
-  return lines.map((line) => line.map(([, piece]) => piece).join(""));
-}
-
 /** Renders the lines with syntax highlighting. */
 export function jsonElement(lines) {
   return h(

@@ -5,6 +5,7 @@ import { call, isAbort, UNAVAILABLE } from "./api.js";
 import { fromBase64, toBase64, formatInput, parseInput } from "./bytes.js";
 import { button, h, heading } from "./dom.js";
 import { HistoryView } from "./history.js";
+import { kubernetesLines } from "./kubernetes.js";
 import { Timeline } from "./timeline.js";
 import { KeyTree, separatorOf } from "./tree.js";
 import { UsageTree } from "./usage.js";
@@ -116,8 +117,8 @@ export function create({ cluster, showError }) {
     const key = selectedKey;
     try {
       const response = await call("/v3/kv/range", { key: toBase64(key), serializable: true, revision: String(timeline.revision) }, valueAborter.signal);
-      const kv = response.kvs?.[0];
-      if (kv) value.open({ ...kv, key, value: fromBase64(kv.value) });
+      const kv = response.kvs && { ...response.kvs[0], key, value: fromBase64(response.kvs[0].value) };
+      if (kv) value.open(kv, await kubernetesLines(kv, valueAborter.signal));
       else value.blank("Key not found", timeline.follows ? "The key does not exist at the current revision. Any retained versions are listed below." : "The key did not exist at this revision.");
     } catch (failure) {
       if (!isAbort(failure)) onFailure(failure);

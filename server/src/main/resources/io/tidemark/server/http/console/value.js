@@ -4,7 +4,6 @@ import { asText, renderBytes, toBase64 } from "./bytes.js";
 import { button, count, h, hex, show, size } from "./dom.js";
 import { hexLines } from "./hex.js";
 import { jsonElement, jsonLines } from "./json.js";
-import { kubernetesLines, kubernetesObject } from "./kubernetes.js";
 
 const MAX_TEXT_BYTES = 64 * 1024;
 const MAX_HEX_BYTES = 4 * 1024;
@@ -24,8 +23,12 @@ export class ValueView {
     show(this.element, h("div", { class: "empty" }, h("strong", {}, title), h("p", {}, text)));
   }
 
-  /** Shows a KeyValue from the gateway whose key and value have been decoded to bytes. */
-  open(kv) {
+  /**
+   * Shows a KeyValue from the gateway whose key and value have been decoded to bytes. `fields` is the
+   * result of kubernetesLines.
+   */
+  open(kv, fields) {
+    this.fields = fields;
     if (this.kv === null || toBase64(this.kv.key) !== toBase64(kv.key)) this.showAll = false;
     this.kv = kv;
     this.draw();
@@ -41,10 +44,9 @@ export class ValueView {
   draw() {
     const { key, value } = this.kv;
     const text = asText(value);
-    const object = kubernetesObject(value);
-    const lines = object ? kubernetesLines(object) : text !== null && value.length <= MAX_JSON_BYTES ? jsonLines(text) : null;
-    const supported = { text: true, json: !object && lines !== null, fields: object !== null, hex: true };
-    const defaultFormat = object ? "fields" : lines !== null ? "json" : text !== null ? "text" : "hex";
+    const lines = text !== null && value.length <= MAX_JSON_BYTES ? jsonLines(text) : null;
+    const supported = { text: true, json: lines !== null, fields: this.fields !== null, hex: true };
+    const defaultFormat = this.fields ? "fields" : lines !== null ? "json" : text !== null ? "text" : "hex";
     const format = this.preferredFormat && supported[this.preferredFormat] ? this.preferredFormat : defaultFormat;
     const tabs = Object.entries(FORMATS).map(([name, label]) =>
       h("button", { type: "button", role: "tab", "aria-selected": String(name === format), disabled: !supported[name], onclick: () => this.format(name) }, label),
@@ -54,7 +56,7 @@ export class ValueView {
       this.element,
       h("div", { class: "headline" }, h("h2", {}, renderBytes(key, { maxBytes: 2048 })), h("div", { class: "tabs", role: "tablist" }, tabs), copy),
       this.metadata(),
-      this.body(format, value, lines),
+      this.body(format, value, format === "fields" ? this.fields : lines),
     );
   }
 

@@ -1,0 +1,61 @@
+package io.tidemark.server.service;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.api.tidemarkpb.FormatRequest;
+import io.tidemark.api.tidemarkpb.FormatResponse;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.mvcc.model.KeyVersion;
+import io.tidemark.values.Line;
+import io.tidemark.values.Values;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Turns a version of a key, or its change, into the lines that the console shows. Stateless. */
+final class VersionFormatter {
+  private static final int MAX_OBJECT_LINES = 4000;
+  private static final int MAX_DIFF_LINES = 400;
+
+  private VersionFormatter() {}
+
+  /** Returns the response without a header. */
+  static FormatResponse.Builder format(ReadView view, FormatRequest request) {
+    List<KeyVersion> versions = new ArrayList<>(2);
+    view.forEachVersion(
+        request.getKey(),
+        request.getRevision() + 1,
+        version -> versions.add(version) && versions.size() < 2 && request.getDiff());
+    FormatResponse.Builder response = FormatResponse.newBuilder();
+    for (Line line : lines(view, request, versions)) {
+      response.addLinesBuilder().setSign(line.kind().sign()).setText(line.text());
+    }
+    return response;
+  }
+
+  private static List<Line> lines(ReadView view, FormatRequest request, List<KeyVersion> versions) {
+    if (versions.isEmpty() || versions.get(0).revision() != request.getRevision()) {
+      return List.of(new Line(Line.Kind.NOTE, "this version has been compacted"));
+    }
+    KeyValue kv = versions.get(0).kv();
+    ByteString after = reserve(view, kv);
+    if (!request.getDiff()) {
+      return after == null ? List.of() : Values.kubernetesObject(after, MAX_OBJECT_LINES);
+    }
+    if (kv != null && kv.getVersion() == 1) {
+      return Values.diff(null, after, MAX_DIFF_LINES);
+    }
+    ByteString before = versions.size() == 2 ? reserve(view, versions.get(1).kv()) : null;
+    return before == null
+        ? List.of(new Line(Line.Kind.NOTE, "the previous version has been compacted"))
+        : Values.diff(before, after, MAX_DIFF_LINES);
+  }
+
+  private static @Nullable ByteString reserve(ReadView view, @Nullable KeyValue kv) {
+    if (kv == null) {
+      return null;
+    }
+    view.reserveResponseBytes(Values.heapBytes(kv.getValue()));
+    return kv.getValue();
+  }
+}

@@ -1,0 +1,154 @@
+package io.tidemark.values;
+
+import com.google.protobuf.ByteString;
+import io.tidemark.values.Line.Kind;
+import io.tidemark.values.Node.Fields;
+import io.tidemark.values.Node.Items;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns values into lines for people. Thread-safe; never throws because of a value's content. The
+ * first Kubernetes object in protobuf makes it read the schema from the class path.
+ */
+public final class Values {
+  /** Followed by the provider's name and a colon. */
+  private static final ByteString ENCRYPTED = ByteString.copyFromUtf8("k8s:enc:");
+
+  /**
+   * A node with its name, or a line, takes about this much heap, and at least two bytes of a value.
+   */
+  private static final int NODE_BYTES = 160;
+
+  private Values() {}
+
+  /** Returns an estimate of the heap that it takes to show or compare a value, in bytes. */
+  public static long heapBytes(ByteString value) {
+    return 8L * value.size()
+        + (long) NODE_BYTES * Math.min(value.size() / 2, ParseBudget.MAX_NODES);
+  }
+
+  /**
+   * Shows a Kubernetes object much as {@code kubectl get -o yaml} does, or says that it is
+   * encrypted. Returns no lines for any other value.
+   *
+   * @param maxLines positive; a note tells how many further lines there are
+   */
+  public static List<Line> kubernetesObject(ByteString value, int maxLines) {
+    Lines out = new Lines(maxLines);
+    if (value.startsWith(ENCRYPTED)) {
+      out.add(Kind.NOTE, describeEncrypted(value));
+    } else if (parse(value) instanceof Fields object && isKubernetesObject(object)) {
+      new YamlPrinter(out, Kind.UNCHANGED).print("", object);
+    }
+    return out.finish();
+  }
+
+  /**
+   * Compares two states of a key. Returns at least one line, which is a note if nothing differs.
+   *
+   * @param before null if the key did not exist
+   * @param after null if the key was deleted; at least one of the two is not null
+   * @param maxLines positive; a note tells how many further lines there are
+   */
+  public static List<Line> diff(
+      @Nullable ByteString before, @Nullable ByteString after, int maxLines) {
+    Lines out = new Lines(maxLines);
+    if (before != null && after != null) {
+      compare(before, after, out);
+    } else if (before != null) {
+      printWhole(before, Kind.REMOVED, out);
+    } else if (after != null) {
+      printWhole(after, Kind.ADDED, out);
+    }
+    return out.finish();
+  }
+
+  private static void printWhole(ByteString value, Kind kind, Lines out) {
+    Node node = parse(value);
+    if (value.isEmpty()) {
+      out.add(Kind.NOTE, "the value is empty");
+    } else if (value.startsWith(ENCRYPTED)) {
+      out.add(Kind.NOTE, describeEncrypted(value));
+    } else if (node != null) {
+      new YamlPrinter(out, kind).print("", node);
+    } else if (isText(value)) {
+      TextDiff.splitWhole(value.toStringUtf8()).forEach(line -> out.add(kind, line));
+    } else if (kind == Kind.ADDED) {
+      TextDiff.compareBytes(ByteString.EMPTY, value, out);
+    } else {
+      TextDiff.compareBytes(value, ByteString.EMPTY, out);
+    }
+  }
+
+  private static void compare(ByteString before, ByteString after, Lines out) {
+    if (before.equals(after)) {
+      out.add(Kind.NOTE, "the value has not changed");
+      return;
+    }
+    if (before.startsWith(ENCRYPTED) || after.startsWith(ENCRYPTED)) {
+      out.add(Kind.NOTE, describeEncrypted(after.startsWith(ENCRYPTED) ? after : before));
+      return;
+    }
+    Node oldNode = parse(before);
+    Node newNode = oldNode == null ? null : parse(after);
+    if (oldNode != null && newNode != null) {
+      new FieldDiff(out).compare("", oldNode, newNode);
+      if (out.isEmpty()) {
+        out.add(
+            Kind.NOTE,
+            newNode instanceof Fields object && isKubernetesObject(object)
+                ? "only managedFields or empty fields have changed"
+                : "only the formatting or the order of fields has changed");
+      }
+    } else if (isText(before) && isText(after)) {
+      TextDiff.compare(lines(before), lines(after), "", out);
+    } else {
+      TextDiff.compareBytes(before, after, out);
+    }
+    if (out.isEmpty()) {
+      out.add(Kind.NOTE, "the value has changed in a part that is not shown");
+    }
+  }
+
+  private static List<String> lines(ByteString text) {
+    return text.isEmpty() ? List.of() : TextDiff.split(text.toStringUtf8());
+  }
+
+  private static boolean isText(ByteString value) {
+    return value.isValidUtf8() && !value.startsWith(KubernetesDecoder.MAGIC);
+  }
+
+  /** Returns a Kubernetes object, or a JSON object or array, or else null. */
+  private static @Nullable Node parse(ByteString value) {
+    Node node;
+    try {
+      node =
+          value.startsWith(KubernetesDecoder.MAGIC)
+              ? KubernetesDecoder.decode(value)
+              : JsonDecoder.decode(value, new ParseBudget(), 0);
+    } catch (IOException unstructured) {
+      return null;
+    }
+    // Custom resources are stored as JSON.
+    if (node instanceof Fields object
+        && isKubernetesObject(object)
+        && object.fields().get("metadata") instanceof Fields metadata) {
+      metadata.fields().remove(KubernetesDecoder.MANAGED_FIELDS);
+    }
+    return node instanceof Fields || node instanceof Items ? node : null;
+  }
+
+  private static boolean isKubernetesObject(Fields object) {
+    return object.fields().containsKey("apiVersion") && object.fields().containsKey("kind");
+  }
+
+  private static String describeEncrypted(ByteString value) {
+    int start = ENCRYPTED.size();
+    String provider = value.substring(start, Math.min(value.size(), start + 32)).toStringUtf8();
+    return "the value is encrypted by the Kubernetes API server ("
+        + provider.replaceFirst("(?s)\\W.*", "")
+        + "), so only kubectl can show it";
+  }
+}
