@@ -56,7 +56,7 @@ public record TidemarkVersion(String server, String cluster) {
    */
   public static String earlierRelease(String what) {
     return what
-        + " belongs to Tidemark 0.3 or earlier, which this release cannot upgrade; nothing was"
+        + " belongs to a Tidemark release before 0.5, which this release cannot upgrade; nothing was"
         + " changed. Run `snapshot save` with that release, and `snapshot restore` with this one";
   }
 

@@ -45,14 +45,14 @@ final class VersionCompatibilityTest {
       long revision = cluster.putSync(0, "k", "1");
       cluster.stop(0);
       Path store = liveStore(cluster.directoryOf(0));
-      put(store, FORMAT, new byte[] {11});
+      put(store, FORMAT, new byte[] {12});
       for (int attempt = 0; attempt < 2; attempt++) {
         RuntimeException rejected = assertThrows(RuntimeException.class, () -> cluster.start(0));
         assertTrue(
-            rejected.toString().contains("has format 0b, and this build reads only format 0a"),
+            rejected.toString().contains("has format 0c, and this build reads only format 0b"),
             rejected::toString);
       }
-      put(store, FORMAT, new byte[] {10});
+      put(store, FORMAT, new byte[] {11});
       cluster.start(0);
       TestCluster.await(
           "the earlier write to be recovered",
@@ -73,13 +73,13 @@ final class VersionCompatibilityTest {
       Path received = snapshots.resolve("checkpoint-9_9999");
       copy(live, received);
       put(received, "state".getBytes(StandardCharsets.US_ASCII), state(9, 9999));
-      put(received, FORMAT, new byte[] {11});
+      put(received, FORMAT, new byte[] {12});
       RuntimeException rejected = assertThrows(RuntimeException.class, () -> cluster.start(0));
       assertTrue(
-          rejected.toString().contains("has format 0b, and this build reads only format 0a"),
+          rejected.toString().contains("has format 0c, and this build reads only format 0b"),
           rejected::toString);
       assertEquals(live, liveStore(cluster.directoryOf(0)));
-      put(received, FORMAT, new byte[] {10}); // simulates upgrading the binary
+      put(received, FORMAT, new byte[] {11}); // simulates upgrading the binary
       cluster.start(0);
       assertEquals("1", cluster.read(0, "k"));
       assertTrue(!live.equals(liveStore(cluster.directoryOf(0))));
@@ -90,15 +90,15 @@ final class VersionCompatibilityTest {
   void entryOfNewerVersionStopsMember() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       long revision = cluster.putSync(0, "k", "1");
-      byte[] entry = EntryCodec.encode(new BatchId(77, 1, 1), List.<ByteString>of()).toByteArray();
-      entry[0] = 3;
+      ByteString kind99 = ByteString.fromHex("12039a0600");
+      ByteString entry = EntryCodec.encode(new BatchId(77, 1, 1), List.of(kind99));
       // Append directly, as a newer leader would: a forwarded entry in this format is rejected.
-      var unused = cluster.member(0).node().submit(ByteString.copyFrom(entry));
+      var unused = cluster.member(0).node().submit(entry);
       TestCluster.await("the fatal error", () -> !cluster.fatalErrors.isEmpty());
       String fatalError = cluster.fatalErrors.remove();
       assertTrue(
           fatalError.contains("applying entry ")
-              && fatalError.contains("entry format version 3, this build reads 2"),
+              && fatalError.contains("has the fields [99], which this build does not know"),
           fatalError);
       assertEquals(revision, cluster.member(0).store().revision());
       ProposalResult rejected = cluster.put(0, "k", ByteString.EMPTY).get(20, TimeUnit.SECONDS);

@@ -95,7 +95,7 @@ class StorageFormatTest {
       assertRows(
           store,
           ColumnFamily.META,
-          row(ascii("format"), "0a"),
+          row(ascii("format"), "0b"),
           row(
               ascii("state"),
               "0000000000000002 0000000000000008 0000000000000004 ffffffffffffffff"
@@ -198,7 +198,7 @@ class StorageFormatTest {
           row(
               ascii("compaction"),
               "0000000000000003 0000000000000003 0000000000000003 00000000 0000000000000039"),
-          row(ascii("format"), "0a"),
+          row(ascii("format"), "0b"),
           row(
               ascii("garbage/") + "0000000000000002 00000000",
               "0000000000000039 0000000000000002 00000000 00000039"),
@@ -247,7 +247,7 @@ class StorageFormatTest {
 
   /** The store has none of this format's column families, which a read-write open would add. */
   @ParameterizedTest
-  @ValueSource(strings = {"00", "09", "0b", "0a01", "none"})
+  @ValueSource(strings = {"00", "0a", "0c", "0b01", "none"})
   void rejectsOtherFormatsWithoutChangingAFile(String format) throws Exception {
     RocksDB.loadLibrary();
     try (Options options = new Options().setCreateIfMissing(true);
@@ -264,7 +264,7 @@ class StorageFormatTest {
         assertThrows(
             StorageException.class, () -> MvccStore.open(directory, MvccLimits.defaults()));
     assertEquals(
-        "the store in %s has format %s, and this build reads only format 0a; use the build that wrote it"
+        "the store in %s has format %s, and this build reads only format 0b; use the build that wrote it"
             .formatted(directory, format),
         failure.getMessage());
     assertEquals(before, files());

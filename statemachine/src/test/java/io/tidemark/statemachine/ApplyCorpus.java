@@ -116,7 +116,7 @@ final class ApplyCorpus {
 
   static Set<Integer> kindCodes(FeatureLevel level) {
     Set<Integer> codes = new TreeSet<>();
-    level.commandKinds().forEach(kind -> codes.add((int) kind.code()));
+    level.commandKinds().forEach(kind -> codes.add(kind.getNumber()));
     return codes;
   }
 

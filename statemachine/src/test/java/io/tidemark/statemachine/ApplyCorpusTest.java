@@ -4,11 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.google.protobuf.ByteString;
-import io.tidemark.statemachine.command.BatchId;
+import io.tidemark.api.logpb.InternalRaftRequest;
+import io.tidemark.api.logpb.InternalRaftRequest.KindCase;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.EntryCodec;
-import io.tidemark.statemachine.command.EntryFormatException;
 import io.tidemark.statemachine.feature.ApplyLimits;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.feature.SupportedLevels;
@@ -31,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 final class ApplyCorpusTest {
   private static final SupportedLevels BUILD = SupportedLevels.IMPLEMENTED;
-  private static final int RAISE_KIND = new Command.RaiseFeatureLevel(0, "").encode().byteAt(0);
+  private static final int RAISE_KIND = KindCase.RAISE_FEATURE_LEVEL.getNumber();
 
   /** The section that reaches each field of {@link ApplyLimits}, in the order of the fields. */
   private static final List<String> LIMIT_SECTIONS =
@@ -108,17 +107,11 @@ final class ApplyCorpusTest {
   @Test
   void everyKindThatTheCodecKnowsBelongsToALevel() {
     Set<Integer> known = new TreeSet<>();
-    for (int kind = 0; kind <= 255; kind++) {
-      ByteString command = ByteString.copyFrom(new byte[] {(byte) kind, 0, 0, 0, 0});
-      try {
-        EntryCodec.decode(EntryCodec.encode(new BatchId(1, 1, 1), List.of(command)));
-      } catch (EntryFormatException e) {
-        if (("unknown command kind " + kind).equals(e.getMessage())) {
-          continue;
-        }
-      }
-      known.add(kind);
-    }
+    InternalRaftRequest.getDescriptor()
+        .getOneofs()
+        .get(0)
+        .getFields()
+        .forEach(field -> known.add(field.getNumber()));
     Set<Integer> inLevels = new TreeSet<>();
     BUILD.levels().forEach(level -> inLevels.addAll(ApplyCorpus.kindCodes(level)));
     assertEquals(inLevels, known, ApplyCorpus.CHANGED);
@@ -132,16 +125,13 @@ final class ApplyCorpusTest {
       Set<Integer> rejected = new TreeSet<>();
       for (String section : ApplyCorpus.sections(level)) {
         for (ApplyCorpus.Block block : ApplyCorpus.read(level, section)) {
-          ByteString entry = block.bytes();
-          int at = EntryCodec.overheadBytes();
-          for (String outcome : block.outcome()) {
-            if (outcome.startsWith("ok ") || outcome.startsWith("rejected ")) {
-              ByteString command = entry.substring(at);
-              Set<Integer> kinds = outcome.startsWith("ok ") ? accepted : rejected;
-              kinds.addAll(
-                  List.of((int) command.byteAt(0), (int) EntryCodec.unwrappedKind(command).code()));
-              at += 1 + Integer.BYTES + command.substring(1).asReadOnlyByteBuffer().getInt();
-            }
+          List<String> outcomes =
+              block.outcome().stream().filter(line -> line.matches("(ok|rejected) .*")).toList();
+          List<Command> commands =
+              outcomes.isEmpty() ? List.of() : EntryCodec.decode(block.bytes()).commands();
+          for (int i = 0; i < outcomes.size(); i++) {
+            Set<Integer> kinds = outcomes.get(i).startsWith("ok ") ? accepted : rejected;
+            kinds.add(commands.get(i).toMessage().getKindCase().getNumber());
           }
         }
       }

@@ -1,6 +1,6 @@
 package io.tidemark.it.ageing;
 
-import io.tidemark.statemachine.command.CommandKind;
+import io.tidemark.api.logpb.InternalRaftRequest.KindCase;
 import java.util.Optional;
 import java.util.function.ObjLongConsumer;
 
@@ -38,22 +38,23 @@ enum Action {
   }
 
   /** Returns the action that repeats a command. A new kind does not compile until it has one. */
-  static Optional<Action> repeating(CommandKind kind) {
+  static Optional<Action> repeating(KindCase kind) {
     return Optional.ofNullable(
         switch (kind) {
-          case PUT, DELETE_RANGE, TXN, AUTHENTICATED, AUTO_COMPACT -> KEY;
+          case PUT, DELETE_RANGE, TXN, AUTO_COMPACT -> KEY;
           case COMPACT -> COMPACTION;
           case LEASE_GRANT, LEASE_REVOKE -> LEASE;
           case EXPIRE_LEASE -> LEASE_EXPIRY;
           case CHECKPOINT_LEASES ->
               ELECTION; // a new leader checkpoints a lease that is not renewed
           case ALARM, RAISE_ALARM, DOWNGRADE, AUTH_ENABLE, AUTH_DISABLE -> MAINTENANCE;
-          case MEMBER_ADD, READ_REPLICA_ADD, MEMBER_UPDATE, MEMBER_REMOVE -> LEARNER;
+          case MEMBER_ADD, MEMBER_UPDATE, MEMBER_REMOVE -> LEARNER;
           case MEMBER_PROMOTE, PUBLISH_MEMBER -> VOTER;
           case USER_ADD, USER_DELETE, USER_CHANGE_PASSWORD, ISSUE_TOKEN -> USER;
           case USER_GRANT_ROLE, USER_REVOKE_ROLE, ROLE_ADD, ROLE_DELETE -> USER;
           case ROLE_GRANT_PERMISSION, ROLE_REVOKE_PERMISSION -> USER;
           case RAISE_FEATURE_LEVEL -> null; // once for each release
+          case KIND_NOT_SET -> null;
         });
   }
 

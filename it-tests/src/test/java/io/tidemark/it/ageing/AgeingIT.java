@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidemark.api.etcdserverpb.LeaseLeasesRequest;
+import io.tidemark.api.logpb.InternalRaftRequest.KindCase;
 import io.tidemark.it.backup.ArchiveFixture;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.ResourceIntensive;
-import io.tidemark.statemachine.command.CommandKind;
 import io.tidemark.tools.client.MemberMetrics;
 import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.Product;
@@ -85,10 +85,8 @@ final class AgeingIT {
     if (SELECTED.isEmpty()) {
       assertEveryRpcWasCalled(cluster);
       assertEquals(
-          List.of(CommandKind.RAISE_FEATURE_LEVEL),
-          Stream.of(CommandKind.values())
-              .filter(kind -> Action.repeating(kind).isEmpty())
-              .toList());
+          List.of(KindCase.RAISE_FEATURE_LEVEL, KindCase.KIND_NOT_SET),
+          Stream.of(KindCase.values()).filter(kind -> Action.repeating(kind).isEmpty()).toList());
     }
   }
 

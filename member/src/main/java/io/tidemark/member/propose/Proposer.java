@@ -3,6 +3,7 @@ package io.tidemark.member.propose;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.logpb.InternalRaftRequest;
 import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.concurrent.Futures;
@@ -189,7 +190,8 @@ public final class Proposer implements Proposals {
   @Override
   public CompletableFuture<ProposalResult> propose(
       Command command, Flow flow, Executor callbackExecutor, CallScope scope) {
-    ByteString encoded = command.encode();
+    InternalRaftRequest message = command.toMessage().build();
+    ByteString encoded = EntryCodec.encode(message);
     ApplyWork work = ApplyWork.of(command);
     PendingProposal proposal =
         new PendingProposal(command, encoded.size(), work, flow, callbackExecutor, scope);
@@ -201,11 +203,12 @@ public final class Proposer implements Proposals {
       if (EntryCodec.overheadBytes() + encoded.size() > maxEntryBytes) {
         return reject(EtcdError.REQUEST_TOO_LARGE);
       }
-      if (!featureLevel.get().allows(encoded)) {
+      if (!featureLevel.get().allows(message.getKindCase())) {
         return reject(EtcdError.NOT_CAPABLE);
       }
       throttle.setPressure(compactionPressure.getAsDouble());
-      boolean throttled = throttle.isActive() && EntryCodec.isKvWrite(encoded);
+      boolean throttled =
+          throttle.isActive() && (message.hasPut() || message.hasDeleteRange() || message.hasTxn());
       if (throttled) {
         metrics.recordThrottled();
       }

@@ -11,6 +11,7 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.logpb.InternalRaftRequest.KindCase;
 import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.Flow;
@@ -23,7 +24,6 @@ import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandBatch;
-import io.tidemark.statemachine.command.CommandKind;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.feature.FeatureLevel;
@@ -69,10 +69,8 @@ class ProposerTest {
     Command put = new Command.Put(PutRequest.getDefaultInstance());
     Command authenticated = new Command.Authenticated(new AuthInfo("user", 1), put);
     ProposalResult rejected = new ProposalResult.NotStarted(EtcdError.NOT_CAPABLE);
-    level = new FeatureLevel(0, "0.0", Set.of(CommandKind.AUTHENTICATED), level.limits());
+    level = new FeatureLevel(0, "0.0", Set.of(KindCase.TXN), level.limits());
     assertEquals(rejected, proposer.propose(put).get());
-    assertEquals(rejected, proposer.propose(authenticated).get());
-    level = new FeatureLevel(0, "0.0", Set.of(CommandKind.PUT), level.limits());
     assertEquals(rejected, proposer.propose(authenticated).get());
 
     level = FeatureLevel.BASELINE;

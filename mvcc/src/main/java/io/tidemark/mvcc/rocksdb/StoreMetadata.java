@@ -22,7 +22,7 @@ import org.rocksdb.RocksDBException;
 public final class StoreMetadata {
   static final byte[] FORMAT_KEY = "format".getBytes(StandardCharsets.US_ASCII);
 
-  static final byte[] FORMAT = {10};
+  static final byte[] FORMAT = {11};
 
   private StoreMetadata() {}
 

@@ -1,5 +1,7 @@
 package io.tidemark.statemachine.auth;
 
+import io.tidemark.api.etcdserverpb.AuthDisableRequest;
+import io.tidemark.api.etcdserverpb.AuthEnableRequest;
 import io.tidemark.api.etcdserverpb.AuthRoleAddRequest;
 import io.tidemark.api.etcdserverpb.AuthRoleDeleteRequest;
 import io.tidemark.api.etcdserverpb.AuthRoleGrantPermissionRequest;
@@ -9,12 +11,17 @@ import io.tidemark.api.etcdserverpb.AuthUserChangePasswordRequest;
 import io.tidemark.api.etcdserverpb.AuthUserDeleteRequest;
 import io.tidemark.api.etcdserverpb.AuthUserGrantRoleRequest;
 import io.tidemark.api.etcdserverpb.AuthUserRevokeRoleRequest;
+import io.tidemark.api.logpb.InternalRaftRequest;
+import io.tidemark.api.logpb.IssueTokenRequest;
 
 /**
  * A change to the auth state, as stored in the Raft log. Passwords are already hashed: the API
  * layer sets {@code hashedPassword} and clears {@code password}.
  */
 public sealed interface AuthChange {
+
+  /** Returns the change as it is stored. */
+  InternalRaftRequest.Builder toMessage();
 
   <R> R accept(Visitor<R> visitor);
 
@@ -47,6 +54,11 @@ public sealed interface AuthChange {
   /** Enables authentication and permission checks. */
   record Enable() implements AuthChange {
     @Override
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder().setAuthEnable(AuthEnableRequest.getDefaultInstance());
+    }
+
+    @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.enable(this);
     }
@@ -55,12 +67,23 @@ public sealed interface AuthChange {
   /** Disables authentication, so that every request is permitted. */
   record Disable() implements AuthChange {
     @Override
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder()
+          .setAuthDisable(AuthDisableRequest.getDefaultInstance());
+    }
+
+    @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.disable(this);
     }
   }
 
   record UserAdd(AuthUserAddRequest request) implements AuthChange {
+    @Override
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder().setUserAdd(request);
+    }
+
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.userAdd(this);
@@ -69,12 +92,22 @@ public sealed interface AuthChange {
 
   record UserDelete(AuthUserDeleteRequest request) implements AuthChange {
     @Override
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder().setUserDelete(request);
+    }
+
+    @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.userDelete(this);
     }
   }
 
   record UserChangePassword(AuthUserChangePasswordRequest request) implements AuthChange {
+    @Override
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder().setUserChangePassword(request);
+    }
+
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.userChangePassword(this);
@@ -83,12 +116,22 @@ public sealed interface AuthChange {
 
   record UserGrantRole(AuthUserGrantRoleRequest request) implements AuthChange {
     @Override
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder().setUserGrantRole(request);
+    }
+
+    @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.userGrantRole(this);
     }
   }
 
   record UserRevokeRole(AuthUserRevokeRoleRequest request) implements AuthChange {
+    @Override
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder().setUserRevokeRole(request);
+    }
+
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.userRevokeRole(this);
@@ -97,12 +140,22 @@ public sealed interface AuthChange {
 
   record RoleAdd(AuthRoleAddRequest request) implements AuthChange {
     @Override
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder().setRoleAdd(request);
+    }
+
+    @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.roleAdd(this);
     }
   }
 
   record RoleDelete(AuthRoleDeleteRequest request) implements AuthChange {
+    @Override
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder().setRoleDelete(request);
+    }
+
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.roleDelete(this);
@@ -111,12 +164,22 @@ public sealed interface AuthChange {
 
   record RoleGrantPermission(AuthRoleGrantPermissionRequest request) implements AuthChange {
     @Override
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder().setRoleGrantPermission(request);
+    }
+
+    @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.roleGrantPermission(this);
     }
   }
 
   record RoleRevokePermission(AuthRoleRevokePermissionRequest request) implements AuthChange {
+    @Override
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder().setRoleRevokePermission(request);
+    }
+
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.roleRevokePermission(this);
@@ -134,6 +197,16 @@ public sealed interface AuthChange {
    *     changed, the password must be verified again
    */
   record IssueToken(String user, String tokenPrefix, long authRevision) implements AuthChange {
+    @Override
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder()
+          .setIssueToken(
+              IssueTokenRequest.newBuilder()
+                  .setUser(user)
+                  .setTokenPrefix(tokenPrefix)
+                  .setAuthRevision(authRevision));
+    }
+
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.issueToken(this);

@@ -1,6 +1,9 @@
 package io.tidemark.statemachine.cluster;
 
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.logpb.AddMemberRequest;
+import io.tidemark.api.logpb.ChangeMemberRequest;
+import io.tidemark.api.logpb.InternalRaftRequest;
 import java.util.List;
 
 /**
@@ -10,6 +13,9 @@ import java.util.List;
 public sealed interface MemberChange {
   /** Returns the ID of the member that is changed. */
   long id();
+
+  /** Returns the change as it is stored. */
+  InternalRaftRequest.Builder toMessage();
 
   <R> R accept(Visitor<R> visitor);
 
@@ -52,6 +58,17 @@ public sealed interface MemberChange {
     }
 
     @Override
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder()
+          .setMemberAdd(
+              AddMemberRequest.newBuilder()
+                  .setMember(member)
+                  .setStrict(strict)
+                  .setMaxLearners(maxLearners)
+                  .setReadReplica(readReplica));
+    }
+
+    @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.add(this);
     }
@@ -63,6 +80,12 @@ public sealed interface MemberChange {
    * @param strict whether to reject the change if it could cause quorum loss
    */
   record Remove(long id, boolean strict) implements MemberChange {
+    @Override
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder()
+          .setMemberRemove(ChangeMemberRequest.newBuilder().setId(id).setStrict(strict));
+    }
+
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.remove(this);
@@ -80,6 +103,12 @@ public sealed interface MemberChange {
     }
 
     @Override
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder()
+          .setMemberUpdate(Member.newBuilder().setID(id).addAllPeerURLs(peerUrls));
+    }
+
+    @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.update(this);
     }
@@ -91,6 +120,12 @@ public sealed interface MemberChange {
    * @param strict whether to reject the change if it could cause quorum loss
    */
   record Promote(long id, boolean strict) implements MemberChange {
+    @Override
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder()
+          .setMemberPromote(ChangeMemberRequest.newBuilder().setId(id).setStrict(strict));
+    }
+
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.promote(this);

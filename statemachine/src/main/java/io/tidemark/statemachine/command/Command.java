@@ -11,6 +11,12 @@ import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.logpb.AuthenticatedUser;
+import io.tidemark.api.logpb.CheckpointLeasesRequest;
+import io.tidemark.api.logpb.ExpireLeaseRequest;
+import io.tidemark.api.logpb.HoldFeatureLevelRequest;
+import io.tidemark.api.logpb.InternalRaftRequest;
+import io.tidemark.api.logpb.RaiseFeatureLevelRequest;
 import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.cluster.MemberChange;
@@ -18,16 +24,21 @@ import io.tidemark.statemachine.lease.LeaseCheckpoints;
 import io.tidemark.statemachine.lease.LeaseExpiry;
 
 /**
- * A state change proposed by a client or a member, as stored in the Raft log. The counterpart of
- * etcd's {@code InternalRaftRequest}.
+ * A state change proposed by a client or a member, which the Raft log stores as an {@link
+ * InternalRaftRequest}.
  *
  * <p>Immutable. A command contains every input needed to apply it, so all members that apply it to
  * the same state get the same result.
  */
 public sealed interface Command {
 
-  /** Encodes the command as kind, length and message, for {@link EntryCodec#encode}. */
-  ByteString encode();
+  /** Returns the command as it is stored. */
+  InternalRaftRequest.Builder toMessage();
+
+  /** Encodes the command as a field of an entry. */
+  default ByteString encode() {
+    return EntryCodec.encode(toMessage().build());
+  }
 
   <R> R accept(Visitor<R> visitor);
 
@@ -70,8 +81,8 @@ public sealed interface Command {
   /** Puts one key. */
   record Put(PutRequest request) implements Command {
     @Override
-    public ByteString encode() {
-      return CommandCodec.encode(CommandKind.PUT, request);
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder().setPut(request);
     }
 
     @Override
@@ -83,8 +94,8 @@ public sealed interface Command {
   /** Deletes the keys in a range. */
   record DeleteRange(DeleteRangeRequest request) implements Command {
     @Override
-    public ByteString encode() {
-      return CommandCodec.encode(CommandKind.DELETE_RANGE, request);
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder().setDeleteRange(request);
     }
 
     @Override
@@ -96,8 +107,8 @@ public sealed interface Command {
   /** Evaluates the compares, then executes the success or failure operations in one revision. */
   record Txn(TxnRequest request) implements Command {
     @Override
-    public ByteString encode() {
-      return CommandCodec.encode(CommandKind.TXN, request);
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder().setTxn(request);
     }
 
     @Override
@@ -109,8 +120,8 @@ public sealed interface Command {
   /** Compacts the history below a revision. */
   record Compact(CompactionRequest request) implements Command {
     @Override
-    public ByteString encode() {
-      return CommandCodec.encode(CommandKind.COMPACT, request);
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder().setCompact(request);
     }
 
     @Override
@@ -122,8 +133,8 @@ public sealed interface Command {
   /** A compaction proposed by the leader's auto-compactor. Requires no permission. */
   record AutoCompact(CompactionRequest request) implements Command {
     @Override
-    public ByteString encode() {
-      return CommandCodec.encode(CommandKind.AUTO_COMPACT, request);
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder().setAutoCompact(request);
     }
 
     @Override
@@ -140,8 +151,8 @@ public sealed interface Command {
    */
   record PublishMember(Member member) implements Command {
     @Override
-    public ByteString encode() {
-      return CommandCodec.encode(CommandKind.PUBLISH_MEMBER, member);
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder().setPublishMember(member);
     }
 
     @Override
@@ -153,8 +164,8 @@ public sealed interface Command {
   /** Adds, removes, updates or promotes a member. */
   record ChangeMembers(MemberChange change) implements Command {
     @Override
-    public ByteString encode() {
-      return change.accept(new MemberCommandCodec());
+    public InternalRaftRequest.Builder toMessage() {
+      return change.toMessage();
     }
 
     @Override
@@ -166,8 +177,8 @@ public sealed interface Command {
   /** Raises an alarm on a member's own initiative. Requires no permission. */
   record RaiseAlarm(AlarmMember alarm) implements Command {
     @Override
-    public ByteString encode() {
-      return CommandCodec.encode(CommandKind.RAISE_ALARM, alarm);
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder().setRaiseAlarm(alarm);
     }
 
     @Override
@@ -179,8 +190,8 @@ public sealed interface Command {
   /** Lists, activates or deactivates alarms for a client. */
   record Alarm(AlarmRequest request) implements Command {
     @Override
-    public ByteString encode() {
-      return CommandCodec.encode(CommandKind.ALARM, request);
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder().setAlarm(request);
     }
 
     @Override
@@ -196,9 +207,9 @@ public sealed interface Command {
    */
   record Downgrade(int level, DowngradeInfo info) implements Command {
     @Override
-    public ByteString encode() {
-      return CommandCodec.encode(
-          CommandKind.DOWNGRADE, CommandCodec.withLevel(level, info.toByteString()));
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder()
+          .setDowngrade(HoldFeatureLevelRequest.newBuilder().setLevel(level).setDowngrade(info));
     }
 
     @Override
@@ -214,24 +225,15 @@ public sealed interface Command {
    * @param release the first release that supports the level, which an older build cannot know
    */
   record RaiseFeatureLevel(int level, String release) implements Command {
-    /**
-     * Decodes the output of {@link #message}.
-     *
-     * @throws IllegalArgumentException if the message is truncated
-     */
-    public static RaiseFeatureLevel decode(ByteString message) {
-      return new RaiseFeatureLevel(
-          CommandCodec.level(message), message.substring(Integer.BYTES).toStringUtf8());
-    }
-
-    /** Returns the level (4 bytes, big-endian), followed by the release in UTF-8. */
-    public ByteString message() {
-      return CommandCodec.withLevel(level, ByteString.copyFromUtf8(release));
+    public static RaiseFeatureLevel of(RaiseFeatureLevelRequest request) {
+      return new RaiseFeatureLevel(request.getLevel(), request.getRelease());
     }
 
     @Override
-    public ByteString encode() {
-      return CommandCodec.encode(CommandKind.RAISE_FEATURE_LEVEL, message());
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder()
+          .setRaiseFeatureLevel(
+              RaiseFeatureLevelRequest.newBuilder().setLevel(level).setRelease(release));
     }
 
     @Override
@@ -248,8 +250,8 @@ public sealed interface Command {
    */
   record LeaseGrant(LeaseGrantRequest request) implements Command {
     @Override
-    public ByteString encode() {
-      return CommandCodec.encode(CommandKind.LEASE_GRANT, request);
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder().setLeaseGrant(request);
     }
 
     @Override
@@ -261,8 +263,8 @@ public sealed interface Command {
   /** Revokes a lease and deletes its keys in one revision. */
   record LeaseRevoke(LeaseRevokeRequest request) implements Command {
     @Override
-    public ByteString encode() {
-      return CommandCodec.encode(CommandKind.LEASE_REVOKE, request);
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder().setLeaseRevoke(request);
     }
 
     @Override
@@ -274,8 +276,17 @@ public sealed interface Command {
   /** Records how much time a new leader gives the leases that have not been renewed for long. */
   record CheckpointLeases(LeaseCheckpoints checkpoints) implements Command {
     @Override
-    public ByteString encode() {
-      return CommandCodec.encode(CommandKind.CHECKPOINT_LEASES, checkpoints.encode());
+    public InternalRaftRequest.Builder toMessage() {
+      CheckpointLeasesRequest.Builder request =
+          CheckpointLeasesRequest.newBuilder().setTerm(checkpoints.term());
+      for (LeaseCheckpoints.Checkpoint each : checkpoints.checkpoints()) {
+        request
+            .addCheckpointsBuilder()
+            .setId(each.id())
+            .setGrantIndex(each.grantIndex())
+            .setMillis(each.millis());
+      }
+      return InternalRaftRequest.newBuilder().setCheckpointLeases(request);
     }
 
     @Override
@@ -287,8 +298,13 @@ public sealed interface Command {
   /** Revokes a lease that the leader has found to be expired. */
   record ExpireLease(LeaseExpiry expiry) implements Command {
     @Override
-    public ByteString encode() {
-      return CommandCodec.encode(CommandKind.EXPIRE_LEASE, expiry.encode());
+    public InternalRaftRequest.Builder toMessage() {
+      return InternalRaftRequest.newBuilder()
+          .setExpireLease(
+              ExpireLeaseRequest.newBuilder()
+                  .setTerm(expiry.term())
+                  .setId(expiry.id())
+                  .setGrantIndex(expiry.grantIndex()));
     }
 
     @Override
@@ -300,8 +316,8 @@ public sealed interface Command {
   /** Changes the auth state or issues a token. */
   record Auth(AuthChange change) implements Command {
     @Override
-    public ByteString encode() {
-      return AuthCommandCodec.encode(change);
+    public InternalRaftRequest.Builder toMessage() {
+      return change.toMessage();
     }
 
     @Override
@@ -325,8 +341,13 @@ public sealed interface Command {
     }
 
     @Override
-    public ByteString encode() {
-      return AuthCommandCodec.encode(authInfo, command.encode());
+    public InternalRaftRequest.Builder toMessage() {
+      return command
+          .toMessage()
+          .setUser(
+              AuthenticatedUser.newBuilder()
+                  .setName(authInfo.user())
+                  .setAuthRevision(authInfo.authRevision()));
     }
 
     @Override

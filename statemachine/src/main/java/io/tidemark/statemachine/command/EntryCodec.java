@@ -1,32 +1,56 @@
 package io.tidemark.statemachine.command;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
+import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.logpb.EntryHeader;
+import io.tidemark.api.logpb.InternalRaftRequest;
+import io.tidemark.api.logpb.LogEntry;
+import io.tidemark.common.memory.MessageEncoder;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Encodes and decodes Raft log entries, as specified in {@code docs/internals/format.md}.
+ * Encodes and decodes the {@link LogEntry} messages of {@code log.proto}.
  *
- * <p>An entry is version (1 byte), member ID (8), incarnation (8), sequence (8), time (8), and
- * command count (4), followed by the kind (1), length (4) and message of each command. Integers are
- * big-endian.
- *
- * <p>Decoding is strict: an unknown version or kind, an invalid length or a trailing byte throws
- * {@link EntryFormatException}, because lenient decoding could make members diverge.
+ * <p>A protobuf message is the concatenation of its fields. Each command is therefore encoded on
+ * its own, by the thread that proposes it, and the header can be read without the commands.
  */
 public final class EntryCodec {
-  private static final byte VERSION = 2;
+  private static final int HEADER_BYTES = header(new BatchId(0, 0, 0), 0).size();
+  private static final int COMMAND_TAG = tagOf(LogEntry.COMMANDS_FIELD_NUMBER);
+  private static final int PUT_TAG = tagOf(InternalRaftRequest.PUT_FIELD_NUMBER);
 
-  private static final int TIME_OFFSET = 1 + 3 * Long.BYTES;
-  private static final int HEADER_BYTES = TIME_OFFSET + Long.BYTES + Integer.BYTES;
+  /**
+   * For the messages within a command, at least the nesting depth that the API layer accepts. An
+   * accepted request that could not be decoded from the log would stop every member.
+   */
+  private static final int MAX_MESSAGE_DEPTH = 201;
+
+  /**
+   * A put's value of this size shares the entry's array, and keeps all of it on the heap. An entry
+   * with several commands is at most twice as large.
+   */
+  private static final int MIN_SHARED_VALUE_BYTES = 512 * 1024;
 
   private EntryCodec() {}
+
+  private static int tagOf(int field) {
+    return field << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
+  }
 
   /** Returns the size of the header that precedes the encoded commands of an entry. */
   public static int overheadBytes() {
     return HEADER_BYTES;
+  }
+
+  /** Encodes a command as a field of an entry. The result shares the command's large values. */
+  public static ByteString encode(InternalRaftRequest command) {
+    return MessageEncoder.field(LogEntry.COMMANDS_FIELD_NUMBER, MessageEncoder.encode(command));
   }
 
   /** Encodes a batch of commands as one entry without a time. */
@@ -45,107 +69,109 @@ public final class EntryCodec {
     for (ByteString command : encodedCommands) {
       size = Math.addExact(size, command.size());
     }
-    byte[] bytes = new byte[size];
-    ByteBuffer out = ByteBuffer.wrap(bytes);
-    out.put(VERSION);
-    out.putLong(id.memberId()).putLong(id.incarnation()).putLong(id.sequence());
-    out.putLong(Math.max(0, timeMillis));
-    out.putInt(encodedCommands.size());
-    for (ByteString command : encodedCommands) {
-      command.copyTo(out);
-    }
-    return UnsafeByteOperations.unsafeWrap(bytes);
+    ByteBuffer out = ByteBuffer.allocate(size);
+    header(id, Math.max(0, timeMillis)).copyTo(out);
+    encodedCommands.forEach(command -> command.copyTo(out));
+    return UnsafeByteOperations.unsafeWrap(out.array());
+  }
+
+  private static ByteString header(BatchId id, long timeMillis) {
+    EntryHeader.Builder header =
+        EntryHeader.newBuilder()
+            .setMemberId(id.memberId())
+            .setIncarnation(id.incarnation())
+            .setSequence(id.sequence())
+            .setTimeMillis(timeMillis);
+    return LogEntry.newBuilder().setHeader(header).build().toByteString();
   }
 
   /**
    * Decodes an entry.
    *
-   * @throws EntryFormatException if the entry is malformed or has an unsupported version
+   * @throws EntryFormatException if it is malformed, or has a field that this build does not know
    */
   public static CommandBatch decode(ByteString entry) {
-    ByteBuffer in = header(entry);
-    BatchId id = readId(in);
-    int count = in.position(HEADER_BYTES - Integer.BYTES).getInt();
-    // Validate the count before using it to size an allocation.
-    if (count < 0 || count > in.remaining() / CommandCodec.HEADER_BYTES) {
-      throw new EntryFormatException("invalid command count in entry: " + count + " commands");
-    }
-    List<Command> commands = new ArrayList<>(count);
-    for (int i = 0; i < count; i++) {
-      if (in.remaining() < CommandCodec.HEADER_BYTES) {
-        throw new EntryFormatException("entry is truncated before command " + i);
+    BatchId id = peekId(entry);
+    List<Command> commands = new ArrayList<>();
+    ByteString fields = entry.substring(HEADER_BYTES);
+    CodedInputStream in = fields.newCodedInput();
+    try {
+      for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+        if (tag != COMMAND_TAG) {
+          throw new EntryFormatException(
+              "LogEntry has the field "
+                  + WireFormat.getTagFieldNumber(tag)
+                  + " among its commands");
+        }
+        int length = in.readRawVarint32();
+        int start = in.getTotalBytesRead();
+        in.skipRawBytes(length);
+        commands.add(CommandReader.read(parse(fields.substring(start, start + length))));
       }
-      byte kind = in.get();
-      int length = in.getInt();
-      if (length < 0 || length > in.remaining()) {
-        throw new EntryFormatException(
-            "command " + i + " has an invalid length of " + length + " bytes");
-      }
-      int start = in.position();
-      commands.add(
-          CommandCodec.decode(CommandKind.of(kind), entry.substring(start, start + length)));
-      in.position(start + length);
-    }
-    if (in.hasRemaining()) {
-      throw new EntryFormatException(in.remaining() + " trailing bytes after the last command");
+    } catch (IOException | IllegalArgumentException e) {
+      throw new EntryFormatException(
+          "unreadable command " + commands.size() + ": " + e.getMessage(), e);
     }
     return new CommandBatch(id, commands);
+  }
+
+  private static InternalRaftRequest parse(ByteString command) throws IOException {
+    if (command.size() >= MIN_SHARED_VALUE_BYTES && command.byteAt(0) == PUT_TAG) {
+      InternalRaftRequest shared = parse(command, true);
+      PutRequest put = shared.getPut();
+      if (put.getValue().size() >= MIN_SHARED_VALUE_BYTES) {
+        // Copy the key, which caches keep for longer than the value.
+        ByteString key = UnsafeByteOperations.unsafeWrap(put.getKey().toByteArray());
+        return shared.toBuilder().setPut(put.toBuilder().setKey(key)).build();
+      }
+    }
+    return parse(command, false);
+  }
+
+  private static InternalRaftRequest parse(ByteString command, boolean sharesBytes)
+      throws IOException {
+    CodedInputStream in = command.newCodedInput();
+    in.setRecursionLimit(MAX_MESSAGE_DEPTH);
+    in.enableAliasing(sharesBytes);
+    return InternalRaftRequest.parser().parseFrom(in);
   }
 
   /**
    * Decodes only the batch ID.
    *
-   * @throws EntryFormatException if the header is truncated or has an unsupported version
+   * @throws EntryFormatException if the header is malformed
    */
   public static BatchId peekId(ByteString entry) {
-    return readId(header(entry));
+    EntryHeader header = readHeader(entry);
+    return new BatchId(header.getMemberId(), header.getIncarnation(), header.getSequence());
   }
 
   /**
    * Returns the time at which the entry was proposed, in milliseconds since the epoch on the
    * proposing member's clock, or 0 if the entry has none.
    *
-   * @throws EntryFormatException if the header is malformed or has an unsupported version
+   * @throws EntryFormatException if the header is malformed
    */
   public static long peekTimeMillis(ByteString entry) {
-    return header(entry).getLong(TIME_OFFSET);
+    return readHeader(entry).getTimeMillis();
   }
 
-  /**
-   * Returns the kind of a command or, for a {@link Command.Authenticated}, of the command in it.
-   *
-   * @param command the result of {@link Command#encode()}
-   */
-  public static CommandKind unwrappedKind(ByteString command) {
-    CommandKind kind = CommandKind.of(command.byteAt(0));
-    return kind == CommandKind.AUTHENTICATED ? AuthCommandCodec.innerKind(command) : kind;
-  }
-
-  /** Returns whether an encoded command is a put, a deletion or a transaction. */
-  public static boolean isKvWrite(ByteString command) {
-    CommandKind kind = unwrappedKind(command);
-    return kind == CommandKind.PUT || kind == CommandKind.DELETE_RANGE || kind == CommandKind.TXN;
-  }
-
-  private static ByteBuffer header(ByteString entry) {
-    // The buffer of a substring starts at its offset in the array; positions must start at 0.
-    ByteBuffer in = entry.asReadOnlyByteBuffer().slice();
-    if (in.remaining() < HEADER_BYTES) {
-      throw new EntryFormatException(
-          "entry header is truncated: only " + in.remaining() + " bytes");
+  private static EntryHeader readHeader(ByteString entry) {
+    EntryHeader header;
+    try {
+      header =
+          LogEntry.parseFrom(entry.substring(0, Math.min(entry.size(), HEADER_BYTES))).getHeader();
+    } catch (IOException e) {
+      throw new EntryFormatException("unreadable entry header: " + e.getMessage(), e);
     }
-    byte version = in.get();
-    if (version != VERSION) {
-      throw new EntryFormatException(
-          "entry format version " + Byte.toUnsignedInt(version) + ", this build reads " + VERSION);
+    // Only if all four fields are set does the header take exactly these bytes.
+    if (!(header.hasMemberId()
+            && header.hasIncarnation()
+            && header.hasSequence()
+            && header.hasTimeMillis())
+        || header.getTimeMillis() < 0) {
+      throw new EntryFormatException("the entry header is incomplete, or its time is negative");
     }
-    if (in.getLong(TIME_OFFSET) < 0) {
-      throw new EntryFormatException("invalid time in entry: " + in.getLong(TIME_OFFSET));
-    }
-    return in;
-  }
-
-  private static BatchId readId(ByteBuffer in) {
-    return new BatchId(in.getLong(), in.getLong(), in.getLong());
+    return header;
   }
 }

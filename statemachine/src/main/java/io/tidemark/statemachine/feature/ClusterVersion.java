@@ -3,6 +3,7 @@ package io.tidemark.statemachine.feature;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.api.etcdserverpb.DowngradeInfo;
+import io.tidemark.api.logpb.RaiseFeatureLevelRequest;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.command.Command;
@@ -28,18 +29,18 @@ public record ClusterVersion(FeatureLevel level, DowngradeInfo downgrade) {
    */
   public static ClusterVersion load(ReadView view, SupportedLevels supported) {
     ByteString levelRow = view.tableGet(SystemTable.META, LEVEL_KEY);
-    Command.RaiseFeatureLevel stored =
-        levelRow == null
-            ? new Command.RaiseFeatureLevel(
-                FeatureLevel.BASELINE.number(), FeatureLevel.BASELINE.release())
-            : Command.RaiseFeatureLevel.decode(levelRow);
-    FeatureLevel level = supported.require(stored.level(), stored.release());
     ByteString downgradeRow = view.tableGet(SystemTable.META, DOWNGRADE_KEY);
     try {
+      FeatureLevel baseline = FeatureLevel.BASELINE;
+      Command.RaiseFeatureLevel stored =
+          levelRow == null
+              ? new Command.RaiseFeatureLevel(baseline.number(), baseline.release())
+              : Command.RaiseFeatureLevel.of(RaiseFeatureLevelRequest.parseFrom(levelRow));
+      FeatureLevel level = supported.require(stored.level(), stored.release());
       return new ClusterVersion(
           level, DowngradeInfo.parseFrom(downgradeRow == null ? ByteString.EMPTY : downgradeRow));
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("unreadable downgrade row in the META table", e);
+      throw new IllegalStateException("unreadable feature level or downgrade in the META table", e);
     }
   }
 }

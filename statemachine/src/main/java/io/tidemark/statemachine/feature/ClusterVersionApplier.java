@@ -44,7 +44,10 @@ public final class ClusterVersionApplier {
     }
     version =
         new ClusterVersion(supported.require(raise.level(), raise.release()), version.downgrade());
-    txn.tablePut(SystemTable.META, ClusterVersion.LEVEL_KEY, raise.message());
+    txn.tablePut(
+        SystemTable.META,
+        ClusterVersion.LEVEL_KEY,
+        raise.toMessage().getRaiseFeatureLevel().toByteString());
     return Optional.empty();
   }
 

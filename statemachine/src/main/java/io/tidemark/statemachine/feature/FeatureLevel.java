@@ -1,10 +1,7 @@
 package io.tidemark.statemachine.feature;
 
-import com.google.common.collect.ImmutableSet;
 import com.google.common.collect.Sets;
-import com.google.protobuf.ByteString;
-import io.tidemark.statemachine.command.CommandKind;
-import io.tidemark.statemachine.command.EntryCodec;
+import io.tidemark.api.logpb.InternalRaftRequest.KindCase;
 import io.tidemark.statemachine.request.AdmissionValidator;
 import java.util.EnumSet;
 import java.util.Set;
@@ -19,7 +16,7 @@ import java.util.Set;
  * @param limits the limits that are checked at apply time
  */
 public record FeatureLevel(
-    int number, String release, Set<CommandKind> commandKinds, ApplyLimits limits) {
+    int number, String release, Set<KindCase> commandKinds, ApplyLimits limits) {
   /**
    * The level at which a new cluster starts, and one that was restored from a backup. Its limits
    * let every entry fit into a member with 256 MiB, and admit one scan of a million keys.
@@ -28,10 +25,7 @@ public record FeatureLevel(
       new FeatureLevel(
           1,
           "0.5",
-          ImmutableSet.<CommandKind>builder()
-              .addAll(EnumSet.range(CommandKind.PUT, CommandKind.EXPIRE_LEASE))
-              .addAll(EnumSet.range(CommandKind.AUTHENTICATED, CommandKind.ISSUE_TOKEN))
-              .build(),
+          EnumSet.range(KindCase.PUT, KindCase.ISSUE_TOKEN),
           new ApplyLimits(
               /* maxResponseBytes= */ 1L << 20,
               /* maxSupersededBytes= */ 4L << 20,
@@ -48,11 +42,10 @@ public record FeatureLevel(
   }
 
   /**
-   * Returns whether an encoded command may be proposed at this level. A command of a later level
-   * must stay out of the log, because it would stop every member that cannot decode it.
+   * Returns whether a command may be proposed at this level. A command of a later level must stay
+   * out of the log, because it would stop every member that cannot decode it.
    */
-  public boolean allows(ByteString command) {
-    return commandKinds.contains(CommandKind.of(command.byteAt(0)))
-        && commandKinds.contains(EntryCodec.unwrappedKind(command));
+  public boolean allows(KindCase kind) {
+    return commandKinds.contains(kind);
   }
 }

@@ -1,9 +1,5 @@
 package io.tidemark.statemachine.lease;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -13,8 +9,6 @@ import java.util.List;
  * @param term the leader's term; the command has no effect in an entry of another term
  */
 public record LeaseCheckpoints(long term, List<Checkpoint> checkpoints) {
-  private static final int CHECKPOINT_BYTES = 3 * Long.BYTES;
-
   public LeaseCheckpoints {
     checkpoints = List.copyOf(checkpoints);
   }
@@ -31,32 +25,5 @@ public record LeaseCheckpoints(long term, List<Checkpoint> checkpoints) {
         throw new IllegalArgumentException("lease checkpoint is negative");
       }
     }
-  }
-
-  /** Encodes the term, and the fields of each checkpoint in their order, 8 bytes each. */
-  public ByteString encode() {
-    ByteBuffer out = ByteBuffer.allocate(Long.BYTES + checkpoints.size() * CHECKPOINT_BYTES);
-    out.putLong(term);
-    checkpoints.forEach(each -> out.putLong(each.id).putLong(each.grantIndex).putLong(each.millis));
-    return UnsafeByteOperations.unsafeWrap(out.array());
-  }
-
-  /**
-   * Decodes the output of {@link #encode}.
-   *
-   * @throws IllegalArgumentException if it is invalid
-   */
-  public static LeaseCheckpoints decode(ByteString bytes) {
-    if (bytes.size() % CHECKPOINT_BYTES != Long.BYTES) {
-      throw new IllegalArgumentException(
-          "lease checkpoints have an invalid length of " + bytes.size() + " bytes");
-    }
-    ByteBuffer in = bytes.asReadOnlyByteBuffer();
-    long term = in.getLong();
-    List<Checkpoint> checkpoints = new ArrayList<>();
-    while (in.hasRemaining()) {
-      checkpoints.add(new Checkpoint(in.getLong(), in.getLong(), in.getLong()));
-    }
-    return new LeaseCheckpoints(term, checkpoints);
   }
 }
