@@ -95,7 +95,6 @@
     <grpc.version>1.86.0</grpc.version>
     <gson.version>2.15.0</gson.version>
     <guava.version>33.8.0-jre</guava.version>
-    <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jetcd.version>0.8.7</jetcd.version>
     <!-- The last version that runs on both Netty 4.1 and 4.2, and so with both Spring Boot 3 and 4. -->
     <jetcd.oldest.version>0.8.5</jetcd.oldest.version>
@@ -280,11 +279,6 @@
         <version>${snakeyaml.version}</version>
       </dependency>
       <dependency>
-        <groupId>org.hdrhistogram</groupId>
-        <artifactId>HdrHistogram</artifactId>
-        <version>${hdrhistogram.version}</version>
-      </dependency>
-      <dependency>
         <groupId>org.slf4j</groupId>
         <artifactId>slf4j-api</artifactId>
         <version>${slf4j.version}</version>
@@ -460,11 +454,6 @@
       <dependency>
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-spring-boot-starter</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.tidemark</groupId>
-        <artifactId>tidemark-bench</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -745,10 +734,9 @@
 
   <profiles>
     <profile>
-      <!-- Adds the load generator and the comparison with etcd; see scripts/compare. -->
+      <!-- Adds the comparison with etcd; see scripts/compare. -->
       <id>bench</id>
       <modules>
-        <module>devtools/bench</module>
         <module>devtools/compare</module>
       </modules>
     </profile>

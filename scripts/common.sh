@@ -67,8 +67,8 @@ exec_devtool() {
   local stamp=$ROOT/devtools/$1/target/built path=$INSTALLATION/lib/tidemark.jar module
   local modules=(devtools/{checker,chaos} libraries/testkit) maven=(mvn -q -B -f "$ROOT" -Pquick -Pbench -pl "devtools/$1" -am package)
   if [ "$1" = compare ]; then
-    modules+=(devtools/{bench,compare})
-    path+=":$ROOT/devtools/bench/target/dependency/*:$ROOT/devtools/compare/target/dependency/*"
+    modules+=(devtools/compare)
+    path+=":$ROOT/devtools/compare/target/dependency/*"
   fi
   shift
   "$ROOT/scripts/cluster" build

@@ -16,10 +16,6 @@
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-bench</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.tidemark</groupId>
       <artifactId>tidemark-chaos</artifactId>
     </dependency>
     <dependency>

@@ -18,6 +18,10 @@ record BenchClusterConfig(int members, List<String> flags) {
     flags = List.copyOf(flags);
   }
 
+  BenchClusterConfig withMembers(int count) {
+    return new BenchClusterConfig(count, flags);
+  }
+
   /**
    * Returns the specs of a cluster's members. The client ports are consecutive from {@code
    * firstPort}, and the peer ports follow them.

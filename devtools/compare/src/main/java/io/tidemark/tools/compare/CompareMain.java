@@ -1,8 +1,10 @@
 package io.tidemark.tools.compare;
 
-import io.tidemark.tools.bench.client.BenchException;
+import io.tidemark.clusterconfig.types.GoDuration;
 import java.io.IOException;
+import java.time.Duration;
 import picocli.CommandLine;
+import picocli.CommandLine.TypeConversionException;
 
 /** The entry point of {@code scripts/compare}. */
 public final class CompareMain {
@@ -16,14 +18,23 @@ public final class CompareMain {
     return new CommandLine(new CompareCommand())
         // The script passes defaults before the user's arguments, which must override them.
         .setOverwrittenOptionsAllowed(true)
+        .registerConverter(Duration.class, CompareMain::parseDuration)
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setExecutionExceptionHandler(
             (failure, commandLine, parsed) -> {
               if (!(failure instanceof BenchException || failure instanceof IOException)) {
                 throw failure;
               }
-              commandLine.getErr().println("compare: " + BenchException.describe(failure));
+              Object cause = failure instanceof IOException ? failure : failure.getMessage();
+              commandLine.getErr().println("compare: " + cause);
               return 1;
             });
+  }
+
+  private static Duration parseDuration(String value) {
+    return GoDuration.parse(value)
+        .filter(duration -> duration.compareTo(Duration.ZERO) > 0)
+        .orElseThrow(
+            () -> new TypeConversionException("'" + value + "' is not a positive duration"));
   }
 }

@@ -1,11 +1,9 @@
 package io.tidemark.tools.compare;
 
-import io.tidemark.tools.compare.RecoveryResult.Window;
 import io.tidemark.tools.process.ExternalCommand;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 
 /**
@@ -15,16 +13,30 @@ import java.time.Duration;
 final class LightLoad implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
+  /**
+   * The results of the requests that began in one period.
+   *
+   * @param longestPauseMillis the longest time without a successful put
+   */
+  record Window(double p50Millis, double p99Millis, double failures, double longestPauseMillis) {
+    static Window parse(String line) {
+      String[] numbers = line.substring(line.indexOf(": ") + 2).strip().split(" ", -1);
+      return new Window(
+          Double.parseDouble(numbers[0]),
+          Double.parseDouble(numbers[1]),
+          Double.parseDouble(numbers[2]),
+          Double.parseDouble(numbers[3]));
+    }
+  }
+
   private final ExternalCommand.Running client;
 
-  /** Starts the client, which is built from {@code it-tests/etcd/compareload}. */
-  LightLoad(String program, BenchCluster cluster, Path directory) {
-    String[] endpoints =
-        cluster.endpoints().stream().map(e -> e.host() + ":" + e.port()).toArray(String[]::new);
+  /** Starts the client. */
+  LightLoad(Comparison comparison, BenchCluster cluster) {
     client =
-        ExternalCommand.of(program, "steady")
-            .withArgs(endpoints)
-            .start(directory.resolve("compareload.log"));
+        ExternalCommand.of(comparison.compareload(), "steady")
+            .withArgs(cluster.addresses().toArray(String[]::new))
+            .start(comparison.directory().resolve("compareload.log"));
   }
 
   /** Ends the current window, and waits for the requests that began in it. */

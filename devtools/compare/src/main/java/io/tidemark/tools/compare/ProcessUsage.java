@@ -23,21 +23,15 @@ record ProcessUsage(double cpuSeconds, long rssBytes) {
 
   private static final int SYSTEM_TIME = 15 - 3;
 
-  private static final int CHILDREN_USER_TIME = 16 - 3;
-  private static final int CHILDREN_SYSTEM_TIME = 17 - 3;
-
-  private static final int IDLE = 4;
-  private static final int IOWAIT = 5;
-
   /** Returns the usage of a process, or zero if it exits before or during the read. */
   static ProcessUsage of(long pid) {
     String stat = read(pid, "stat");
     return stat.isEmpty() ? new ProcessUsage(0, 0) : parse(stat, read(pid, "status"));
   }
 
-  /** Returns the bytes that a process has caused to be written to disk, or 0 if it has exited. */
-  static long diskWriteBytes(long pid) {
-    return field(read(pid, "io"), "write_bytes:");
+  /** Returns the resident memory of a process that no file backs, or 0 if it has exited. */
+  static long anonymousBytes(long pid) {
+    return field(read(pid, "status"), "RssAnon:") * 1024;
   }
 
   /** Returns the peak resident set size of a process in bytes, or 0 if it has exited. */
@@ -58,48 +52,12 @@ record ProcessUsage(double cpuSeconds, long rssBytes) {
     }
   }
 
-  /** Returns the CPU time of all exited children of this process, in seconds. */
-  static double childrenCpuSeconds() {
-    try {
-      return parseCpuSeconds(
-          Files.readString(Path.of("/proc/self/stat")), CHILDREN_USER_TIME, CHILDREN_SYSTEM_TIME);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  /** Returns the CPU time used on the whole machine since boot, in seconds. */
-  static double machineCpuSeconds() {
-    try {
-      return parseMachineCpuSeconds(Files.readString(Path.of("/proc/stat")));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  /**
-   * Sums the first line of {@code /proc/stat}, except for idle and iowait time, and guest time,
-   * which user time already includes.
-   */
-  static double parseMachineCpuSeconds(String stat) {
-    String[] fields = stat.substring(0, stat.indexOf('\n')).trim().split(" +", -1);
-    long ticks = 0;
-    for (int i = 1; i <= 8; i++) {
-      ticks += i == IDLE || i == IOWAIT ? 0 : Long.parseLong(fields[i]);
-    }
-    return ticks / TICKS_PER_SECOND;
-  }
-
-  private static double parseCpuSeconds(String stat, int user, int system) {
+  static ProcessUsage parse(String stat, String status) {
     // The command name is in parentheses and may itself contain spaces and parentheses, so it ends
     // at the last closing parenthesis.
     String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
-    return (Long.parseLong(fields[user]) + Long.parseLong(fields[system])) / TICKS_PER_SECOND;
-  }
-
-  static ProcessUsage parse(String stat, String status) {
-    return new ProcessUsage(
-        parseCpuSeconds(stat, USER_TIME, SYSTEM_TIME), field(status, "VmRSS:") * 1024);
+    long ticks = Long.parseLong(fields[USER_TIME]) + Long.parseLong(fields[SYSTEM_TIME]);
+    return new ProcessUsage(ticks / TICKS_PER_SECOND, field(status, "VmRSS:") * 1024);
   }
 
   /** Returns the number in the line that starts with {@code label}, or 0 if there is none. */

@@ -1,111 +1,120 @@
 package io.tidemark.tools.compare;
 
-import io.tidemark.tools.compare.RecoveryResult.Restart;
-import io.tidemark.tools.compare.RecoveryResult.Steady;
-import io.tidemark.tools.compare.RecoveryResult.Window;
+import io.tidemark.tools.compare.LightLoad.Window;
 import io.tidemark.tools.process.Cgroup;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Measures a steady load on a new cluster, and under that load the death of the leader, its return
- * and a rolling restart. Blocks.
- *
- * @param program the client, built from {@code it-tests/etcd/compareload}
+ * Measures a {@link LightLoad} on a new cluster, and under that load the death of the leader, its
+ * return and a rolling restart. Blocks.
  */
-record RecoveryRunner(
-    String program, Path directory, BenchClusterConfig config, PrintWriter progress) {
+record RecoveryRunner(Comparison comparison, PrintWriter warnings) {
+  static final Measure LIGHT_P99 = light("Latency of a put, p99", "ms");
+  static final Measure LIGHT_MEMORY = light("Memory of a member", "MiB");
+  static final Measure FAILOVER = crash("Writes pause when the leader crashes", "ms");
+  static final Measure REJOIN = crash("A crashed member serves again after", "s");
+
   private static final Duration WARMUP = Duration.ofSeconds(50);
   private static final Duration STEADY_WINDOW = Duration.ofSeconds(10);
 
   /** The time after each restart and after the kill, which counts towards the results. */
   private static final Duration PAUSE = Duration.ofSeconds(4);
 
-  /** Runs each system in turn, {@code pairs} times. */
-  List<RecoveryResult> run(List<SystemUnderTest> systems, int pairs)
-      throws IOException, InterruptedException {
-    List<RecoveryResult> results = new ArrayList<>();
+  private static Measure light(String title, String unit) {
+    return Measure.cost("Light load", title, unit);
+  }
+
+  private static Measure crash(String title, String unit) {
+    return Measure.cost("Crash and restart", title, unit);
+  }
+
+  void run() throws IOException, InterruptedException {
     List<Cgroup> cgroups = new ArrayList<>();
     try {
-      if (pairs > 0) {
-        createCgroups(cgroups);
-      }
-      for (int run = 0; run < pairs * systems.size(); run++) {
-        SystemUnderTest system = systems.get(run % systems.size());
-        try (BenchCluster cluster = BenchCluster.start(system, directory, config, cgroups)) {
-          results.add(measure(cluster));
-          cluster.deleteData();
+      createCgroups(cgroups);
+      for (SystemUnderTest system : comparison.runs()) {
+        try (BenchCluster cluster =
+            BenchCluster.start(system, comparison.directory(), comparison.config(), cgroups)) {
+          cluster.awaitIdle();
+          long idleRssBytes = cluster.memberRssBytes();
+          try (LightLoad load = new LightLoad(comparison, cluster)) {
+            measureSteady(cluster, load);
+            add(light("Memory of a member before the load", "MiB"), cluster, idleRssBytes >> 20);
+            measureCrash(cluster, load);
+            measureRollingRestart(cluster, load);
+          }
         }
-        progress.println(results.get(run));
-        progress.flush();
       }
     } finally {
       cgroups.forEach(Cgroup::close);
     }
-    return results;
   }
 
   /** Gives the members equal shares of the CPU, as Kubernetes would. */
   private void createCgroups(List<Cgroup> cgroups) {
     try {
-      while (cgroups.size() < config.members()) {
+      while (cgroups.size() < comparison.config().members()) {
         cgroups.add(Cgroup.withDefaultCpuWeight());
       }
     } catch (IOException e) {
-      progress.println("without cgroups, a starting member slows the others down: " + e);
+      warnings.println("without cgroups, a starting member slows the others down: " + e);
     }
   }
 
-  private RecoveryResult measure(BenchCluster cluster) throws IOException, InterruptedException {
-    cluster.awaitIdle();
-    long idleRssBytes = cluster.memberRssBytes();
-    try (LightLoad load = new LightLoad(program, cluster, directory)) {
-      LockSupport.parkNanos(WARMUP.toNanos());
-      var unused = load.endWindow("warm-up");
-      Steady steady = measureSteady(cluster, load, idleRssBytes);
-
-      int leader = cluster.leaderIndex();
-      cluster.kill(leader);
-      LockSupport.parkNanos(PAUSE.toNanos());
-      Window failover = load.endWindow("failover");
-
-      long startNanos = System.nanoTime();
-      cluster.startMember(leader);
-      double rejoinMillis = (System.nanoTime() - startNanos) / 1e6;
-      unused = load.endWindow("rejoin");
-      Restart restart = measureRollingRestart(cluster, load);
-      return new RecoveryResult(cluster.system(), steady, restart, failover, rejoinMillis);
-    }
-  }
-
-  private Steady measureSteady(BenchCluster cluster, LightLoad load, long idleRssBytes)
-      throws IOException {
+  private void measureSteady(BenchCluster cluster, LightLoad load) throws IOException {
+    LockSupport.parkNanos(WARMUP.toNanos());
+    var unused = load.endWindow("warm-up");
     long startNanos = System.nanoTime();
     double cpuSecondsBefore = cluster.usage().cpuSeconds();
     LockSupport.parkNanos(STEADY_WINDOW.toNanos());
     double cores =
         (cluster.usage().cpuSeconds() - cpuSecondsBefore) * 1e9 / (System.nanoTime() - startNanos);
-    return new Steady(
-        load.endWindow("steady"),
-        1000 * cores / config.members(),
-        idleRssBytes,
-        cluster.memberRssBytes());
+    Window window = load.endWindow("steady");
+    add(light("Latency of a put, p50", "ms"), cluster, window.p50Millis());
+    add(LIGHT_P99, cluster, window.p99Millis());
+    add(light("Failed requests", ""), cluster, window.failures());
+    add(light("CPU usage of a member", "millicores"), cluster, 1000 * cores / cluster.size());
+    add(LIGHT_MEMORY, cluster, cluster.memberRssBytes() >> 20);
   }
 
-  private Restart measureRollingRestart(BenchCluster cluster, LightLoad load)
+  private void measureCrash(BenchCluster cluster, LightLoad load)
       throws IOException, InterruptedException {
-    long restartNanos = 0;
-    for (int member = 0; member < config.members(); member++) {
+    int leader = cluster.leaderIndex();
+    cluster.kill(leader);
+    LockSupport.parkNanos(PAUSE.toNanos());
+    Window window = load.endWindow("failover");
+    add(FAILOVER, cluster, window.longestPauseMillis());
+    add(crash("Requests that fail when the leader crashes", ""), cluster, window.failures());
+
+    long startNanos = System.nanoTime();
+    cluster.startMember(leader);
+    add(REJOIN, cluster, (System.nanoTime() - startNanos) / 1e9);
+    var unused = load.endWindow("rejoin");
+  }
+
+  private void measureRollingRestart(BenchCluster cluster, LightLoad load)
+      throws IOException, InterruptedException {
+    long nanos = 0;
+    for (int member = 0; member < cluster.size(); member++) {
       long startNanos = System.nanoTime();
-      cluster.restart(member);
-      restartNanos += System.nanoTime() - startNanos;
+      cluster.stop(member);
+      cluster.startMember(member);
+      nanos += System.nanoTime() - startNanos;
       LockSupport.parkNanos(PAUSE.toNanos());
     }
-    return new Restart(load.endWindow("restart"), restartNanos / 1e9 / config.members());
+    Window window = load.endWindow("restart");
+    add(crash("Time to stop and start one member", "s"), cluster, nanos / 1e9 / cluster.size());
+    add(crash("Latency of a put during a rolling restart, p50", "ms"), cluster, window.p50Millis());
+    add(crash("Latency of a put during a rolling restart, p99", "ms"), cluster, window.p99Millis());
+    add(crash("Requests that fail during a rolling restart", ""), cluster, window.failures());
+  }
+
+  private void add(Measure measure, BenchCluster cluster, double value) {
+    comparison.results().add(measure, cluster.system(), value);
   }
 }

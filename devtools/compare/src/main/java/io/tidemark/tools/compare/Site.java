@@ -3,7 +3,7 @@ package io.tidemark.tools.compare;
 import java.time.Duration;
 import java.util.List;
 
-/** The conditions of a deployment that {@link SiteBenchRunner} simulates, and its rows. */
+/** The conditions of a deployment that {@link SiteRunner} simulates, and its rows. */
 enum Site {
   ZONES(
       "Zones: 2 ms between members, 2 ms for an fsync",
@@ -45,7 +45,7 @@ enum Site {
     }
   }
 
-  final String title;
+  private final String title;
   final Duration roundTrip;
 
   /** Added to the time that the disk takes. */
@@ -59,5 +59,9 @@ enum Site {
     this.roundTrip = roundTrip;
     this.fsyncDelay = fsyncDelay;
     this.rows = rows;
+  }
+
+  Measure measure(String row) {
+    return Measure.cost(title, row, "ms");
   }
 }

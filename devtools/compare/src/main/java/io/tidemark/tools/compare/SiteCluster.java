@@ -146,7 +146,7 @@ final class SiteCluster implements AutoCloseable {
   /** Stops the members and deletes their data. */
   @Override
   public void close() throws IOException {
-    cluster.deleteData();
+    cluster.close();
     for (DelayProxy proxy : proxies) {
       proxy.close();
     }

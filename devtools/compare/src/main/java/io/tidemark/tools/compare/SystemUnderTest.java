@@ -1,6 +1,5 @@
 package io.tidemark.tools.compare;
 
-import io.tidemark.tools.bench.client.BenchException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

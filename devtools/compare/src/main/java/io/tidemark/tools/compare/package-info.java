@@ -1,10 +1,10 @@
 /**
- * Benchmarks Tidemark against etcd on one machine: starts a cluster of each, runs the same
- * workloads in interleaved pairs, and reports the ratios.
+ * Benchmarks Tidemark against etcd on one machine: starts a cluster of each, runs the same loads in
+ * interleaved pairs, and reports the ratios.
  *
- * <p>This package manages the clusters, the order of the runs and the statistics. The workloads
- * themselves are in {@code io.tidemark.tools.bench}. Everything runs on the main thread, and only
- * processes that this package started are ever signaled.
+ * <p>This package manages the clusters, the order of the runs and the statistics. The loads come
+ * from etcd's {@code benchmark}, and where that lacks one, from {@code devtools/compareload}.
+ * Everything runs on the main thread, and only processes that this package started are signaled.
  */
 @NullMarked
 package io.tidemark.tools.compare;

@@ -8,47 +8,28 @@ import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 final class CompareCommandTest {
-  private final StringWriter out = new StringWriter();
-  private final CommandLine commandLine =
-      CompareMain.commandLine()
-          .setOut(new PrintWriter(out, true))
-          .setErr(new PrintWriter(new StringWriter(), true));
-
-  @Test
-  void selectsCasesByNameForEveryRouting() {
-    assertEquals(
-        0, commandLine.execute("--list", "--rows=put-1,txn-16", "--routing=leader,spread"));
-    assertEquals(
-        "put-1 via leader\nput-1 via spread\ntxn-16 via leader\ntxn-16 via spread\n",
-        out.toString());
-  }
-
-  @Test
-  void caseNameMayOverrideRouting() {
-    assertEquals(0, commandLine.execute("--list", "--rows=compaction,put-1@follower,put-1"));
-    assertEquals("compaction via leader\nput-1 via follower\nput-1 via leader\n", out.toString());
-  }
-
-  @Test
-  void invalidArgumentsAreUsageErrors() {
-    assertEquals(2, commandLine.execute("--list", "--rows=put-1@nobody"));
-    assertEquals(2, commandLine.execute("--list", "--rows=put-2"));
-    assertEquals(2, commandLine.execute("--list", "--etcd-only", "--tidemark-only"));
-    assertEquals(2, commandLine.execute("--routing=nobody"));
-    assertEquals(2, commandLine.execute("--list", "--members=10"));
-    assertEquals(2, commandLine.execute("--list", "--large-data=15"));
-    assertEquals(2, commandLine.execute("--list", "--large-data=15GB", "--members=1"));
-    assertEquals(2, commandLine.execute("--list", "--members=1", "--recovery-pairs=1"));
-    assertEquals(2, commandLine.execute("--list", "--cpu-limits=500", "--rows=put-1"));
-    assertEquals(2, commandLine.execute("--list", "--api", "--cpu-limits=500"));
-    assertEquals(2, commandLine.execute("--list", "--cpu-limits=0"));
-    assertEquals(2, commandLine.execute("--list", "--sites=moon"));
-    assertEquals(2, commandLine.execute("--list", "--sites=zones", "--api"));
-    assertEquals(2, commandLine.execute("--list", "--sites=zones", "--members=1"));
-    assertEquals(2, commandLine.execute("--list", "--api", "--objects=1500"));
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "--etcd-only --tidemark-only",
+        "--members=10",
+        "--members=1",
+        "--pairs=0",
+        "--duration=0s",
+        "--duration=3",
+        "--cpu-limits=0",
+        "--sites=moon",
+        "--api --objects=1500",
+        "--scale=1000,1500"
+      })
+  void invalidArgumentsAreUsageErrors(String arguments) {
+    CommandLine commandLine = CompareMain.commandLine().setErr(new PrintWriter(new StringWriter()));
+    assertEquals(2, commandLine.execute(arguments.split(" ", -1)));
   }
 
   @Test

@@ -28,13 +28,6 @@ final class ProcessUsageTest {
   }
 
   @Test
-  void machineCpuExcludesIdleIowaitAndGuest() {
-    assertEquals(
-        1.33,
-        ProcessUsage.parseMachineCpuSeconds("cpu  100 20 3 9000 700 4 5 1 50 60\ncpu0 1 2 3 4\n"));
-  }
-
-  @Test
   void addsUsages() {
     assertEquals(
         new ProcessUsage(4.5, 30), new ProcessUsage(1.5, 10).plus(new ProcessUsage(3, 20)));
