@@ -5,11 +5,16 @@ import com.github.difflib.algorithm.myers.MyersDiffWithLinearSpace;
 import com.github.difflib.patch.AbstractDelta;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiPredicate;
 
 /** Finds the edits between two lists with Myers' algorithm, in bounded time. */
 final class Edits {
-  /** The algorithm's time can be quadratic, so a longer stretch counts as replaced. */
-  private static final int MAX_COMPARED = 5_000;
+  /** The algorithm's time can be quadratic. After this many steps, the lists count as replaced. */
+  private static final int MAX_COMPARISONS = 20_000_000;
+
+  private static final class TooManyDifferencesException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+  }
 
   private Edits() {}
 
@@ -29,16 +34,14 @@ final class Edits {
       end--;
       newEnd--;
     }
-    if (Math.max(end, newEnd) - head > MAX_COMPARED) {
+    List<AbstractDelta<T>> deltas;
+    try {
+      deltas = deltas(before.subList(head, end), after.subList(head, newEnd));
+    } catch (TooManyDifferencesException e) {
       return List.of(new Edit(head, end, head, newEnd));
     }
     List<Edit> edits = new ArrayList<>();
-    for (AbstractDelta<T> delta :
-        DiffUtils.diff(
-                before.subList(head, end),
-                after.subList(head, newEnd),
-                new MyersDiffWithLinearSpace<T>())
-            .getDeltas()) {
+    for (AbstractDelta<T> delta : deltas) {
       int from = head + delta.getSource().getPosition();
       int newFrom = head + delta.getTarget().getPosition();
       Edit edit =
@@ -52,5 +55,17 @@ final class Edits {
       edits.add(edit);
     }
     return edits;
+  }
+
+  private static <T> List<AbstractDelta<T>> deltas(List<T> before, List<T> after) {
+    int[] comparisons = {0};
+    BiPredicate<T, T> equalizer =
+        (a, b) -> {
+          if (++comparisons[0] > MAX_COMPARISONS) {
+            throw new TooManyDifferencesException();
+          }
+          return a.equals(b);
+        };
+    return DiffUtils.diff(before, after, new MyersDiffWithLinearSpace<>(equalizer)).getDeltas();
   }
 }

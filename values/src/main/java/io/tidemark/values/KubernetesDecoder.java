@@ -58,13 +58,14 @@ final class KubernetesDecoder {
               + " succeeded successThreshold timeoutSeconds tty unavailableReplicas unschedulable"
               + " updatedNumberScheduled updatedReplicas");
 
-  /** The fields that mean something when they are empty. */
-  private static final Set<String> KEPT_IF_EMPTY =
-      words("emptyDir namespaceSelector podSelector storageClassName");
+  /** The fields that mean something when they are empty, besides all label selectors. */
+  private static final Set<String> KEPT_IF_EMPTY = words("emptyDir storageClassName");
 
-  private final ParseBudget budget = new ParseBudget();
+  private final ParseBudget budget;
 
-  private KubernetesDecoder() {}
+  private KubernetesDecoder(ParseBudget budget) {
+    this.budget = budget;
+  }
 
   private static Set<String> words(String text) {
     return Set.of(text.split(" ", -1));
@@ -75,8 +76,8 @@ final class KubernetesDecoder {
    *
    * @throws IOException if it is malformed or too large
    */
-  static Fields decode(ByteString value) throws IOException {
-    KubernetesDecoder decoder = new KubernetesDecoder();
+  static Fields decode(ByteString value, ParseBudget budget) throws IOException {
+    KubernetesDecoder decoder = new KubernetesDecoder(budget);
     WireMessage unknown = decoder.parse(value.substring(MAGIC.size()), 0);
     WireMessage type = decoder.parse(unknown.bytes(1), 0);
     String apiVersion = type.bytes(1).toStringUtf8();
@@ -110,7 +111,7 @@ final class KubernetesDecoder {
         Node value = values(field, entry.getValue(), depth + 1);
         if (INLINED.contains(field.getName()) && value instanceof Fields inlined) {
           result.fields().putAll(inlined.fields());
-        } else if (!isUnset(type, field.getName(), value)) {
+        } else if (!isUnset(type, field, value)) {
           result.fields().put(field.getName(), value);
         }
       }
@@ -118,14 +119,16 @@ final class KubernetesDecoder {
     return result;
   }
 
-  private static boolean isUnset(DescriptorProto type, String name, Node value) {
+  private static boolean isUnset(DescriptorProto type, FieldDescriptorProto field, Node value) {
+    String name = field.getName();
     if (value instanceof Literal literal) {
       boolean isCount = name.equals("replicas") && type.getName().equals("DeploymentStatus");
       return (isCount || OMITTED_IF_ZERO.contains(name))
           && (literal.text().equals("0") || literal.text().equals("false"));
     }
     return (value.equals(new Text("")) || value.equals(new Fields()))
-        && !KEPT_IF_EMPTY.contains(name);
+        && !KEPT_IF_EMPTY.contains(name)
+        && !KubernetesSchema.typeOf(field).getName().equals("LabelSelector");
   }
 
   private Node values(FieldDescriptorProto field, List<WireMessage.Field> occurrences, int depth)

@@ -19,31 +19,55 @@ final class Lines {
     this.maxLines = maxLines;
   }
 
+  /** Adds a line. A long one loses its middle. */
   void add(Kind kind, String text) {
     if (lines.size() == maxLines) {
       omitted++;
     } else if (text.length() > MAX_LINE_CHARS) {
-      int rest = text.length() - MAX_LINE_CHARS;
+      int half = MAX_LINE_CHARS / 2;
+      String cut = " ... (" + (text.length() - MAX_LINE_CHARS) + " more characters) ... ";
       lines.add(
-          new Line(kind, text.substring(0, MAX_LINE_CHARS) + "... (" + rest + " more characters)"));
+          new Line(kind, text.substring(0, half) + cut + text.substring(text.length() - half)));
     } else {
       lines.add(new Line(kind, text));
     }
   }
 
   /**
-   * Adds lines that replace others. A long line loses the start and the end that it shares with its
-   * counterpart, so that their difference is not cut off.
+   * Adds lines that replace others, which take at most half of the remaining room. A long line
+   * loses the start and the end that it shares with its counterpart, and the rest of it is wrapped.
    */
   void replace(List<String> removed, List<String> added) {
-    for (int i = 0; i < removed.size(); i++) {
-      add(
-          Kind.REMOVED,
-          i < added.size() ? abbreviate(removed.get(i), added.get(i)) : removed.get(i));
+    int limit = added.isEmpty() ? maxLines : (lines.size() + maxLines) / 2;
+    int hidden = addWrapped(Kind.REMOVED, removed, added, limit);
+    if (hidden > 0 && lines.size() < maxLines) {
+      add(Kind.NOTE, describeOmitted(hidden));
+    } else {
+      omitted += hidden;
     }
-    for (int i = 0; i < added.size(); i++) {
-      add(Kind.ADDED, i < removed.size() ? abbreviate(added.get(i), removed.get(i)) : added.get(i));
+    omitted += addWrapped(Kind.ADDED, added, removed, maxLines);
+  }
+
+  /** Stops when there are {@code limit} lines, and returns how many of its own are left. */
+  private int addWrapped(Kind kind, List<String> own, List<String> others, int limit) {
+    for (int i = 0; i < own.size(); i++) {
+      if (lines.size() >= limit) {
+        return own.size() - i;
+      }
+      String text = i < others.size() ? abbreviate(own.get(i), others.get(i)) : own.get(i);
+      int start = 0;
+      for (;
+          text.length() - start > MAX_LINE_CHARS && lines.size() + 1 < limit;
+          start += MAX_LINE_CHARS) {
+        lines.add(new Line(kind, text.substring(start, start + MAX_LINE_CHARS) + "\\"));
+      }
+      add(kind, text.substring(start));
     }
+    return 0;
+  }
+
+  private static String describeOmitted(int count) {
+    return count + (count == 1 ? " more line" : " more lines");
   }
 
   private static String abbreviate(String line, String other) {
@@ -77,7 +101,7 @@ final class Lines {
 
   List<Line> finish() {
     if (omitted > 0) {
-      lines.add(new Line(Kind.NOTE, omitted + (omitted == 1 ? " more line" : " more lines")));
+      lines.add(new Line(Kind.NOTE, describeOmitted(omitted)));
     }
     return List.copyOf(lines);
   }

@@ -1,13 +1,22 @@
 package io.tidemark.values;
 
 import java.io.IOException;
+import java.util.function.LongConsumer;
 
 /** Limits the size and the depth of the {@link Node}s of one value. Not thread-safe. */
 final class ParseBudget {
   static final int MAX_NODES = 50_000;
   private static final int MAX_DEPTH = 64;
 
+  /** A node with its name, or a line, takes about this much heap. */
+  static final int NODE_BYTES = 160;
+
+  private final LongConsumer reserveHeap;
   private int nodes;
+
+  ParseBudget(LongConsumer reserveHeap) {
+    this.reserveHeap = reserveHeap;
+  }
 
   /**
    * Counts a node.
@@ -18,5 +27,6 @@ final class ParseBudget {
     if (++nodes > MAX_NODES || depth > MAX_DEPTH) {
       throw new IOException("too many fields");
     }
+    reserveHeap.accept(NODE_BYTES);
   }
 }

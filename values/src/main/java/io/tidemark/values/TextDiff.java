@@ -3,7 +3,7 @@ package io.tidemark.values;
 import com.google.protobuf.ByteString;
 import io.tidemark.values.Edits.Edit;
 import io.tidemark.values.Line.Kind;
-import java.util.ArrayList;
+import java.util.AbstractList;
 import java.util.HexFormat;
 import java.util.List;
 
@@ -11,7 +11,6 @@ import java.util.List;
 final class TextDiff {
   private static final int CONTEXT_LINES = 2;
   private static final int ROW_BYTES = 16;
-  private static final int MAX_DUMP_BYTES = 8 * 1024;
 
   private TextDiff() {}
 
@@ -59,38 +58,42 @@ final class TextDiff {
     return lines.subList(from, to).stream().map(line -> indent + line).toList();
   }
 
-  /** Compares the first 8 KiB from the row in which two values begin to differ. */
+  /** Adds the rows of a hex dump that differ between two values. */
   static void compareBytes(ByteString before, ByteString after, Lines out) {
-    int same = 0;
-    while (same < Math.min(before.size(), after.size())
-        && before.byteAt(same) == after.byteAt(same)) {
-      same++;
-    }
-    int start = same - same % ROW_BYTES;
-    List<String> oldRows = dump(before, start);
-    List<String> newRows = dump(after, start);
-    for (Edit edit : Edits.between(oldRows, newRows)) {
-      out.replace(
-          oldRows.subList(edit.from(), edit.to()), newRows.subList(edit.newFrom(), edit.newTo()));
-    }
-    if (Math.max(before.size(), after.size()) > start + MAX_DUMP_BYTES) {
-      out.add(
-          Kind.NOTE, "the bytes after offset %06x are not shown".formatted(start + MAX_DUMP_BYTES));
+    int size = Math.max(before.size(), after.size());
+    for (int start = 0; start < size; start += ROW_BYTES) {
+      int end = start;
+      while (!row(before, end).equals(row(after, end))) {
+        end += ROW_BYTES;
+      }
+      out.replace(dump(before, start, end), dump(after, start, end));
+      start = end;
     }
   }
 
-  private static List<String> dump(ByteString value, int start) {
-    List<String> rows = new ArrayList<>();
-    int end = Math.min(value.size(), start + MAX_DUMP_BYTES);
-    for (int offset = start; offset < end; offset += ROW_BYTES) {
-      byte[] row = value.substring(offset, Math.min(end, offset + ROW_BYTES)).toByteArray();
-      StringBuilder text = new StringBuilder();
-      for (byte b : row) {
-        text.append(b >= ' ' && b < 0x7f ? (char) b : '.');
+  private static ByteString row(ByteString value, int offset) {
+    return value.substring(
+        Math.min(offset, value.size()), Math.min(offset + ROW_BYTES, value.size()));
+  }
+
+  /** Returns a view that formats only the rows which are read. */
+  private static List<String> dump(ByteString value, int start, int end) {
+    return new AbstractList<>() {
+      @Override
+      public int size() {
+        return (Math.max(0, Math.min(end, value.size()) - start) + ROW_BYTES - 1) / ROW_BYTES;
       }
-      rows.add(
-          "%06x  %-47s  %s".formatted(offset, HexFormat.ofDelimiter(" ").formatHex(row), text));
-    }
-    return rows;
+
+      @Override
+      public String get(int index) {
+        int offset = start + index * ROW_BYTES;
+        byte[] row = row(value, offset).toByteArray();
+        StringBuilder text = new StringBuilder();
+        for (byte b : row) {
+          text.append(b >= ' ' && b < 0x7f ? (char) b : '.');
+        }
+        return "%06x  %-47s  %s".formatted(offset, HexFormat.ofDelimiter(" ").formatHex(row), text);
+      }
+    };
   }
 }

@@ -6,27 +6,27 @@ import io.tidemark.values.Node.Fields;
 import io.tidemark.values.Node.Items;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns values into lines for people. Thread-safe; never throws because of a value's content. The
- * first Kubernetes object in protobuf makes it read the schema from the class path.
+ * Turns values into lines for people. Has no state, and never throws because of a value's content.
+ * The first Kubernetes object in protobuf makes it read the schema from the class path.
  */
 public final class Values {
   /** Followed by the provider's name and a colon. */
   private static final ByteString ENCRYPTED = ByteString.copyFromUtf8("k8s:enc:");
 
+  private final LongConsumer reserveHeap;
+
   /**
-   * A node with its name, or a line, takes about this much heap, and at least two bytes of a value.
+   * Creates an instance that reports the memory that it needs.
+   *
+   * @param reserveHeap receives an estimate, in bytes, of each part of the heap that a method is
+   *     about to use. An exception that it throws reaches that method's caller.
    */
-  private static final int NODE_BYTES = 160;
-
-  private Values() {}
-
-  /** Returns an estimate of the heap that it takes to show or compare a value, in bytes. */
-  public static long heapBytes(ByteString value) {
-    return 8L * value.size()
-        + (long) NODE_BYTES * Math.min(value.size() / 2, ParseBudget.MAX_NODES);
+  public Values(LongConsumer reserveHeap) {
+    this.reserveHeap = reserveHeap;
   }
 
   /**
@@ -35,7 +35,8 @@ public final class Values {
    *
    * @param maxLines positive; a note tells how many further lines there are
    */
-  public static List<Line> kubernetesObject(ByteString value, int maxLines) {
+  public List<Line> kubernetesObject(ByteString value, int maxLines) {
+    reserveText(value);
     Lines out = new Lines(maxLines);
     if (value.startsWith(ENCRYPTED)) {
       out.add(Kind.NOTE, describeEncrypted(value));
@@ -52,8 +53,9 @@ public final class Values {
    * @param after null if the key was deleted; at least one of the two is not null
    * @param maxLines positive; a note tells how many further lines there are
    */
-  public static List<Line> diff(
-      @Nullable ByteString before, @Nullable ByteString after, int maxLines) {
+  public List<Line> diff(@Nullable ByteString before, @Nullable ByteString after, int maxLines) {
+    reserveText(before);
+    reserveText(after);
     Lines out = new Lines(maxLines);
     if (before != null && after != null) {
       compare(before, after, out);
@@ -65,7 +67,23 @@ public final class Values {
     return out.finish();
   }
 
-  private static void printWhole(ByteString value, Kind kind, Lines out) {
+  /**
+   * Reserves the heap for a value's strings and lines. JSON escapes a line feed with a backslash.
+   */
+  private void reserveText(@Nullable ByteString value) {
+    if (value == null) {
+      return;
+    }
+    int lines = 0;
+    for (ByteString.ByteIterator bytes = value.iterator(); bytes.hasNext(); ) {
+      byte next = bytes.nextByte();
+      lines += next == '\n' || next == '\\' ? 1 : 0;
+    }
+    reserveHeap.accept(
+        8L * value.size() + (long) ParseBudget.NODE_BYTES * Math.min(lines, ParseBudget.MAX_NODES));
+  }
+
+  private void printWhole(ByteString value, Kind kind, Lines out) {
     Node node = parse(value);
     if (value.isEmpty()) {
       out.add(Kind.NOTE, "the value is empty");
@@ -82,7 +100,7 @@ public final class Values {
     }
   }
 
-  private static void compare(ByteString before, ByteString after, Lines out) {
+  private void compare(ByteString before, ByteString after, Lines out) {
     if (before.equals(after)) {
       out.add(Kind.NOTE, "the value has not changed");
       return;
@@ -121,13 +139,14 @@ public final class Values {
   }
 
   /** Returns a Kubernetes object, or a JSON object or array, or else null. */
-  private static @Nullable Node parse(ByteString value) {
+  private @Nullable Node parse(ByteString value) {
+    ParseBudget budget = new ParseBudget(reserveHeap);
     Node node;
     try {
       node =
           value.startsWith(KubernetesDecoder.MAGIC)
-              ? KubernetesDecoder.decode(value)
-              : JsonDecoder.decode(value, new ParseBudget(), 0);
+              ? KubernetesDecoder.decode(value, budget)
+              : JsonDecoder.decode(value, budget, 0);
     } catch (IOException unstructured) {
       return null;
     }

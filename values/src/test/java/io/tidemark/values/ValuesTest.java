@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 
 final class ValuesTest {
   private static final int MAX_LINES = 400;
+  private static final Values VALUES = new Values(heapBytes -> {});
 
   /** The files are the value that kube-apiserver 1.34 stored, and what kubectl then printed. */
   @Test
@@ -165,7 +166,7 @@ final class ValuesTest {
   }
 
   @Test
-  void bytesAreComparedFromTheirFirstDifference() {
+  void bytesAreComparedByRow() {
     ByteString same = ByteString.copyFrom(new byte[0x10000]).concat(ByteString.fromHex("ff"));
     assertEquals(
         "-010000  ff 61" + " ".repeat(44) + ".a\n+010000  ff 62" + " ".repeat(44) + ".b\n",
@@ -186,6 +187,51 @@ final class ValuesTest {
         }
       }
     }
+  }
+
+  /** Neither a long line, nor many lines, nor many bytes between two changes hide one of them. */
+  @Test
+  void twoDistantChangesAreBothShown() {
+    String numbers =
+        IntStream.range(0, 10_000).mapToObj(i -> i + ",\n").collect(Collectors.joining());
+    for (String filler : List.of(numbers, numbers.replace("\n", ""))) {
+      for (ByteString start : List.of(text(""), text("["), ByteString.fromHex("ff"))) {
+        String shown =
+            diff(
+                start.concat(text("\"A\"," + filler + "\"B\"]")),
+                start.concat(text("\"C\"," + filler + "\"D\"]")));
+        for (String changed : List.of("A", "B", "C", "D")) {
+          assertTrue(shown.contains(changed), shown);
+        }
+        assertFalse(shown.contains("more"), shown);
+      }
+    }
+  }
+
+  @Test
+  void theOldLinesLeaveRoomForTheNewOnes() {
+    assertEquals(
+        "-a\n".repeat(200) + "#19800 more lines\n" + "+b\n".repeat(199) + "#19801 more lines\n",
+        diff("a\n".repeat(20_000), "b\n".repeat(20_000)));
+  }
+
+  /** An absent selector matches nothing, and an empty one everything. */
+  @Test
+  void anEmptyLabelSelectorIsShown() {
+    assertEquals(
+        "+spec:\n+  selector: {}\n",
+        diff(
+            object("policy/v1", "PodDisruptionBudget", field(2)),
+            object("policy/v1", "PodDisruptionBudget", field(2, field(2)))));
+  }
+
+  @Test
+  void theHeapEstimateDependsOnTheNumberOfFields() {
+    long[] reserved = {0};
+    Values counting = new Values(heapBytes -> reserved[0] += heapBytes);
+    ByteString value = text("{\"a\":\"" + "x".repeat(99_992) + "\"}");
+    assertEquals(1, counting.diff(null, value, MAX_LINES).size());
+    assertEquals(8 * 100_000 + 2 * ParseBudget.NODE_BYTES, reserved[0]);
   }
 
   /** Applying the diff of two lists to the first gives the second. */
@@ -232,7 +278,7 @@ final class ValuesTest {
     }
     for (ByteString value : values) {
       for (List<Line> lines :
-          List.of(Values.diff(real, value, MAX_LINES), Values.diff(value, null, MAX_LINES))) {
+          List.of(VALUES.diff(real, value, MAX_LINES), VALUES.diff(value, null, MAX_LINES))) {
         assertTrue(!lines.isEmpty() && lines.size() <= MAX_LINES + 1);
         lines.forEach(
             line ->
@@ -243,7 +289,7 @@ final class ValuesTest {
   }
 
   private static String show(ByteString value) {
-    return Values.kubernetesObject(value, MAX_LINES).stream()
+    return VALUES.kubernetesObject(value, MAX_LINES).stream()
         .map(line -> line.text() + "\n")
         .collect(Collectors.joining());
   }
@@ -253,7 +299,7 @@ final class ValuesTest {
   }
 
   private static String diff(@Nullable ByteString before, ByteString after) {
-    return Values.diff(before, after, MAX_LINES).stream()
+    return VALUES.diff(before, after, MAX_LINES).stream()
         .map(line -> line.kind().sign() + line.text() + "\n")
         .collect(Collectors.joining());
   }

@@ -390,7 +390,7 @@ final class HistoryIT {
             "get k --at 1s",
             "revert --prefix / --to-time 1s")) {
       assertEquals(
-          "4 Error: the server does not record the time of revisions; with etcd, use get --rev, watch --rev or revert --to-revision",
+          "4 Error: the server does not record the times and the changes of revisions; with etcd, use get --rev, watch --rev or revert --to-revision",
           error(command));
     }
 

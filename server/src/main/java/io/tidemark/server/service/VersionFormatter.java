@@ -35,27 +35,24 @@ final class VersionFormatter {
 
   private static List<Line> lines(ReadView view, FormatRequest request, List<KeyVersion> versions) {
     if (versions.isEmpty() || versions.get(0).revision() != request.getRevision()) {
-      return List.of(new Line(Line.Kind.NOTE, "this version has been compacted"));
+      return List.of(new Line(Line.Kind.NOTE, "this version has been compacted, or never existed"));
     }
+    Values values = new Values(view::reserveResponseBytes);
     KeyValue kv = versions.get(0).kv();
-    ByteString after = reserve(view, kv);
+    ByteString after = valueOf(kv);
     if (!request.getDiff()) {
-      return after == null ? List.of() : Values.kubernetesObject(after, MAX_OBJECT_LINES);
+      return after == null ? List.of() : values.kubernetesObject(after, MAX_OBJECT_LINES);
     }
     if (kv != null && kv.getVersion() == 1) {
-      return Values.diff(null, after, MAX_DIFF_LINES);
+      return values.diff(null, after, MAX_DIFF_LINES);
     }
-    ByteString before = versions.size() == 2 ? reserve(view, versions.get(1).kv()) : null;
+    ByteString before = versions.size() == 2 ? valueOf(versions.get(1).kv()) : null;
     return before == null
         ? List.of(new Line(Line.Kind.NOTE, "the previous version has been compacted"))
-        : Values.diff(before, after, MAX_DIFF_LINES);
+        : values.diff(before, after, MAX_DIFF_LINES);
   }
 
-  private static @Nullable ByteString reserve(ReadView view, @Nullable KeyValue kv) {
-    if (kv == null) {
-      return null;
-    }
-    view.reserveResponseBytes(Values.heapBytes(kv.getValue()));
-    return kv.getValue();
+  private static @Nullable ByteString valueOf(@Nullable KeyValue kv) {
+    return kv == null ? null : kv.getValue();
   }
 }

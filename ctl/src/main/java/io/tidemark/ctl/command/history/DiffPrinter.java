@@ -20,10 +20,11 @@ final class DiffPrinter {
     StringBuilder text = new StringBuilder();
     int maxLines = before == null || after == null ? MAX_VALUE_LINES : MAX_DIFF_LINES;
     for (Line line :
-        Values.diff(
-            before == null ? null : before.getValue(),
-            after == null ? null : after.getValue(),
-            maxLines)) {
+        new Values(heapBytes -> {})
+            .diff(
+                before == null ? null : before.getValue(),
+                after == null ? null : after.getValue(),
+                maxLines)) {
       text.append(line(line.kind(), line.text()));
     }
     long oldLease = before == null ? 0 : before.getLease();

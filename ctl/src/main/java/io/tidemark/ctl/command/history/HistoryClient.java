@@ -83,7 +83,7 @@ public final class HistoryClient {
         throw e;
       }
       throw CommandException.badFeature(
-          "the server does not record the time of revisions;"
+          "the server does not record the times and the changes of revisions;"
               + " with etcd, use get --rev, watch --rev or revert --to-revision");
     }
   }

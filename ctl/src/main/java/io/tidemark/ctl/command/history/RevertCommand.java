@@ -49,6 +49,7 @@ public final class RevertCommand extends CliCommand implements Runnable {
   private long changes;
   private long skipped;
   private long superseded;
+  private ByteString supersededKey = ByteString.EMPTY;
 
   @Parameters(
       paramLabel = "KEY",
@@ -160,19 +161,20 @@ public final class RevertCommand extends CliCommand implements Runnable {
       // The history is preferred to a saved plan, which does not know about later changes.
       plan.save(source);
     } catch (StatusRuntimeException e) {
-      Path file = plan.file();
+      Path wanted = plan.file();
       if (!EtcdError.COMPACTED.message().equals(e.getStatus().getDescription())
           || changes + skipped > 0) {
         throw e;
       }
       plan =
           unfinished.stream()
-              .filter(saved -> saved.file().equals(file))
+              .filter(saved -> saved.file().equals(wanted))
               .findAny()
               .orElseThrow(() -> e);
-      err().print("Revision " + target + " has been compacted; using " + file + "\n");
+      err().print("Revision " + target + " has been compacted; using " + wanted + "\n");
     }
-    execute(connection, plan);
+    Path file = plan.file();
+    execute(connection, plan, unfinished.stream().noneMatch(saved -> saved.file().equals(file)));
   }
 
   /** A user who undoes a revision need not be able to read the first key of the range. */
@@ -234,6 +236,7 @@ public final class RevertCommand extends CliCommand implements Runnable {
     KeyValue target = change.hasPrevKv() ? change.getPrevKv() : null;
     if (change.getSuperseded()) {
       superseded++;
+      supersededKey = change.getKv().getKey();
       out().print("skip " + GoFormat.quote(change.getKv().getKey()) + ": it has changed since\n");
     } else if (!KeyRevert.isSame(current, target)) {
       visitor.accept(new KeyRevert(change.getKv().getKey(), current, target));
@@ -259,7 +262,9 @@ public final class RevertCommand extends CliCommand implements Runnable {
     if (superseded > 0) {
       err()
           .print(
-              "To discard the later changes of a key as well, run: revert KEY --to-revision "
+              "To discard the later changes of a key as well, run: revert "
+                  + (superseded == 1 ? GoFormat.quote(supersededKey) : "KEY")
+                  + " --to-revision "
                   + plan.target()
                   + "\n");
     } else if (changes + skipped == 0 && key != null && !prefix) {
@@ -281,7 +286,8 @@ public final class RevertCommand extends CliCommand implements Runnable {
     }
   }
 
-  private void execute(ClusterConnection connection, RevertPlan plan) throws IOException {
+  private void execute(ClusterConnection connection, RevertPlan plan, boolean isNew)
+      throws IOException {
     RevertWriter writer = new RevertWriter(connection, out());
     String rerun =
         "run the command again with "
@@ -301,6 +307,11 @@ public final class RevertCommand extends CliCommand implements Runnable {
           });
       writer.flush();
     } catch (StatusRuntimeException e) {
+      boolean isDenied = e.getStatus().getCode() == Status.Code.PERMISSION_DENIED;
+      if (isDenied && isNew && writer.reverted() == 0) {
+        plan.delete(); // Nothing has been written, so nothing is left to finish.
+        throw e;
+      }
       throw new CommandException(
           RpcErrorFormatter.exitCode(e),
           "%s; at least %s of %s were reverted; to continue, %s"

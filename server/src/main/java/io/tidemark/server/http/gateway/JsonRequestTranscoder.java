@@ -122,6 +122,7 @@ final class JsonRequestTranscoder {
         case BYTES -> contents = decodeBase64(json.nextString());
         case BOOL -> out.writeBool(number, json.nextBoolean());
         case ENUM -> writeEnum(field);
+        case INT32 -> out.writeInt32(number, readInteger().intValueExact());
         case INT64 -> out.writeInt64(number, readInteger().longValueExact());
         case UINT64 -> out.writeUInt64(number, Long.parseUnsignedLong(readInteger().toString()));
         case UINT32 -> out.writeUInt32(number, Integer.parseUnsignedInt(readInteger().toString()));
