@@ -82,6 +82,23 @@
   <build>
     <plugins>
       <plugin>
+        <!-- Shared as sources, because "mvn test" builds no test jar. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>add-test-source</goal>
+            </goals>
+            <configuration>
+              <sources>
+                <source>../statemachine/src/testFixtures/java</source>
+              </sources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <!-- This module has only tests. -->
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>

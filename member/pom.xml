@@ -50,6 +50,7 @@
             <configuration>
               <sources>
                 <source>../raft-core/src/testFixtures/java</source>
+                <source>../statemachine/src/testFixtures/java</source>
               </sources>
             </configuration>
           </execution>

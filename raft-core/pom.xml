@@ -55,7 +55,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The fixtures that the tests of the module member use too. -->
+        <!-- The fixtures that the tests of the modules member and server use too. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
         <executions>

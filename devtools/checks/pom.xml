@@ -110,6 +110,10 @@
       <artifactId>tidemark-ratis</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.github.java-diff-utils</groupId>
+      <artifactId>java-diff-utils</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>
     </dependency>
@@ -209,11 +213,13 @@
               <includes>
                 <include>*/src/main/java/**/*.java</include>
                 <include>*/*/src/main/java/**/*.java</include>
+                <!-- The test hooks use these. -->
+                <include>statemachine/src/testFixtures/java/**/*.java</include>
               </includes>
               <testIncludes>
                 <include>*/src/test/java/**/*.java</include>
                 <include>*/*/src/test/java/**/*.java</include>
-                <include>*/src/testFixtures/java/**/*.java</include>
+                <include>raft-core/src/testFixtures/java/**/*.java</include>
                 <include>*/src/jmh/java/**/*.java</include>
                 <include>libraries/examples/jetcd/src/*/java/**/*.java</include>
               </testIncludes>

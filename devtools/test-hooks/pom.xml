@@ -27,7 +27,7 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-statemachine</artifactId>
+      <artifactId>tidemark-member</artifactId>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>
@@ -39,5 +39,24 @@
   <build>
     <!-- The scripts and the test harness name this jar. -->
     <finalName>test-hooks</finalName>
+    <plugins>
+      <plugin>
+        <!-- The feature level of the simulated release. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>add-source</goal>
+            </goals>
+            <configuration>
+              <sources>
+                <source>../../statemachine/src/testFixtures/java</source>
+              </sources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
   </build>
 </project>

@@ -4,13 +4,11 @@ import com.google.protobuf.ByteString;
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.member.apply.ApplyLatencyRecorder;
 import io.tidemark.member.apply.ApplyListener;
+import io.tidemark.member.context.MemberContext;
 import io.tidemark.member.lease.LeaseManager;
 import io.tidemark.member.maintenance.BackgroundTasks;
 import io.tidemark.member.membership.MembershipManager;
 import io.tidemark.member.propose.Proposer;
-import io.tidemark.member.store.LocalReplica;
-import io.tidemark.raftcore.readindex.AppliedIndexTracker;
-import io.tidemark.raftcore.snapshot.Snapshotter;
 import io.tidemark.statemachine.AppliedEntry;
 
 /**
@@ -18,12 +16,10 @@ import io.tidemark.statemachine.AppliedEntry;
  * installed snapshot. Called on the apply thread.
  */
 record ApplyDispatcher(
-    LocalReplica replica,
-    AppliedIndexTracker appliedIndex,
+    MemberContext context,
     MembershipManager membership,
     LeaseManager leases,
     Proposer proposer,
-    Snapshotter snapshotter,
     BackgroundTasks backgroundTasks,
     ApplyLatencyRecorder applyLatency,
     CompactionMetrics compactionMetrics)
@@ -37,7 +33,7 @@ record ApplyDispatcher(
     if (entry.compactRevision() != 0) {
 
       Failpoint.AFTER_COMPACT.hit();
-      compactionMetrics.onScheduled(replica.store(), entry.compactRevision());
+      compactionMetrics.onScheduled(context.replica().store(), entry.compactRevision());
     }
     if (entry.membersChanged()) {
       Failpoint.BEFORE_CONF_CHANGE.hit();
@@ -46,7 +42,8 @@ record ApplyDispatcher(
     if (entry.membersChanged() || firstMembershipLoad) {
       membership.reload();
     }
-    appliedIndex.advance(index);
+    membership.recordAuthentication();
+    context.appliedIndex().advance(index);
     leases.onApplied(entry, index);
     proposer.onApplied(entry, startNanos, endNanos);
     if (entry.membersChanged()) {
@@ -60,7 +57,7 @@ record ApplyDispatcher(
 
   private void onMembersChanged() {
     membership.propagate();
-    snapshotter.onMembersChanged();
+    context.node().snapshotter().onMembersChanged();
     // The member that prevented a raise may just have started, or have been removed.
     backgroundTasks.checkFeatureLevel();
     if (membership.isRemoved()) {
@@ -74,15 +71,16 @@ record ApplyDispatcher(
       membership.reload(); // the first entry stores the initial members
       membership.propagate();
     }
-    appliedIndex.advance(index);
+    context.appliedIndex().advance(index);
   }
 
   @Override
   public void onRestored(long index) {
 
     membership.reload();
-    appliedIndex.advance(index);
-    proposer.onRestored(replica::storedResults);
+    membership.recordAuthentication();
+    context.appliedIndex().advance(index);
+    proposer.onRestored(context.replica()::storedResults);
     onMembersChanged();
   }
 }

@@ -8,7 +8,6 @@ import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.concurrent.OnDemandTimer;
 import io.tidemark.common.io.ResourceCloser;
 import io.tidemark.common.log.LogPosition;
-import io.tidemark.member.apply.AppliedEntryDumper;
 import io.tidemark.member.apply.ApplyLatencyRecorder;
 import io.tidemark.member.apply.ApplyListener;
 import io.tidemark.member.apply.MemberStateMachine;
@@ -16,6 +15,7 @@ import io.tidemark.member.bootstrap.TimelineMonitor;
 import io.tidemark.member.concurrent.MemberExecutors;
 import io.tidemark.member.config.MemberEnvironment;
 import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.member.context.MemberContext;
 import io.tidemark.member.datadir.MemberStorage;
 import io.tidemark.member.datadir.StorageOpener;
 import io.tidemark.member.lease.LeaseManager;
@@ -57,6 +57,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.ServiceLoader;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -101,6 +102,7 @@ public final class RaftMember implements AutoCloseable {
   private final ReplicatedLog log;
   private final RatisNode node;
   private final MemberRpc rpc;
+  private final MemberContext context;
   private final LeaseManager leases;
   private final Proposer proposer;
   private final ReadIndexBatcher readIndexBatcher;
@@ -164,12 +166,12 @@ public final class RaftMember implements AutoCloseable {
                 new PeerAddressBook(timelineHeader, environment.addressMapper()),
                 transport,
                 replica,
-                executors.timer,
-                executors.background,
+                new ReplicatedLog.Threads(executors.timer, executors.background),
                 registry,
                 snapshotMetrics));
     this.node = log.node();
     this.rpc = new MemberRpc(log.peers());
+    this.context = new MemberContext(config, replica, appliedIndex, node, rpc, executors);
 
     OnDemandTimer requestTimer =
         new OnDemandTimer(executors.timer, tickInterval(), this::tickRequests);
@@ -184,26 +186,24 @@ public final class RaftMember implements AutoCloseable {
                 environment.leaseNanoClock(),
                 incarnationId,
                 replica,
-                log,
-                appliedIndex,
-                rpc,
-                executors,
-                requestTimer::arm,
-                registry));
+                new LeaseManager.Dependencies(
+                    log, appliedIndex, rpc, executors, requestTimer::arm, registry)));
     this.proposer =
         new Proposer(
-            config.name(),
-            incarnationId,
-            config.limits(),
-            RaftLimits.MAX_ENTRY_BYTES,
-            () -> replica.clusterVersion().level(),
-            () -> replica.store().compactionPressure(),
-            config.requestTimeout(),
-            ProposalTransport.of(log, appliedIndex),
-            requestTimer::arm,
-            executors.completion,
-            writeMetrics,
-            fatal("proposing"));
+            new Proposer.Config(
+                config.name(),
+                incarnationId,
+                config.limits(),
+                RaftLimits.MAX_ENTRY_BYTES,
+                config.requestTimeout()),
+            new Proposer.Dependencies(
+                () -> replica.clusterVersion().level(),
+                () -> replica.store().compactionPressure(),
+                ProposalTransport.of(log, appliedIndex),
+                requestTimer::arm,
+                executors.completion,
+                writeMetrics,
+                fatal("proposing")));
     resources.add("proposer", proposer::stop);
     this.readIndexBatcher =
         new ReadIndexBatcher(
@@ -218,9 +218,7 @@ public final class RaftMember implements AutoCloseable {
     this.membership =
         new MembershipManager(
             config, replica, node, rpc, executors, storage.metadata(), this::terminateAfterRemoval);
-    this.memberChanges =
-        new MemberChangeProposer(
-            config, proposer, membership, replica, appliedIndex, node, rpc, executors);
+    this.memberChanges = new MemberChangeProposer(context, proposer, membership);
     this.timelineMonitor =
         new TimelineMonitor(
             config,
@@ -235,30 +233,16 @@ public final class RaftMember implements AutoCloseable {
     this.prober =
         new PeerProber(
             config, membership, node, timelineMonitor, rpc, log.peerMetrics(), executors.prober);
-    this.statusReporter =
-        new StatusReporter(
-            config,
-            node,
-            replica,
-            appliedIndex,
-            watchableStore,
-            membership,
-            prober,
-            rpc,
-            executors.completion);
+    this.statusReporter = new StatusReporter(context, watchableStore, membership, prober);
     this.backgroundTasks =
         resources.add(
             "background tasks",
             new BackgroundTasks(
-                config,
-                node,
-                replica,
+                context,
                 membership,
                 memberChanges,
-                rpc,
                 statusReporter,
                 prober,
-                executors,
                 fatal("hashing the store")));
 
     this.leaderContact =
@@ -505,12 +489,10 @@ public final class RaftMember implements AutoCloseable {
   private void startLog() throws IOException {
     ApplyDispatcher dispatcher =
         new ApplyDispatcher(
-            replica,
-            appliedIndex,
+            context,
             membership,
             leases,
             proposer,
-            node.snapshotter(),
             backgroundTasks,
             applyLatency,
             compactionMetrics);
@@ -519,14 +501,13 @@ public final class RaftMember implements AutoCloseable {
             leases.lessor(),
             membership,
             memberChanges,
-            readIndexBatcher,
             backgroundTasks,
             statusReporter,
-            prober,
-            executors.completion);
+            new DescribeClusterHandler(
+                membership, readIndexBatcher, statusReporter, prober, executors.completion));
     List<ApplyListener> listeners = new ArrayList<>();
-    // The dump comes first, so that it has an entry before the dispatcher responds to a client.
-    AppliedEntryDumper.ifEnabled(config.name()).ifPresent(listeners::add);
+    ServiceLoader.load(ApplyListener.Provider.class, RaftMember.class.getClassLoader())
+        .forEach(provider -> provider.forMember(config.name()).ifPresent(listeners::add));
     listeners.add(dispatcher);
     // A crash can empty the store, but the flags must not count again after the first entry.
     List<Member> initialMembers =

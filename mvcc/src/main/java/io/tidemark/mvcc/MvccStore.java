@@ -116,10 +116,8 @@ public final class MvccStore implements AutoCloseable {
             CompactionState.decode(backend.get(ColumnFamily.META, CompactionState.key())),
             this::logicalBytes,
             memberName,
-            listener,
-            pins,
-            this::onBatchWritten,
-            this::onBackgroundFailure);
+            new HistoryCompactor.Callbacks(
+                listener, pins, this::onBatchWritten, this::onBackgroundFailure));
     this.resumedCompaction = compactor.state().finishedRevision() < state.compactRevision();
     this.applyReadOptions = new ReadOptions();
   }

@@ -30,7 +30,7 @@ public record EmbeddingOptions(
    * errors.
    */
   public static EmbeddingOptions defaults() {
-    PeerAddressMapper routes = PeerAddressMapper.fromSystemProperty();
+    PeerAddressMapper routes = PeerAddressMapper.ofProcess();
     return new EmbeddingOptions(
         (member, what, cause) -> LOG.error("member {} failed: {}", member, what, cause),
         System::nanoTime,

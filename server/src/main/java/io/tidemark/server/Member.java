@@ -208,7 +208,6 @@ public final class Member implements AutoCloseable {
   static Member start(MemberConfig config, EmbeddingOptions options, boolean ownsJvm)
       throws IOException {
     RatisVersion.check();
-    RocksDbLibrary.checkVersion();
     TidemarkVersion version = TidemarkVersion.reported(System.getenv("ETCD_COMPAT_VERSION"));
     StartupLog.logStarting(config, version);
     MemberConfig prepared = MemberBootstrap.prepare(config);

@@ -66,7 +66,7 @@ record MemberGauges(
     scrape.add("tidemark_watch_ring_revisions", watchStats.ringRevisions());
     scrape.add("tidemark_watch_ring_bytes", watchStats.ringBytes());
     scrape.add("tidemark_watch_compact_cancels_total", watchStats.compactCancels());
-    scrape.add("tidemark_watch_overflows_total", watchStats.queueOverflows());
+    scrape.add("tidemark_watch_victim_transitions_total", watchStats.victimTransitions());
     scrape.add("tidemark_watch_disk_revisions_total", watchStats.revisionsReadFromDisk());
     scrape.add("tidemark_watch_progress_responses_total", watchStats.progressAllSent());
     scrape.add("tidemark_watch_progress_skipped_total", watchStats.progressAllSkipped());

@@ -19,9 +19,9 @@ import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
 import io.tidemark.member.bootstrap.ClusterBootstrap;
+import io.tidemark.raftcore.fixtures.FreePorts;
 import io.tidemark.server.discovery.Discovery;
 import io.tidemark.server.testing.SingleMemberCluster;
-import io.tidemark.server.testing.TestPortAllocator;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.URI;
@@ -402,6 +402,6 @@ final class DiscoveryTest {
   }
 
   private static String freeUrl() {
-    return "http://127.0.0.1:" + TestPortAllocator.take();
+    return "http://127.0.0.1:" + FreePorts.take();
   }
 }

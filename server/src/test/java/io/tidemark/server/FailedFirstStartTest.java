@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.clusterconfig.MemberConfig;
+import io.tidemark.raftcore.fixtures.FreePorts;
 import io.tidemark.server.testing.SingleMemberCluster;
-import io.tidemark.server.testing.TestPortAllocator;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -56,7 +56,7 @@ final class FailedFirstStartTest {
       String[] resolved =
           flags
               .replace("BUSY", "127.0.0.1:" + busy.getLocalPort())
-              .replace("FREE", "127.0.0.1:" + TestPortAllocator.take())
+              .replace("FREE", "127.0.0.1:" + FreePorts.take())
               .replace("JUNK", junk.toString())
               .split(" ");
       assertStartFails(error, SingleMemberCluster.config(data, List.of(), resolved));

@@ -3,8 +3,8 @@ package io.tidemark.server;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.raftcore.fixtures.FreePorts;
 import io.tidemark.server.testing.SingleMemberCluster;
-import io.tidemark.server.testing.TestPortAllocator;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class ListenPeerUrlsTest {
   @Test
   void listensOnEveryPeerUrl(@TempDir Path data) throws Exception {
-    int port = TestPortAllocator.take();
+    int port = FreePorts.take();
     String urls = "http://127.0.0.1:" + port + ",http://127.0.0.2:" + port;
     try (SingleMemberCluster server =
             SingleMemberCluster.start(data, "--listen-peer-urls=" + urls);
@@ -34,10 +34,10 @@ final class ListenPeerUrlsTest {
   @Test
   void onlyTheHttpListenerAcceptsPlaintextAndEachMemberDialsTheSchemeOfItsPeer(@TempDir Path data)
       throws Exception {
-    int httpPort = TestPortAllocator.take();
-    int httpsPort = TestPortAllocator.take();
+    int httpPort = FreePorts.take();
+    int httpsPort = FreePorts.take();
     String a = "http://127.0.0.1:" + httpPort;
-    String b = "https://127.0.0.1:" + TestPortAllocator.take();
+    String b = "https://127.0.0.1:" + FreePorts.take();
     String listeners =
         "--listen-peer-urls=https://127.0.0.1:%d,http://0.0.0.0:%d".formatted(httpsPort, httpPort);
     try (SingleMemberCluster first =

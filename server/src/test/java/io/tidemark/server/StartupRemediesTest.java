@@ -11,8 +11,8 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.backup.archive.Archive;
 import io.tidemark.backup.archive.ArchiveObject;
+import io.tidemark.raftcore.fixtures.FreePorts;
 import io.tidemark.server.testing.SingleMemberCluster;
-import io.tidemark.server.testing.TestPortAllocator;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -47,7 +47,7 @@ final class StartupRemediesTest {
 
   @BeforeAll
   static void writeTwice() throws Exception {
-    peerUrl = "http://127.0.0.1:" + TestPortAllocator.take();
+    peerUrl = "http://127.0.0.1:" + FreePorts.take();
     try (SingleMemberCluster server =
         start(original, "--backup-url=@archive --backup-interval=100ms")) {
       awaitArchived(1);

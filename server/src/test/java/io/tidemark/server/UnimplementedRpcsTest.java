@@ -88,6 +88,8 @@ final class UnimplementedRpcsTest {
           "tidemarkpb.Console/Members",
           "tidemarkpb.Console/Children",
           "tidemarkpb.Console/History",
+          "tidemarkpb.Console/Changes",
+          "tidemarkpb.Console/Format",
           "tidemarkpb.Console/Usage",
           "tidemarkpb.Console/RevisionTime",
           "grpc.health.v1.Health/Check",

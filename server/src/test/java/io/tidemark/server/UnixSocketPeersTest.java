@@ -9,8 +9,8 @@ import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.clusterconfig.MemberConfig;
+import io.tidemark.raftcore.fixtures.FreePorts;
 import io.tidemark.server.testing.SingleMemberCluster;
-import io.tidemark.server.testing.TestPortAllocator;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -83,7 +83,7 @@ final class UnixSocketPeersTest {
   @Test
   void aMemberOnASocketAndOneOnTcpFormACluster() throws Exception {
     String unix = "unix://" + socket("a");
-    String tcp = "http://127.0.0.1:" + TestPortAllocator.take();
+    String tcp = "http://127.0.0.1:" + FreePorts.take();
     for (MemberConfig config :
         List.of(
             SingleMemberCluster.config("a", unix, directory.resolve("a"), List.of("b=" + tcp)),

@@ -8,8 +8,8 @@ import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.MemberUpdateRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
+import io.tidemark.raftcore.fixtures.FreePorts;
 import io.tidemark.server.testing.SingleMemberCluster;
-import io.tidemark.server.testing.TestPortAllocator;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -76,9 +76,7 @@ final class UpdatedPeerUrlsTest {
   }
 
   private static List<String> newUrls(String scheme) {
-    return Stream.generate(() -> scheme + "://127.0.0.1:" + TestPortAllocator.take())
-        .limit(3)
-        .toList();
+    return Stream.generate(() -> scheme + "://127.0.0.1:" + FreePorts.take()).limit(3).toList();
   }
 
   private SingleMemberCluster launch(int index, List<String> urls) throws Exception {

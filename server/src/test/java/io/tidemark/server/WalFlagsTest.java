@@ -8,8 +8,8 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.raftcore.fixtures.FreePorts;
 import io.tidemark.server.testing.SingleMemberCluster;
-import io.tidemark.server.testing.TestPortAllocator;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,7 +45,7 @@ final class WalFlagsTest {
   void chooseDirectories() throws Exception {
     data = home.resolve("data");
     wal = home.resolve("wal");
-    peerUrl = "http://127.0.0.1:" + TestPortAllocator.take();
+    peerUrl = "http://127.0.0.1:" + FreePorts.take();
   }
 
   @Test

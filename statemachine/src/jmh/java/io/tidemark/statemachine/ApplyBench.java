@@ -59,7 +59,7 @@ public class ApplyBench {
   private final List<List<ByteString>> leaseEntries = leaseEntries();
 
   private @Nullable MvccStore store;
-  private @Nullable KvStateMachine stateMachine;
+  private @Nullable EntryApplier stateMachine;
   private long index;
 
   @Setup
@@ -68,7 +68,7 @@ public class ApplyBench {
     store = opened;
     Member initialMember = Member.newBuilder().setID(1).build();
     stateMachine =
-        new KvStateMachine(opened, new InitialCluster(1, List.of(initialMember)), new AuthStore());
+        new EntryApplier(opened, new InitialCluster(1, List.of(initialMember)), new AuthStore());
   }
 
   @TearDown

@@ -11,6 +11,7 @@ import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.feature.ApplyLimits;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.feature.SupportedLevels;
+import io.tidemark.statemachine.fixtures.TestLevel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -80,7 +81,7 @@ final class ApplyCorpusTest {
   @ParameterizedTest(name = "level {0}, {1}")
   @MethodSource("smallSections")
   void aNewerBuildWithARestartHasTheSameOutcomes(int level, String section) throws IOException {
-    ApplyCorpus.replay(BUILD.find(level).orElseThrow(), section, BUILD.withTestLevel(), true);
+    ApplyCorpus.replay(BUILD.find(level).orElseThrow(), section, TestLevel.addTo(BUILD), true);
   }
 
   @ParameterizedTest(name = "level {0}, {1}")

@@ -27,6 +27,7 @@ import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.feature.ClusterVersion;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.feature.SupportedLevels;
+import io.tidemark.statemachine.fixtures.TestLevel;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -39,7 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class FeatureLevelApplyTest {
   private static final SupportedLevels OLD_BUILD =
       new SupportedLevels(List.of(FeatureLevel.BASELINE));
-  private static final SupportedLevels NEW_BUILD = OLD_BUILD.withTestLevel();
+  private static final SupportedLevels NEW_BUILD = TestLevel.addTo(OLD_BUILD);
   private static final Command RAISE = new Command.RaiseFeatureLevel(2, "99.0");
   private static final Command HOLD = downgrade(FeatureLevel.BASELINE, true);
   private static final Command CANCEL = downgrade(FeatureLevel.BASELINE, false);
@@ -183,7 +184,7 @@ final class FeatureLevelApplyTest {
     fixture = new StateMachineFixture(OLD_BUILD);
   }
 
-  private static KvStateMachine load(MvccStore store, SupportedLevels build) {
+  private static EntryApplier load(MvccStore store, SupportedLevels build) {
     return StateMachineFixture.newStateMachine(store, new AuthStore(), build);
   }
 

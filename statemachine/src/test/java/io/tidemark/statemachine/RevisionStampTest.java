@@ -308,7 +308,7 @@ final class RevisionStampTest {
     ByteString entry = EntryCodec.encode(new BatchId(9, 1, 1), 10, List.of(PUT.encode()));
     // The second entry is a duplicate.
     for (long index : new long[] {100, 101}) {
-      new KvStateMachine(fixture.store(), new InitialCluster(1, List.of()), new AuthStore())
+      new EntryApplier(fixture.store(), new InitialCluster(1, List.of()), new AuthStore())
           .apply(1, index, entry);
       expected += LogDigest.checksumOf(index, entry);
       assertEquals(new LogDigest(expected, 10, 100, 3), read(LogDigest::load));

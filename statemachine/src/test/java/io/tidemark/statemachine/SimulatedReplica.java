@@ -11,6 +11,7 @@ import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.statemachine.feature.SupportedLevels;
+import io.tidemark.statemachine.fixtures.TestLevel;
 import io.tidemark.statemachine.lease.Lease;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,13 +24,13 @@ import java.util.TreeMap;
  * crashes and can install another replica's snapshot.
  */
 final class SimulatedReplica implements AutoCloseable {
-  private static final SupportedLevels LEVELS = SupportedLevels.IMPLEMENTED.withTestLevel();
+  private static final SupportedLevels LEVELS = TestLevel.addTo(SupportedLevels.IMPLEMENTED);
 
   private final Path directory;
   private final SimulatedLog log;
   private AuthStore authStore = new AuthStore();
   private MvccStore store;
-  private KvStateMachine stateMachine;
+  private EntryApplier stateMachine;
   private int snapshotInstalls;
   private long replayed;
 

@@ -57,7 +57,7 @@ final class StateMachineFixture implements AutoCloseable {
   private final AuthStore authStore = new AuthStore();
   private final SupportedLevels levels;
   private MvccStore store;
-  private KvStateMachine stateMachine;
+  private EntryApplier stateMachine;
   private long index = -1;
 
   StateMachineFixture() {
@@ -75,9 +75,9 @@ final class StateMachineFixture implements AutoCloseable {
     stateMachine = newStateMachine(store, authStore, levels);
   }
 
-  static KvStateMachine newStateMachine(
+  static EntryApplier newStateMachine(
       MvccStore store, AuthStore authStore, SupportedLevels levels) {
-    return new KvStateMachine(
+    return new EntryApplier(
         store, INITIAL_CLUSTER, authStore, levels, new KvCounters(), CommandObserver.NONE);
   }
 
@@ -89,7 +89,7 @@ final class StateMachineFixture implements AutoCloseable {
     return authStore;
   }
 
-  KvStateMachine stateMachine() {
+  EntryApplier stateMachine() {
     return stateMachine;
   }
 

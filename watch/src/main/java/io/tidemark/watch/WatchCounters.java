@@ -23,7 +23,7 @@ final class WatchCounters {
   final LongAdder compactCancels = new LongAdder();
   final LongAdder progressAllSent = new LongAdder();
   final LongAdder progressAllSkipped = new LongAdder();
-  final LongAdder queueOverflows = new LongAdder();
+  final LongAdder victimTransitions = new LongAdder();
   final LongAdder revisionsReadFromDisk = new LongAdder();
 
   void onStateChange(ClientAccount client, WatcherState from, WatcherState to) {

@@ -310,7 +310,7 @@ public final class WatchableStore implements AutoCloseable {
         counters.compactCancels.sum(),
         counters.progressAllSent.sum(),
         counters.progressAllSkipped.sum(),
-        counters.queueOverflows.sum(),
+        counters.victimTransitions.sum(),
         counters.revisionsReadFromDisk.sum());
   }
 

@@ -143,7 +143,7 @@ final class WatcherRegistry {
       return;
     }
     if (watcher.state != WatcherState.VICTIM) {
-      counters.queueOverflows.increment();
+      counters.victimTransitions.increment();
     }
     transition(watcher, WatcherState.VICTIM, minRev);
     watcher.nextChunk = chunk;

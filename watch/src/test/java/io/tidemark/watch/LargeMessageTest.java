@@ -81,7 +81,7 @@ final class LargeMessageTest {
 
     harness.checkComplete();
     assertEquals(KEY_COUNT, client.watcher(0).events.size());
-    assertTrue(harness.store.stats().queueOverflows() > KEY_COUNT);
+    assertTrue(harness.store.stats().victimTransitions() > KEY_COUNT);
   }
 
   @Test

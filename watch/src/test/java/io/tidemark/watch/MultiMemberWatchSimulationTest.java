@@ -63,7 +63,7 @@ final class MultiMemberWatchSimulationTest {
   }
 
   private static String missingCoverageMessage() {
-    return "the simulation did not cover all of: disk reads, queue overflows, compacted"
+    return "the simulation did not cover all of: disk reads, victims, compacted"
         + " watchers, progress notifications, snapshot installs";
   }
 
@@ -131,7 +131,7 @@ final class MultiMemberWatchSimulationTest {
       for (SimulatedWatchMember member : members) {
         WatchStats stats = member.watch().stats();
         coverage[0] += stats.revisionsReadFromDisk();
-        coverage[1] += stats.queueOverflows();
+        coverage[1] += stats.victimTransitions();
         coverage[2] += stats.compactCancels();
         coverage[3] += stats.progressAllSent();
         coverage[4] += member.snapshotInstalls();

@@ -11,7 +11,7 @@ import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.rocksdb.RocksDbLibrary;
 import io.tidemark.raftcore.ratis.LogReader;
 import io.tidemark.raftcore.snapshot.SnapshotFiles;
-import io.tidemark.statemachine.KvStateMachine;
+import io.tidemark.statemachine.EntryApplier;
 import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.statemachine.cluster.InitialCluster;
 import io.tidemark.statemachine.command.EntryFormatException;
@@ -116,8 +116,8 @@ public final class ArchiveRestorer implements Closeable {
 
   /** The state machine holds all leases and roles, so it must not outlive this method. */
   private void replay(MvccStore store, RestorePlan plan) throws IOException {
-    KvStateMachine machine =
-        new KvStateMachine(store, new InitialCluster(0, List.of()), new AuthStore());
+    EntryApplier machine =
+        new EntryApplier(store, new InitialCluster(0, List.of()), new AuthStore());
     checkState(store, plan.snapshot());
     plan.forEachSegment(
         segment -> {
@@ -133,7 +133,7 @@ public final class ArchiveRestorer implements Closeable {
 
   /** Applies an entry as far as it precedes the point, and returns whether all of it does. */
   private static boolean apply(
-      KvStateMachine machine, RestorePlan plan, long index, LogReader.Entry entry) {
+      EntryApplier machine, RestorePlan plan, long index, LogReader.Entry entry) {
     if (index > plan.lastIndex()) {
       return false;
     }

@@ -1,6 +1,8 @@
 package io.tidemark.common.failpoint;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +34,18 @@ public enum Failpoint {
 
   /** On the log worker, after the fsync and before the durable index is recorded. */
   AFTER_SYNC("walAfterSync"),
+
+  /** Before the term and the vote are fsynced. The subject is the member's peer ID. */
+  BEFORE_SYNC_HARD_STATE("raftBeforeSyncHardState"),
+
+  /** Before the leader sends an AppendEntries request, which is the subject. */
+  BEFORE_SEND_APPEND("raftBeforeSendAppend"),
+
+  /**
+   * Before a Raft request counts as contact with its sender. The subject is the header of the
+   * request, which is dropped if the action returns true.
+   */
+  BEFORE_RECEIVE("raftBeforeReceive"),
 
   /** On the apply thread, before a stored membership change takes effect on this member. */
   BEFORE_CONF_CHANGE("beforeApplyOneConfChange"),
@@ -88,7 +102,7 @@ public enum Failpoint {
   DEFRAG_FAIL("defragdbFail");
 
   private final String gofailName;
-  private volatile @Nullable Runnable action;
+  private volatile @Nullable Predicate<Object> action;
 
   Failpoint(String gofailName) {
     this.gofailName = gofailName;
@@ -100,18 +114,31 @@ public enum Failpoint {
 
   /** Runs the action if this failpoint is enabled. The action may sleep, throw or exit. */
   public void hit() {
-    Runnable current = action;
-    if (current != null) {
-      current.run();
-    }
+    hit(this);
+  }
+
+  /** Like {@link #hit()}, and returns the result of the action, or false if there is none. */
+  @CanIgnoreReturnValue
+  public boolean hit(Object subject) {
+    Predicate<Object> current = action;
+    return current != null && current.test(subject);
   }
 
   /** Makes every later hit run {@code onHit}, on the thread that reaches this failpoint. */
   public void enable(Runnable onHit) {
-    action = onHit;
+    action =
+        subject -> {
+          onHit.run();
+          return false;
+        };
   }
 
-  /** Like {@link #enable}, for the next hit only. */
+  /** Like {@link #enable(Runnable)}, for an action that depends on the subject of a hit. */
+  public <T> void enable(Class<T> subjectType, Predicate<T> onHit) {
+    action = subject -> onHit.test(subjectType.cast(subject));
+  }
+
+  /** Like {@link #enable(Runnable)}, for the next hit only. */
   public void enableOnce(Runnable onHit) {
     AtomicBoolean due = new AtomicBoolean(true);
     enable(

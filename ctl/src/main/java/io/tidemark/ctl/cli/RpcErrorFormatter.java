@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.handler.ssl.NotSslRecordException;
+import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import java.io.FileNotFoundException;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
@@ -28,6 +29,9 @@ public final class RpcErrorFormatter {
   private static final Pattern CLOSED =
       Pattern.compile("Network closed|Connection reset|Broken pipe|[Cc]onnection closed");
 
+  private static final String NO_HANDSHAKE =
+      "no endpoint has completed a handshake; check --endpoints, and that the member is not frozen";
+
   private RpcErrorFormatter() {}
 
   /** Returns the server's error, or else the cause and the remedy of a failed connection. */
@@ -38,7 +42,10 @@ public final class RpcErrorFormatter {
       return text;
     }
     if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
-      return "context deadline exceeded";
+      // gRPC says in the description whether the call ever had a connection.
+      return String.valueOf(text).contains("waiting_for_connection")
+          ? "context deadline exceeded; " + NO_HANDSHAKE
+          : "context deadline exceeded";
     }
     if (text == null) {
       return status.getCode().name();
@@ -74,6 +81,10 @@ public final class RpcErrorFormatter {
             "the Unix socket does not exist; start the member, or check --endpoints");
       } else if (cause instanceof UnresolvedAddressException) {
         return Optional.of("cannot resolve the host name; check --endpoints and the DNS");
+      } else if (cause instanceof SslHandshakeTimeoutException) {
+        return Optional.of(NO_HANDSHAKE);
+      } else if (message.startsWith("First received frame was not SETTINGS")) {
+        return Optional.of("the endpoint does not serve gRPC; check --endpoints");
       } else if (cause instanceof NotSslRecordException) {
         return Optional.of("the endpoint does not use TLS; write its URL with http");
       } else if (cause instanceof CertificateException) {

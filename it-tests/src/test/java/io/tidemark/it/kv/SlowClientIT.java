@@ -67,7 +67,7 @@ final class SlowClientIT {
   private static final String BUFFERS = "tidemark_pool_used_bytes{kind=\"buffers\"}";
   private static final String CACHED_EVENTS = "tidemark_watch_queued_bytes";
   private static final String EVICTIONS = "tidemark_pool_cache_evictions_total";
-  private static final String VICTIMS = "tidemark_watch_overflows_total";
+  private static final String VICTIMS = "tidemark_watch_victim_transitions_total";
   private static final String DISK_REVISIONS = "tidemark_watch_disk_revisions_total";
   private static final String PINS = "tidemark_store_pinned_views";
   private static final List<String> WORK =

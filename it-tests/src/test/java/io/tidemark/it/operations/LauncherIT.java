@@ -401,7 +401,9 @@ class LauncherIT {
           jar.stream()
               .map(ZipEntry::getName)
               .filter(
-                  name -> name.matches("(?i).*io.tidemark(.*failpoint|.*simulator|/tools/).*[^/]"))
+                  name ->
+                      name.matches(
+                          "(?i).*io.tidemark(.*failpoint|.*simulator|/tools/|.*/fixtures/).*[^/]"))
               .forEach(entries::add);
         }
       }

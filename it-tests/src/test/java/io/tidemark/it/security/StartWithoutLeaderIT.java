@@ -87,11 +87,13 @@ class StartWithoutLeaderIT {
             "status",
             "outline"),
         Pattern.compile("\"(\\w+)\":")
-            .matcher(members.replaceAll(",\"name\":\"m\\d\"", ""))
+            .matcher(members)
             .results()
             .map(field -> field.group(1))
             .collect(Collectors.toSet()),
         members);
+    String vars = get(url + "/debug/vars").body();
+    assertTrue(vars.contains("\"cmdline\":[\"tidemark\"]"), vars);
 
     MemberClient anonymous =
         clustersExtension.register(MemberClient.connect(cluster.member(0).spec().clientPort()));

@@ -142,7 +142,7 @@ final class DataDirArchiveTest {
     assertLinesMatch(
         List.of(
             "REVISION +TIME +USER .*", "9 +\\S+Z +\"root\" .*", "5 +\\S+Z +- .*", "3 +\\S+Z +- .*"),
-        root.with("history", "a").run().out().lines().toList());
+        root.with("history", "a", "--keys-only").run().out().lines().toList());
   }
 
   private static void assertLease(MemberClient client, long id, long ttlSeconds) {

@@ -24,6 +24,7 @@ import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.TidemarkctlRunner;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.feature.SupportedLevels;
+import io.tidemark.statemachine.fixtures.TestLevel;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.client.MemberMetrics;
 import io.tidemark.tools.harness.ClusterSpec;
@@ -127,7 +128,7 @@ class RollingUpgradeIT {
     oldLevel =
         levels.find((int) cluster.metrics(0).get("tidemark_max_feature_level")).orElseThrow();
     boolean simulated = oldBuild.simulatedLevel().isPresent() || oldLevel.equals(levels.max());
-    newLevel = simulated ? levels.withTestLevel().max() : levels.max();
+    newLevel = simulated ? TestLevel.addTo(levels).max() : levels.max();
     newBuild = simulated ? Build.current().upTo(newLevel) : Build.current();
     awaitLevel(oldLevel);
     leader = cluster.awaitLeader();

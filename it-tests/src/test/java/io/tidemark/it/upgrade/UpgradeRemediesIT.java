@@ -12,6 +12,7 @@ import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.RequiresEtcd37;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.feature.SupportedLevels;
+import io.tidemark.statemachine.fixtures.TestLevel;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Product;
@@ -27,7 +28,7 @@ class UpgradeRemediesIT {
 
   @Test
   void aLaterReleaseStartsOnTheDataThatAnEarlierOneRejects() {
-    FeatureLevel next = SupportedLevels.IMPLEMENTED.withTestLevel().max();
+    FeatureLevel next = TestLevel.addTo(SupportedLevels.IMPLEMENTED).max();
     Build later = Build.current().upTo(next);
     ProcessCluster cluster = clusters.register(ClusterSpec.of(1).startAfter(later::install));
     awaitLog(cluster.member(0), "raised the feature level");

@@ -2,12 +2,21 @@ package io.tidemark.member.apply;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.statemachine.AppliedEntry;
+import java.util.Optional;
 
 /**
  * Receives every applied entry in log order, after its effects have become visible to reads and
  * watchers. Called on the apply thread; implementations must not block.
  */
 public interface ApplyListener {
+  /**
+   * Lets a test observe the entries of a member process. A member asks each implementation that
+   * {@link java.util.ServiceLoader} finds, and no shipped jar contains one. Its listener has an
+   * entry before the member responds to a client.
+   */
+  interface Provider {
+    Optional<ApplyListener> forMember(String name);
+  }
 
   /**
    * Called after an entry with commands has been applied.

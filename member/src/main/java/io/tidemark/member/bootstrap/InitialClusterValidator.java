@@ -79,6 +79,7 @@ record InitialClusterValidator(RaftMemberConfig flags, PeerUrlMatcher matcher) {
             + " Members:["
             + members
             + "]}: "
-            + reason);
+            + reason
+            + "; add this member with \"member add\" first, and start it with the --initial-cluster that this command prints");
   }
 }

@@ -84,6 +84,10 @@ public record MemberMetadata(MetadataRecord fields) {
     return new InitialCluster(fields.getClusterId(), fields.getInitialMembersList());
   }
 
+  public MemberMetadata withAuthEnabled() {
+    return of(fields.toBuilder().setAuthWasEnabled(true));
+  }
+
   /** Returns the latest recorded members, or the initial ones before the first entry. */
   public List<Member> memberList() {
     return fields.getMembersCount() > 0 ? fields.getMembersList() : fields.getInitialMembersList();

@@ -47,12 +47,12 @@ public final class MemberStorage implements AutoCloseable {
       if (stored.isEmpty()) {
         requireSameIds(MetadataFile.create(member, MemberMetadata.of(config)).fields(), config);
       }
+      EtcdPlaceholders.create(member);
       this.replica = openStore(member, config, metrics);
       opened.add("store", this::closeStore);
       // Only the store's lock proves that no other member runs in this directory.
       this.metadata = MetadataFile.open(member);
       metadata.update(latest -> latest.withNextIncarnation(System.currentTimeMillis()));
-      EtcdPlaceholders.create(member); // before the member votes or stores an entry
       if (wal != null) {
         wal.link();
       }

@@ -61,6 +61,7 @@ public final class RecoveryAdvice {
     String message = String.valueOf(failure.getMessage());
     if (isAccessDenied(failure)) {
       return message
+          + (FILE_DENIED_MESSAGE.matcher(message).find() ? "" : ": permission denied")
           + "; the member runs as the user %1$s, which needs access to that file. If another user has created the data directory, run chown -R %1$s: on it"
               .formatted(System.getProperty("user.name"));
     }

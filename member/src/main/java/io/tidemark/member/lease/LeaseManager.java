@@ -40,32 +40,40 @@ public final class LeaseManager implements AutoCloseable {
   private final LeaseRequestBatcher keepAlives;
 
   /**
+   * What the leases need from the rest of the member.
+   *
+   * @param requestTick asks for a call of {@link #tickRequests}
+   */
+  public record Dependencies(
+      ReplicatedLog log,
+      AppliedIndexTracker appliedIndex,
+      MemberRpc rpc,
+      MemberExecutors executors,
+      Runnable requestTick,
+      MetricRegistry registry) {}
+
+  /**
    * Creates the components.
    *
    * @param incarnationId identifies this run of the member in the lessor's entries
-   * @param requestTick asks for a call of {@link #tickRequests}
    */
   public LeaseManager(
       RaftMemberConfig config,
       LongSupplier nanoClock,
       BatchId incarnationId,
       LeaseState state,
-      ReplicatedLog log,
-      AppliedIndexTracker appliedIndex,
-      MemberRpc rpc,
-      MemberExecutors executors,
-      Runnable requestTick,
-      MetricRegistry registry) {
-    this.node = log.node();
-    this.rpc = rpc;
+      Dependencies dependencies) {
+    this.node = dependencies.log().node();
+    this.rpc = dependencies.rpc();
     this.state = state;
 
-    this.metrics = new LeaseMetrics(registry);
+    MemberExecutors executors = dependencies.executors();
+    this.metrics = new LeaseMetrics(dependencies.registry());
     OnDemandTimer timer =
         new OnDemandTimer(executors.lease, Duration.ofMillis(Lessor.TICK_MILLIS), this::tickLessor);
     this.lessor =
         new Lessor(
-            new LocalLog(log, appliedIndex),
+            new LocalLog(dependencies.log(), dependencies.appliedIndex()),
             state,
             nanoClock,
             config.electionTimeout(),
@@ -79,7 +87,7 @@ public final class LeaseManager implements AutoCloseable {
                 () -> node.leader() != null,
                 config.requestTimeout(),
                 config.memory().heap(),
-                requestTick,
+                dependencies.requestTick(),
                 executors.completion);
     this.keepAlives = batcher.apply(false);
     this.timesToLive = batcher.apply(true);

@@ -15,6 +15,7 @@ import io.tidemark.common.concurrent.OnDemandTimer;
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.member.concurrent.MemberExecutors;
 import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.member.context.MemberContext;
 import io.tidemark.member.membership.FeatureLevelMonitor;
 import io.tidemark.member.membership.JoinCoordinator;
 import io.tidemark.member.membership.LearnerAutoPromoter;
@@ -71,23 +72,19 @@ public final class BackgroundTasks implements AutoCloseable {
   private final HashCheckContext hashCheckContext = new MemberHashCheckContext();
 
   public BackgroundTasks(
-      RaftMemberConfig config,
-      RatisNode node,
-      LocalReplica replica,
+      MemberContext context,
       MembershipManager membership,
       Proposals proposer,
-      MemberRpc rpc,
       StatusReporter statusReporter,
       PeerProber prober,
-      MemberExecutors executors,
       Consumer<RuntimeException> errorHandler) {
-    this.config = config;
-    this.node = node;
-    this.replica = replica;
+    this.config = context.config();
+    this.node = context.node();
+    this.replica = context.replica();
     this.membership = membership;
     this.proposer = proposer;
-    this.rpc = rpc;
-    this.executors = executors;
+    this.rpc = context.rpc();
+    this.executors = context.executors();
     this.hasher = new BackgroundHasher(replica::view, executors.hash, errorHandler);
     this.joinCoordinator =
         new JoinCoordinator(

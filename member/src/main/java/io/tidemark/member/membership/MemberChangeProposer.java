@@ -12,6 +12,7 @@ import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.member.concurrent.MemberExecutors;
 import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.member.context.MemberContext;
 import io.tidemark.member.peer.MemberRpc;
 import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.member.propose.ProposalTimestamps;
@@ -76,23 +77,16 @@ public final class MemberChangeProposer implements Proposals {
   private final long waitNanos;
 
   public MemberChangeProposer(
-      RaftMemberConfig config,
-      Proposals others,
-      MembershipManager membership,
-      LocalReplica replica,
-      AppliedIndexTracker appliedIndex,
-      RatisNode node,
-      MemberRpc rpc,
-      MemberExecutors executors) {
-    this.config = config;
+      MemberContext context, Proposals others, MembershipManager membership) {
+    this.config = context.config();
     this.others = others;
     this.membership = membership;
-    this.replica = replica;
-    this.appliedIndex = appliedIndex;
-    this.node = node;
+    this.replica = context.replica();
+    this.appliedIndex = context.appliedIndex();
+    this.node = context.node();
     this.group = node.group();
-    this.rpc = rpc;
-    this.executors = executors;
+    this.rpc = context.rpc();
+    this.executors = context.executors();
     this.waitNanos = config.electionTimeout().toNanos();
   }
 

@@ -149,6 +149,25 @@ public final class MembershipManager implements ClusterAdmin {
     peers = recorded;
   }
 
+  /**
+   * Records durably that authentication is enabled, if it is. Called on the apply thread, and
+   * blocks on disk I/O the first time.
+   */
+  public void recordAuthentication() {
+    if (replica.authStore().state().isEnabled() && !wasAuthenticationEnabled()) {
+      try {
+        metadata.update(MemberMetadata::withAuthEnabled);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+
+  /** Returns whether authentication was ever enabled, even if a crash has undone that for now. */
+  public boolean wasAuthenticationEnabled() {
+    return metadata.get().fields().getAuthWasEnabled();
+  }
+
   private void putAddress(PeerInfo peer) {
     // An operator may update the URLs of all members first, and then restart them one by one.
     synchronized (metadata) {

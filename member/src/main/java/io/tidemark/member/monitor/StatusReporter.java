@@ -13,6 +13,7 @@ import io.tidemark.api.tidemarkpb.WatcherQuery;
 import io.tidemark.api.tidemarkpb.WatcherStats;
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.member.config.RaftMemberConfig;
+import io.tidemark.member.context.MemberContext;
 import io.tidemark.member.membership.MembershipManager;
 import io.tidemark.member.peer.MemberRpc;
 import io.tidemark.member.store.LocalReplica;
@@ -65,24 +66,19 @@ public final class StatusReporter {
   private volatile OptionalLong servingSinceNanos = OptionalLong.empty();
 
   public StatusReporter(
-      RaftMemberConfig config,
-      RatisNode node,
-      LocalReplica replica,
-      AppliedIndexTracker appliedIndex,
+      MemberContext context,
       WatchableStore watchableStore,
       MembershipManager membership,
-      PeerProber prober,
-      MemberRpc rpc,
-      Executor completionExecutor) {
-    this.config = config;
-    this.node = node;
-    this.replica = replica;
-    this.appliedIndex = appliedIndex;
+      PeerProber prober) {
+    this.config = context.config();
+    this.node = context.node();
+    this.replica = context.replica();
+    this.appliedIndex = context.appliedIndex();
     this.watchableStore = watchableStore;
     this.membership = membership;
     this.prober = prober;
-    this.rpc = rpc;
-    this.completionExecutor = completionExecutor;
+    this.rpc = context.rpc();
+    this.completionExecutor = context.executors().completion;
   }
 
   /** Returns the fields of a probe's response that describe this member's memory. */
@@ -331,6 +327,15 @@ public final class StatusReporter {
    */
   public CompletableFuture<List<MemberView>> clusterStatus() {
     return memberViews(PeerStatusRequest.getDefaultInstance());
+  }
+
+  /**
+   * Returns whether anonymous clients must be treated as untrusted. Until it serves, a member that
+   * has crashed may not have applied the entry that enables authentication again.
+   */
+  public boolean mayRequireAuthentication() {
+    return replica.authStore().state().isEnabled()
+        || (servingSinceNanos.isEmpty() && membership.wasAuthenticationEnabled());
   }
 
   /**

@@ -122,49 +122,58 @@ public final class Proposer implements Proposals {
   private boolean running;
 
   /**
-   * Creates a proposer, which sends nothing until {@link #start} is called.
+   * The settings of a proposer.
    *
    * @param name the member's name, used in the thread name
    * @param incarnationId identifies this member and this run of its process; the sequence number is
    *     ignored
    * @param maxEntryBytes the size of the largest entry that a leader accepts
+   */
+  public record Config(
+      String name,
+      BatchId incarnationId,
+      RaftLimits limits,
+      long maxEntryBytes,
+      Duration timeout) {}
+
+  /**
+   * What a proposer needs from the rest of the member.
+   *
    * @param featureLevel supplies the applied feature level. The level is never lowered, so an entry
    *     that uses its features follows the raise in the log.
    * @param compactionPressure supplies how far RocksDB compactions are behind, from 0 to 1
    * @param requestTick arranges for a call of {@link #tick} within a fraction of a second
    * @param errorHandler notified if forming or encoding a batch throws
    */
-  public Proposer(
-      String name,
-      BatchId incarnationId,
-      RaftLimits limits,
-      long maxEntryBytes,
+  public record Dependencies(
       Supplier<FeatureLevel> featureLevel,
       DoubleSupplier compactionPressure,
-      Duration timeout,
       ProposalTransport transport,
       Runnable requestTick,
       Executor completionExecutor,
       WriteMetrics metrics,
-      Consumer<Throwable> errorHandler) {
-    this.memberId = incarnationId.memberId();
-    this.incarnation = incarnationId.incarnation();
-    this.limits = limits;
-    this.maxEntryBytes = maxEntryBytes;
-    this.featureLevel = featureLevel;
-    this.deadlines = new ProposalDeadlines(timeout);
+      Consumer<Throwable> errorHandler) {}
+
+  /** Creates a proposer, which sends nothing until {@link #start} is called. */
+  public Proposer(Config config, Dependencies dependencies) {
+    this.memberId = config.incarnationId().memberId();
+    this.incarnation = config.incarnationId().incarnation();
+    this.limits = config.limits();
+    this.maxEntryBytes = config.maxEntryBytes();
+    this.featureLevel = dependencies.featureLevel();
+    this.transport = dependencies.transport();
+    this.deadlines = new ProposalDeadlines(config.timeout());
     this.throttle = new WriteThrottle();
     this.batchingPolicy =
         new BatchingPolicy(
             limits.inFlightBytes(), queue, inFlight, throttle, transport::hasApplyBacklog);
-    this.compactionPressure = compactionPressure;
-    this.transport = transport;
-    this.requestTick = requestTick;
-    this.completionExecutor = completionExecutor;
-    this.metrics = metrics;
+    this.compactionPressure = dependencies.compactionPressure();
+    this.requestTick = dependencies.requestTick();
+    this.completionExecutor = dependencies.completionExecutor();
+    this.metrics = dependencies.metrics();
     this.completer = new ProposalCompleter(completionExecutor, metrics);
-    this.errorHandler = errorHandler;
-    this.thread = DaemonThreads.create("tidemark-" + name + "-propose", this::run);
+    this.errorHandler = dependencies.errorHandler();
+    this.thread = DaemonThreads.create("tidemark-" + config.name() + "-propose", this::run);
   }
 
   /** Starts the proposer thread. */

@@ -23,7 +23,7 @@ import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import io.tidemark.statemachine.AppliedEntry;
-import io.tidemark.statemachine.KvStateMachine;
+import io.tidemark.statemachine.EntryApplier;
 import io.tidemark.statemachine.ProposalDeduplicator;
 import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.statemachine.cluster.ActiveAlarms;
@@ -74,7 +74,7 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
           new OperationHistograms((op, success) -> applyDurations.labels(op, success, "v3")));
   private Consumer<MvccStore> storeInitializer = opened -> {};
   private volatile MvccStore store;
-  private volatile KvStateMachine stateMachine;
+  private volatile EntryApplier stateMachine;
   private volatile List<Member> members = List.of();
 
   /** Opens the store, first completing any snapshot installation that a crash interrupted. */
@@ -86,7 +86,7 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
     this.store = storeDirectory.open();
     try {
       this.stateMachine =
-          new KvStateMachine(
+          new EntryApplier(
               store, initialCluster, authStore, SupportedLevels.OF_PROCESS, counters, reporter);
       loadMembers();
     } catch (RuntimeException | Error e) {
@@ -209,7 +209,7 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
 
   /**
    * Makes {@code self} the only member, at the given term and index; see {@link
-   * KvStateMachine#forceNewCluster}. Must be called before Ratis starts.
+   * EntryApplier#forceNewCluster}. Must be called before Ratis starts.
    */
   public void forceNewCluster(long term, long index, Member self) {
     stateMachine.forceNewCluster(term, index, self);
@@ -233,7 +233,7 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
     long retired = storeDirectory.currentGeneration();
     MvccStore restored = storeDirectory.replaceWith(snapshot);
     stateMachine =
-        new KvStateMachine(
+        new EntryApplier(
             restored, initialCluster, authStore, SupportedLevels.OF_PROCESS, counters, reporter);
     storeInitializer.accept(restored);
     store = restored;

@@ -14,7 +14,7 @@ import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.statemachine.AppliedEntry;
-import io.tidemark.statemachine.KvStateMachine;
+import io.tidemark.statemachine.EntryApplier;
 import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.statemachine.cluster.InitialCluster;
 import io.tidemark.statemachine.command.BatchId;
@@ -47,7 +47,7 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
   final MetricRegistry registry = new MetricRegistry();
   final LeaseMetrics metrics = new LeaseMetrics(registry);
   final Lessor lessor;
-  final KvStateMachine stateMachine;
+  final EntryApplier stateMachine;
   private final MvccStore store;
   private final Deque<Runnable> tasks = new ArrayDeque<>();
   private final List<DelayedTask> delayed = new ArrayList<>();
@@ -64,7 +64,7 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
 
   LessorHarness(Path directory, Duration electionTimeout) {
     store = MvccStore.open(directory, MvccLimits.defaults());
-    stateMachine = new KvStateMachine(store, new InitialCluster(1, List.of()), new AuthStore());
+    stateMachine = new EntryApplier(store, new InitialCluster(1, List.of()), new AuthStore());
     lessor =
         new Lessor(this, this, () -> nanos, electionTimeout, new BatchId(7, 8, 0), this, metrics);
   }

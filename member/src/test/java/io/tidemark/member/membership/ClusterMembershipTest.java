@@ -257,7 +257,10 @@ public final class ClusterMembershipTest {
       List<PeerInfo> survivors = cluster.initialMembers().subList(0, 2);
       IOException early = assertThrows(IOException.class, () -> cluster.join(newMember, survivors));
       assertTrue(
-          String.valueOf(early.getMessage()).endsWith("member count is unequal"), early::toString);
+          String.valueOf(early.getMessage())
+              .endsWith(
+                  "member count is unequal; add this member with \"member add\" first, and start it with the --initial-cluster that this command prints"),
+          early::toString);
       applyChange(a, add(newMember, false));
       RaftMember b = cluster.join(newMember, survivors);
       assertTrue(b.awaitReady(READY));

@@ -13,6 +13,7 @@ import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.feature.ClusterVersion;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.feature.SupportedLevels;
+import io.tidemark.statemachine.fixtures.TestLevel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 final class FeatureLevelMonitorTest {
   private static final SupportedLevels LEVELS =
-      new SupportedLevels(List.of(FeatureLevel.BASELINE)).withTestLevel();
+      TestLevel.addTo(new SupportedLevels(List.of(FeatureLevel.BASELINE)));
   private static final List<Command> RAISE = List.of(new Command.RaiseFeatureLevel(2, "99.0"));
   private static final MemberView OLD = member(1);
   private static final MemberView NEW = member(2);

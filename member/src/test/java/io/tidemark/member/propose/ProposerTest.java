@@ -493,18 +493,15 @@ class ProposerTest {
     RaftLimits limits = new RaftLimits(1, 1, 1, 1, 1, 0, 0, 1000, 100_000);
     Proposer created =
         new Proposer(
-            "p",
-            new BatchId(1, 2, 0),
-            limits,
-            entryBytes,
-            () -> level,
-            () -> compactionPressure,
-            timeout,
-            fakeLeader,
-            () -> tickRequested.set(true),
-            Runnable::run,
-            new WriteMetrics(new MetricRegistry()),
-            errors::add);
+            new Proposer.Config("p", new BatchId(1, 2, 0), limits, entryBytes, timeout),
+            new Proposer.Dependencies(
+                () -> level,
+                () -> compactionPressure,
+                fakeLeader,
+                () -> tickRequested.set(true),
+                Runnable::run,
+                new WriteMetrics(new MetricRegistry()),
+                errors::add));
     proposer = created;
     created.start();
     return created;

@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.authpb.UserAddOptions;
 import io.tidemark.api.etcdserverpb.AuthUserAddRequest;
+import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.membership.ClusterMembershipTest;
 import io.tidemark.member.read.ReadBarrierResult;
@@ -36,7 +37,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -132,11 +132,10 @@ public class ClusterSnapshotTest {
         TestCluster.revision(cluster.put(leader, "k", value).get(20, TimeUnit.SECONDS));
       }
       String id = Long.toHexString(cluster.initialMembers().get(follower).id());
-      CodeInjectionForTesting.put(
-          GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST,
-          (local, remote, request) -> {
-            if (request[0] instanceof AppendEntriesRequestProto entries
-                && entries.getServerRequest().getReplyId().toStringUtf8().equals(id)
+      Failpoint.BEFORE_SEND_APPEND.enable(
+          AppendEntriesRequestProto.class,
+          request -> {
+            if (request.getServerRequest().getReplyId().toStringUtf8().equals(id)
                 && failed.compareAndSet(false, true)) {
               throw new IllegalStateException("injected appender failure");
             }
@@ -153,7 +152,7 @@ public class ClusterSnapshotTest {
       assertEquals(after + 1, cluster.putSync(leader, "quorum", "v"));
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     } finally {
-      CodeInjectionForTesting.remove(GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST);
+      Failpoint.BEFORE_SEND_APPEND.disable();
     }
   }
 

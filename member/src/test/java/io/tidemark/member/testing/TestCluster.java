@@ -58,7 +58,7 @@ import org.jspecify.annotations.Nullable;
 /** A cluster of real members in this JVM, using real sockets and disks. */
 public final class TestCluster extends LocalCluster {
   public static final MemberEnvironment ENVIRONMENT =
-      new MemberEnvironment(System::nanoTime, PeerAddressMapper.fromSystemProperty());
+      new MemberEnvironment(System::nanoTime, PeerAddressMapper.ofProcess());
 
   private static final Duration SLOW_APPLY_THRESHOLD = Duration.ofMillis(100);
 

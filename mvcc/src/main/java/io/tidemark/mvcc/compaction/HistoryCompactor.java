@@ -54,41 +54,45 @@ public final class HistoryCompactor implements AutoCloseable {
   private volatile CompactionState state;
 
   /**
-   * Creates a compactor that has yet to be started.
+   * Those whom the compactor notifies of its progress.
    *
    * @param onBatchWritten receives the size of a batch; may block to apply backpressure
    */
+  public record Callbacks(
+      CompactionListener listener,
+      RemovalListener pins,
+      LongConsumer onBatchWritten,
+      Consumer<Throwable> failureHandler) {}
+
+  /** Creates a compactor that has yet to be started. */
   public HistoryCompactor(
       RocksDbBackend backend,
       MvccLimits limits,
       CompactionState state,
       LongSupplier logicalBytes,
       String memberName,
-      CompactionListener listener,
-      RemovalListener pins,
-      LongConsumer onBatchWritten,
-      Consumer<Throwable> failureHandler) {
+      Callbacks callbacks) {
     this.manualCompactions =
         new ManualCompactionScheduler(
             backend,
             limits.reclaimThresholdBytes(),
             logicalBytes,
-            pins,
-            onBatchWritten,
+            callbacks.pins(),
+            callbacks.onBatchWritten(),
             memberName,
-            failureHandler);
+            callbacks.failureHandler());
     this.limits = limits;
     this.batchRunner =
         new CompactionBatchRunner(
             backend,
             limits.compactionBatchRows(),
-            listener,
+            callbacks.listener(),
             (removed, bytes) -> {
-              pins.onRemoved(removed, 0);
-              onBatchWritten.accept(bytes);
+              callbacks.pins().onRemoved(removed, 0);
+              callbacks.onBatchWritten().accept(bytes);
             });
     this.state = state;
-    this.failureHandler = failureHandler;
+    this.failureHandler = callbacks.failureHandler();
     this.thread = DaemonThreads.create("tidemark-" + memberName + "-compaction", this::run);
   }
 

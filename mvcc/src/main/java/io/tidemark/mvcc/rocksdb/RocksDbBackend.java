@@ -132,8 +132,7 @@ public final class RocksDbBackend {
       backend = new RocksDbBackend(options, indexConfig, db, handles);
     } catch (RocksDBException | IOException e) {
       options.close();
-      throw new StorageException(
-          "failed to open the store in " + directory + ": " + e.getMessage(), e);
+      throw openFailure(directory.toString(), e);
     } catch (StorageException e) {
       options.close();
       throw e;
@@ -160,9 +159,13 @@ public final class RocksDbBackend {
     } catch (RocksDBException e) {
       String directory = db.getName();
       release();
-      throw new StorageException(
-          "failed to open the store in " + directory + ": " + e.getMessage(), e);
+      throw openFailure(directory, e);
     }
+  }
+
+  private static StorageException openFailure(String directory, Exception cause) {
+    return new StorageException(
+        "failed to open the store in " + directory + ": " + cause.getMessage(), cause);
   }
 
   private void writeFormatVersion() {

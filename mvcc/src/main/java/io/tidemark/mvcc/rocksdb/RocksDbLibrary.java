@@ -19,13 +19,8 @@ public final class RocksDbLibrary {
 
   private RocksDbLibrary() {}
 
-  /**
-   * Checks the version of RocksDB, which an application's own dependency may have replaced. Loads
-   * the library in RocksDB's way, unless it is loaded.
-   *
-   * @throws IllegalStateException if it has another major or minor version
-   */
-  public static void checkVersion() {
+  /** An application's own dependency may have replaced RocksDB. */
+  private static void checkVersion() {
     String found;
     try {
       RocksDB.loadLibrary();
@@ -48,6 +43,7 @@ public final class RocksDbLibrary {
    * @param dataDir the data directory; created if absent
    * @return the directory that worked, to be used for other native libraries
    * @throws IOException if neither directory works; the message includes both errors
+   * @throws IllegalStateException if the class path has another major or minor version of RocksDB
    */
   public static Path load(Path dataDir) throws IOException {
     IOException dataDirFailure;
@@ -94,5 +90,6 @@ public final class RocksDbLibrary {
     } finally {
       Files.deleteIfExists(directory.resolve(Environment.getJniLibraryFileName(NAME)));
     }
+    checkVersion();
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.raftcore.config;
 
 import io.tidemark.clusterconfig.types.HostPort;
+import java.util.ServiceLoader;
 
 /**
  * Maps the address in a peer URL to the address that a member actually connects to. Tests use it to
@@ -9,32 +10,16 @@ import io.tidemark.clusterconfig.types.HostPort;
  */
 @FunctionalInterface
 public interface PeerAddressMapper {
-  /**
-   * System property with a comma-separated list of {@code <host:port>=<host:port>} redirections. It
-   * applies to all members in the process.
-   */
-  String PROPERTY = "tidemark.peer.routes";
-
   /** Returns the address to connect to for an advertised peer address. */
   HostPort map(HostPort advertised);
 
-  /** Returns a mapper that reads {@link #PROPERTY} again for each connection attempt. */
-  static PeerAddressMapper fromSystemProperty() {
-    return advertised -> {
-      for (String route : System.getProperty(PROPERTY, "").split(",", -1)) {
-        int equals = route.indexOf('=');
-        if (equals > 0 && parseHostPort(route.substring(0, equals)).equals(advertised)) {
-          return parseHostPort(route.substring(equals + 1));
-        }
-      }
-      return advertised;
-    };
-  }
-
-  private static HostPort parseHostPort(String text) {
-    String trimmed = text.trim();
-    int colon = trimmed.lastIndexOf(':');
-    return new HostPort(
-        trimmed.substring(0, colon), Integer.parseInt(trimmed.substring(colon + 1)));
+  /**
+   * Returns a mapper that changes nothing, unless a test has added one to the class path for {@link
+   * ServiceLoader}. No shipped jar contains one.
+   */
+  static PeerAddressMapper ofProcess() {
+    return ServiceLoader.load(PeerAddressMapper.class, PeerAddressMapper.class.getClassLoader())
+        .findFirst()
+        .orElse(advertised -> advertised);
   }
 }

@@ -48,6 +48,14 @@ import java.util.function.Predicate;
  * block.
  */
 public final class ReplicatedLog implements AutoCloseable {
+  /**
+   * The threads of the application that the log uses.
+   *
+   * @param timer a single thread, which must not block
+   * @param background takes the snapshots
+   */
+  public record Threads(ScheduledExecutorService timer, Executor background) {}
+
   private final RaftNodeConfig config;
   private final PeerRpcMethods methods;
   private final PeerMetrics peerMetrics;
@@ -62,8 +70,6 @@ public final class ReplicatedLog implements AutoCloseable {
    * Builds the log without opening it or binding the peer port.
    *
    * @param transport remains the caller's to close
-   * @param timer a single thread, which must not block
-   * @param background takes the snapshots
    * @throws IOException if the directory is unusable
    */
   public ReplicatedLog(
@@ -71,8 +77,7 @@ public final class ReplicatedLog implements AutoCloseable {
       PeerAddressBook addressBook,
       PeerTransport transport,
       CheckpointSource store,
-      ScheduledExecutorService timer,
-      Executor background,
+      Threads threads,
       MetricRegistry registry,
       SnapshotMetrics snapshotMetrics)
       throws IOException {
@@ -84,7 +89,13 @@ public final class ReplicatedLog implements AutoCloseable {
     try {
       this.node =
           new RatisNode(
-              config, addressBook, transport, store, background, peerMetrics, snapshotMetrics);
+              config,
+              addressBook,
+              transport,
+              store,
+              threads.background(),
+              peerMetrics,
+              snapshotMetrics);
     } catch (IOException | RuntimeException e) {
       TidemarkMetricRegistries.unregister(self);
       throw e;
@@ -95,11 +106,13 @@ public final class ReplicatedLog implements AutoCloseable {
     this.reverseDialer = new ReverseStreamDialer(methods, self, peers);
     this.readIndexTimer =
         new OnDemandTimer(
-            timer, RaftNodeConfig.tickInterval(config.electionTimeout()), this::tickReadIndex);
+            threads.timer(),
+            RaftNodeConfig.tickInterval(config.electionTimeout()),
+            this::tickReadIndex);
   }
 
   /**
-   * Binds the peer port, opens the log and joins the group. The entries after the store's applied
+   * Opens the log, binds the peer port and joins the group. The entries after the store's applied
    * position are then applied again.
    *
    * @param appliedIndex advanced by the state machine; a follower reads no entries far beyond it

@@ -6,6 +6,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.tidemark.common.concurrent.DaemonThreads;
+import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.common.io.DurableFiles;
 import io.tidemark.common.io.Volumes;
 import io.tidemark.common.log.LogPosition;
@@ -97,7 +98,6 @@ import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageDirectory;
-import org.apache.ratis.util.CodeInjectionForTesting;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
@@ -108,9 +108,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. Only {@link #start}, {@link #confState} and {@link #close} block.
  */
 public final class RatisNode {
-  /** The injection point at which a test delays the fsync of a term or vote. */
-  public static final String FSYNC_VOTE = "RatisNode.fsyncVote";
-
   private final RaftNodeConfig config;
   private final String id;
   private final UUID group;
@@ -121,7 +118,7 @@ public final class RatisNode {
   private final PeerMetrics peerMetrics;
   private final SnapshotStorage snapshots = new SnapshotStorage();
   private final Snapshotter snapshotter;
-  private final TidemarkStateMachine stateMachine;
+  private final RatisStateMachineAdapter stateMachine;
   private final LeaderHistory leaderHistory;
   private final AppliedPositionFile appliedPositionFile;
   private final LogAppenderRegistry appenders;
@@ -188,7 +185,7 @@ public final class RatisNode {
             snapshotMetrics);
     this.snapshotFsyncExecutor = DaemonThreads.cachedPool("tidemark-" + id + "-snapshot-sync");
     this.stateMachine =
-        new TidemarkStateMachine(
+        new RatisStateMachineAdapter(
             store, snapshots, stagingDir, snapshotter, config.limits().retainedLogBytesAtStart());
     this.leaderHistory = new LeaderHistory(config.directory());
     this.appliedPositionFile = new AppliedPositionFile(config.directory());
@@ -272,7 +269,6 @@ public final class RatisNode {
                 store::applied,
                 appliedPositionFile.atStart(),
                 error -> events.onFatalError("replicating", new WrongClusterException(error))),
-            division,
             leadership,
             new ApplyBacklog(appliedIndex, config.heap().applyBacklogBytes()),
             elections,
@@ -350,7 +346,7 @@ public final class RatisNode {
    * reappear, and the member could vote twice in a term.
    */
   private void fsyncVote() {
-    CodeInjectionForTesting.execute(FSYNC_VOTE, id, null);
+    Failpoint.BEFORE_SYNC_HARD_STATE.hit(id);
     try {
       DurableFiles.fsyncDirectory(logDirectory());
     } catch (IOException e) {

@@ -122,7 +122,7 @@ final class StalledDiskTest {
 
     void blockLogWorker(ToyCluster cluster, int i) throws IOException {
       RaftGroupId group = RaftGroupId.valueOf(RatisNode.group(cluster.clusterId()));
-      ((TidemarkStateMachine) cluster.node(i).server().getDivision(group).getStateMachine())
+      ((RatisStateMachineAdapter) cluster.node(i).server().getDivision(group).getStateMachine())
           .beforeEachFlush(this::block);
     }
 

@@ -34,7 +34,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
-import org.apache.ratis.util.CodeInjectionForTesting;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -164,10 +163,10 @@ public final class ToyCluster extends LocalCluster {
   public void delayFsyncs(int i, Duration delay) {
     fsyncDelays.put(peerId(i), delay);
     Failpoint.BEFORE_SYNC.enable(() -> awaitFsyncs(Thread.currentThread().getName(), 1));
-    CodeInjectionForTesting.put(
-        RatisNode.FSYNC_VOTE,
-        (local, remote, args) -> {
-          awaitFsyncs(local.toString(), 2); // of the file and of its directory
+    Failpoint.BEFORE_SYNC_HARD_STATE.enable(
+        String.class,
+        id -> {
+          awaitFsyncs(id, 2); // of the file and of its directory
           return false;
         });
   }
@@ -186,7 +185,7 @@ public final class ToyCluster extends LocalCluster {
     if (!fsyncDelays.isEmpty()) {
       fsyncDelays.clear();
       Failpoint.BEFORE_SYNC.disable();
-      CodeInjectionForTesting.remove(RatisNode.FSYNC_VOTE);
+      Failpoint.BEFORE_SYNC_HARD_STATE.disable();
     }
   }
 

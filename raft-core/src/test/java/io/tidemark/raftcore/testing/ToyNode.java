@@ -55,8 +55,7 @@ final class ToyNode implements RaftEventListener {
             addressBook,
             transport,
             stateMachine,
-            timer,
-            background,
+            new ReplicatedLog.Threads(timer, background),
             metrics,
             new SnapshotMetrics(metrics));
   }

@@ -81,7 +81,7 @@ public record ConsoleService(
    */
   private void outline(Responder responder) {
     boolean mayNameMembers =
-        !context.authorizer().authState().isEnabled()
+        !statusReporter.mayRequireAuthentication()
             || Boolean.TRUE.equals(
                 responder.attributes().get(CallAttributes.HAS_CLIENT_CERTIFICATE));
     MembersResponse.Builder response =

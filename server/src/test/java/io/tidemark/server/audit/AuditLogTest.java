@@ -312,6 +312,8 @@ final class AuditLogTest {
         message.setField(field, true);
       } else if (field.getType() == FieldDescriptor.Type.STRING) {
         message.setField(field, text);
+      } else if (field.getType() == FieldDescriptor.Type.BYTES && field.isRepeated()) {
+        message.addRepeatedField(field, ByteString.copyFromUtf8(text));
       } else if (field.getType() == FieldDescriptor.Type.BYTES) {
         message.setField(field, ByteString.copyFromUtf8(text));
       }

@@ -3,8 +3,8 @@ package io.tidemark.server.logging;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.raftcore.fixtures.FreePorts;
 import io.tidemark.server.Main;
-import io.tidemark.server.testing.TestPortAllocator;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.URI;
@@ -32,7 +32,7 @@ class BlockedLogOutputTest {
   @TempDir Path directory;
 
   private final List<Process> processes = new CopyOnWriteArrayList<>();
-  private final String clientUrl = "http://127.0.0.1:" + TestPortAllocator.take();
+  private final String clientUrl = "http://127.0.0.1:" + FreePorts.take();
 
   @BeforeEach
   void fillPipe() throws Exception {
@@ -99,7 +99,7 @@ class BlockedLogOutputTest {
         "--log-outputs=stderr,stdout,full,/dev/fd/3",
         "--listen-client-urls=" + clientUrl,
         "--advertise-client-urls=" + clientUrl,
-        "--listen-peer-urls=http://127.0.0.1:" + TestPortAllocator.take());
+        "--listen-peer-urls=http://127.0.0.1:" + FreePorts.take());
   }
 
   private Process shell(String script, String... arguments) throws IOException {

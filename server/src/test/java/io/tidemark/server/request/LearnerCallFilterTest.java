@@ -48,6 +48,8 @@ final class LearnerCallFilterTest {
           "tidemarkpb.Console/Members",
           "tidemarkpb.Console/Children",
           "tidemarkpb.Console/History",
+          "tidemarkpb.Console/Changes",
+          "tidemarkpb.Console/Format",
           "tidemarkpb.Console/Usage",
           "tidemarkpb.Console/RevisionTime");
 

@@ -14,6 +14,7 @@ import io.tidemark.api.etcdserverpb.AuthenticateRequest;
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
+import io.tidemark.raftcore.fixtures.FreePorts;
 import io.tidemark.server.EmbeddingOptions;
 import io.tidemark.server.Member;
 import java.nio.file.Path;
@@ -117,7 +118,7 @@ public final class SingleMemberCluster implements AutoCloseable {
   }
 
   private static String freeUrl() throws Exception {
-    return "http://127.0.0.1:" + TestPortAllocator.take();
+    return "http://127.0.0.1:" + FreePorts.take();
   }
 
   public static MemberConfig config(

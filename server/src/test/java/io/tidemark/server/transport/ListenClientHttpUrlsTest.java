@@ -13,8 +13,8 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.raftcore.fixtures.FreePorts;
 import io.tidemark.server.testing.SingleMemberCluster;
-import io.tidemark.server.testing.TestPortAllocator;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
@@ -44,7 +44,7 @@ class ListenClientHttpUrlsTest {
 
   @BeforeAll
   static void start(@TempDir Path data) throws Exception {
-    httpPort = TestPortAllocator.take();
+    httpPort = FreePorts.take();
     server =
         SingleMemberCluster.start(data, "--listen-client-http-urls=http://127.0.0.1:" + httpPort);
     grpcPort = server.member.clientPorts().get(0);

@@ -16,6 +16,7 @@ import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
 import io.tidemark.common.flow.ClientRegistry;
+import io.tidemark.raftcore.fixtures.FreePorts;
 import io.tidemark.server.flow.TransportLimits;
 import io.tidemark.server.http.HttpRouter;
 import io.tidemark.server.http.gateway.GatewayHandler;
@@ -25,7 +26,6 @@ import io.tidemark.server.rpc.CallInterceptors;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.ReadinessGate;
-import io.tidemark.server.testing.TestPortAllocator;
 import io.tidemark.server.transport.TestTransportServer.Wire;
 import io.tidemark.server.transport.http2.ListenerMode;
 import java.io.BufferedReader;
@@ -238,7 +238,7 @@ final class RequestRoutingTest {
     HttpRouter router = new HttpRouter();
     new GatewayHandler(methods).register(router);
     String url = (wire == Wire.TLS ? "https" : "http") + "://127.0.0.1:";
-    int httpPort = TestPortAllocator.take();
+    int httpPort = FreePorts.take();
     TransportServer server =
         TransportServer.listen(
             new TransportConfig(

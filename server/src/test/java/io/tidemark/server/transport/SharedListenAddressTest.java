@@ -9,8 +9,8 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.raftcore.fixtures.FreePorts;
 import io.tidemark.server.testing.SingleMemberCluster;
-import io.tidemark.server.testing.TestPortAllocator;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -35,8 +35,8 @@ final class SharedListenAddressTest {
 
   @Test
   void oneAddressServesPlaintextAndTls(@TempDir Path data) throws Exception {
-    int grpc = TestPortAllocator.take();
-    int http = TestPortAllocator.take();
+    int grpc = FreePorts.take();
+    int http = FreePorts.take();
     Path socket = data.resolve("http.sock");
     try (SingleMemberCluster server =
         SingleMemberCluster.start(

@@ -45,17 +45,4 @@ public record ApplyLimits(
         maxOperations,
         maxVisitedKeys);
   }
-
-  ApplyLimits withMaxLeaseTtlSeconds(long seconds) {
-    return new ApplyLimits(
-        maxResponseBytes,
-        maxSupersededBytes,
-        maxKeptValueBytes,
-        maxScannedKeys,
-        maxExpiredKeys,
-        maxStoredResultBytes,
-        seconds,
-        maxOperations,
-        maxVisitedKeys);
-  }
 }

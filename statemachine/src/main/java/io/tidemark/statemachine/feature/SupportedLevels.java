@@ -1,6 +1,5 @@
 package io.tidemark.statemachine.feature;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.ServiceLoader;
@@ -78,20 +77,5 @@ public record SupportedLevels(List<FeatureLevel> levels) {
                             max().release(),
                             release,
                             number)));
-  }
-
-  /**
-   * For tests only: adds the level of an imaginary release 99.0, which limits the TTL of a lease to
-   * one day. No release can use a data directory that has reached this level.
-   */
-  public SupportedLevels withTestLevel() {
-    List<FeatureLevel> extended = new ArrayList<>(levels);
-    extended.add(
-        new FeatureLevel(
-            max().number() + 1,
-            "99.0",
-            max().commandKinds(),
-            max().limits().withMaxLeaseTtlSeconds(86_400)));
-    return new SupportedLevels(extended);
   }
 }

@@ -12,6 +12,7 @@ import io.tidemark.statemachine.cluster.MemberChange;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.feature.SupportedLevels;
+import io.tidemark.statemachine.fixtures.TestLevel;
 import java.util.List;
 import java.util.Random;
 import net.jqwik.api.RandomGenerator;
@@ -23,7 +24,7 @@ import net.jqwik.api.RandomGenerator;
 public final class RandomCommands {
   private static final List<Long> MEMBERS = List.of(5L, -5L, 9L, 10L, 11L);
   private static final List<FeatureLevel> LEVELS =
-      SupportedLevels.IMPLEMENTED.withTestLevel().levels();
+      TestLevel.addTo(SupportedLevels.IMPLEMENTED).levels();
   private static final List<String> USERS = List.of("root", "u", "v");
   private static final List<String> ROLES = List.of("root", "r", "s");
   private static final List<String> KEYS = List.of("a", "b", "c", "d");

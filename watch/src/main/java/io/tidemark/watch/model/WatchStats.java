@@ -17,7 +17,7 @@ package io.tidemark.watch.model;
  * @param compactCancels total number of watchers canceled by compaction
  * @param progressAllSent total number of progress requests that got a stream-wide notification
  * @param progressAllSkipped total number of progress requests that got no stream-wide notification
- * @param queueOverflows total number of times that a watcher became a victim
+ * @param victimTransitions total number of times that a watcher became a victim
  * @param revisionsReadFromDisk total number of revisions read from disk for unsynced watchers
  */
 public record WatchStats(
@@ -34,5 +34,5 @@ public record WatchStats(
     long compactCancels,
     long progressAllSent,
     long progressAllSkipped,
-    long queueOverflows,
+    long victimTransitions,
     long revisionsReadFromDisk) {}

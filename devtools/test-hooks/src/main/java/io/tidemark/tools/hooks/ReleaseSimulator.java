@@ -1,10 +1,11 @@
 package io.tidemark.tools.hooks;
 
 import io.tidemark.statemachine.feature.SupportedLevels;
+import io.tidemark.statemachine.fixtures.TestLevel;
 
 /**
  * Takes the highest feature level of a member from the system property {@code
- * tidemark.unsafeMaxLevel}. It may be that of {@link SupportedLevels#withTestLevel}.
+ * tidemark.unsafeMaxLevel}. It may be that of the {@link TestLevel}.
  */
 public final class ReleaseSimulator implements SupportedLevels.Simulator {
   @Override
@@ -12,7 +13,7 @@ public final class ReleaseSimulator implements SupportedLevels.Simulator {
     SupportedLevels implemented = SupportedLevels.IMPLEMENTED;
     int max = Integer.getInteger("tidemark.unsafeMaxLevel", implemented.max().number());
     return new SupportedLevels(
-        implemented.withTestLevel().levels().stream()
+        TestLevel.addTo(implemented).levels().stream()
             .filter(level -> level.number() <= max)
             .toList());
   }

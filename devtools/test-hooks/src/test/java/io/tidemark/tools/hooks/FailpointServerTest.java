@@ -74,8 +74,11 @@ class FailpointServerTest {
         raftAfterSaveSnap=
         raftBeforeApplySnap=sleep(5)
         raftBeforeLeaderAppend=
+        raftBeforeReceive=
         raftBeforeSave=
         raftBeforeSaveSnap=
+        raftBeforeSendAppend=
+        raftBeforeSyncHardState=
         walAfterSync=
         walBeforeSync=
         """,

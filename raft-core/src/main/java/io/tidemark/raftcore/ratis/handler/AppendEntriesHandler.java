@@ -34,7 +34,6 @@ public final class AppendEntriesHandler {
       RaftRequestValidator validator,
       TermFence fence,
       DivergenceDetector divergence,
-      RaftServer.Division division,
       DivisionLeadership leadership,
       ApplyBacklog backlog,
       ElectionDriver elections,
@@ -42,7 +41,7 @@ public final class AppendEntriesHandler {
     this.validator = validator;
     this.fence = fence;
     this.divergence = divergence;
-    this.division = division;
+    this.division = leadership.division();
     this.leadership = leadership;
     this.backlog = backlog;
     this.elections = elections;

@@ -3,6 +3,7 @@ package io.tidemark.raftcore.ratis.handler;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
+import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.ratis.rpc.PeerIds;
 import io.tidemark.raftcore.ratis.transport.TimelineHeader;
@@ -12,7 +13,6 @@ import java.util.UUID;
 import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.util.CodeInjectionForTesting;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,9 +37,6 @@ import org.slf4j.LoggerFactory;
  * <p>Compare etcd's {@code checkClusterCompatibilityFromHeader} and {@code IsIDRemoved}.
  */
 public final class RaftRequestValidator {
-  /** The injection point at which a test drops a message, before it counts as contact. */
-  public static final String DROP_MESSAGE = "RaftRequestValidator.drop";
-
   private static final Logger LOG = LoggerFactory.getLogger(RaftRequestValidator.class);
   private static final int MAX_UNKNOWN_SENDERS = 64;
 
@@ -96,7 +93,7 @@ public final class RaftRequestValidator {
       return "member ID mismatch: the peer URL leads to member " + self;
     }
     String sender = header.getRequestorId().toStringUtf8();
-    if (CodeInjectionForTesting.execute(DROP_MESSAGE, self, sender)) {
+    if (Failpoint.BEFORE_RECEIVE.hit(header)) {
       return "simulated network partition";
     }
     if (!isCurrentOrFormer(sender) && !admitUnknown(sender)) {

@@ -25,6 +25,10 @@ public final class DivisionLeadership implements LeadershipView {
     this.self = division.getId().toString();
   }
 
+  public RaftServer.Division division() {
+    return division;
+  }
+
   @Override
   public boolean isLeaderReady() {
     return division.getInfo().isAlive() && division.getInfo().isLeaderReady();

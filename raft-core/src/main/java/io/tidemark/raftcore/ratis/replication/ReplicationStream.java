@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.CallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.raftcore.ratis.transport.RaftTransport.Channels;
 import io.tidemark.raftcore.ratis.workaround.CommitNotifications;
 import java.io.EOFException;
@@ -11,7 +12,6 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.metrics.Timekeeper;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -19,7 +19,6 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
-import org.apache.ratis.util.CodeInjectionForTesting;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -237,8 +236,7 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
     if (!appender.isRunning()) {
       return; // no longer the leader, so the entries may be a newer leader's
     }
-    CodeInjectionForTesting.execute(
-        GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST, appender.getServer().getId(), null, request);
+    Failpoint.BEFORE_SEND_APPEND.hit(request);
     metrics.peerMetrics().recordSent(request.getSerializedSize());
     stream.onNext(request);
   }

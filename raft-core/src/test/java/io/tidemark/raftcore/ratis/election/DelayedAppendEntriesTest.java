@@ -4,16 +4,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.raftcore.fixtures.FakeRaftPeer;
 import io.tidemark.raftcore.testing.ToyCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
-import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -111,9 +111,9 @@ final class DelayedAppendEntriesTest {
     }
 
     CompletableFuture<AppendEntriesReplyProto> sendDelayedEntry() throws Exception {
-      CodeInjectionForTesting.put(
-          GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST,
-          (local, remote, request) -> {
+      Failpoint.BEFORE_SEND_APPEND.enable(
+          AppendEntriesRequestProto.class,
+          request -> {
             if (Thread.currentThread().getName().contains("LogAppenderDaemon")) {
               blocked.complete(null);
               released.join();
@@ -137,7 +137,7 @@ final class DelayedAppendEntriesTest {
     @Override
     public void close() {
       releaseAppenders();
-      CodeInjectionForTesting.remove(GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST);
+      Failpoint.BEFORE_SEND_APPEND.disable();
       old.close();
       next.close();
       cluster.close();

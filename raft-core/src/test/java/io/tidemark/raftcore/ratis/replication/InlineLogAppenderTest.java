@@ -3,6 +3,7 @@ package io.tidemark.raftcore.ratis.replication;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.raftcore.ratis.workaround.RatisInternals;
 import io.tidemark.raftcore.testing.ToyCluster;
 import java.nio.file.Path;
@@ -15,13 +16,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.util.CodeInjectionForTesting;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -35,11 +34,6 @@ final class InlineLogAppenderTest {
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
 
   @TempDir Path directory;
-
-  @AfterEach
-  void removeHook() {
-    CodeInjectionForTesting.remove(GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST);
-  }
 
   @Test
   void entryIsSentReceivedAndCommittedWithoutAThreadSwitch() {
@@ -150,12 +144,10 @@ final class InlineLogAppenderTest {
   }
 
   private static void onSend(Consumer<AppendEntriesRequestProto> hook) {
-    CodeInjectionForTesting.put(
-        GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST,
-        (local, remote, args) -> {
-          if (args[0] instanceof AppendEntriesRequestProto request) {
-            hook.accept(request);
-          }
+    Failpoint.BEFORE_SEND_APPEND.enable(
+        AppendEntriesRequestProto.class,
+        request -> {
+          hook.accept(request);
           return false;
         });
   }

@@ -3,16 +3,16 @@ package io.tidemark.raftcore.ratis.replication;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.testing.ToyCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Predicate;
-import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.util.CodeInjectionForTesting;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -25,36 +25,59 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("slow")
 final class MinimalQuorumTest {
+  // Injection points inside Ratis.
+  private static final String RECEIVE = "RaftServerImpl.appendEntries";
+  private static final String RESPOND = "RaftServerImpl.appendEntries.logComplete";
+
   @TempDir Path directory;
 
   /** The ID of the remaining follower. Streams to the stopped one may still be open. */
   private volatile String follower = "";
 
+  private final AtomicBoolean failed = new AtomicBoolean();
+
+  @AfterEach
+  void removeRatisHook() {
+    CodeInjectionForTesting.remove(RESPOND);
+  }
+
   @Test
   void commitsEntryWhoseResponseWasLost() throws Exception {
     AtomicBoolean entries = new AtomicBoolean();
-    assertWriteSurvivesFailureAt(
-        "RaftServerImpl.appendEntries.logComplete",
-        request -> entries.get(),
-        () ->
-            CodeInjectionForTesting.put(
-                "RaftServerImpl.appendEntries",
-                (local, remote, request) -> {
-                  entries.compareAndSet(false, hasEntries(request[1]));
-                  return false;
-                }));
+    assertWriteSurvives(
+        () -> {
+          CodeInjectionForTesting.put(
+              RECEIVE,
+              (local, remote, request) -> {
+                entries.compareAndSet(false, hasEntries(request[1]));
+                return false;
+              });
+          CodeInjectionForTesting.put(
+              RESPOND, (local, remote, request) -> failOnceIf(entries.get()));
+        });
   }
 
   @Test
   void resendsLostEntry() throws Exception {
-    assertWriteSurvivesFailureAt(
-        "RaftServerImpl.appendEntries", request -> hasEntries(request[1]), () -> {});
+    assertWriteSurvives(
+        () ->
+            CodeInjectionForTesting.put(
+                RECEIVE, (local, remote, request) -> failOnceIf(hasEntries(request[1]))));
   }
 
   @Test
   void commitsThroughRestartedAppender() throws Exception {
-    assertWriteSurvivesFailureAt(
-        GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST, request -> hasEntries(request[0]), () -> {});
+    assertWriteSurvives(
+        () ->
+            Failpoint.BEFORE_SEND_APPEND.enable(
+                AppendEntriesRequestProto.class, request -> failOnceIf(hasEntries(request))));
+  }
+
+  private boolean failOnceIf(boolean condition) {
+    if (condition && failed.compareAndSet(false, true)) {
+      throw new IllegalStateException("injected failure");
+    }
+    return false;
   }
 
   private boolean hasEntries(Object request) {
@@ -63,28 +86,14 @@ final class MinimalQuorumTest {
         && append.getServerRequest().getReplyId().toStringUtf8().equals(follower);
   }
 
-  /**
-   * Injects one failure at a Ratis injection point, the first time that the condition holds, and
-   * asserts that the write still commits.
-   */
-  private void assertWriteSurvivesFailureAt(
-      String point, Predicate<Object[]> when, Runnable prepare) throws Exception {
-    AtomicBoolean failed = new AtomicBoolean();
+  private void assertWriteSurvives(Runnable injectFailure) throws Exception {
     try (ToyCluster cluster = new ToyCluster(directory, 3, Duration.ofSeconds(2)).startAll()) {
       int leader = cluster.awaitLeader(-1);
       cluster.stop((leader + 1) % 3);
       cluster.append(leader, "1");
       follower = cluster.peerId((leader + 2) % 3);
       long term = cluster.node(leader).term();
-      prepare.run();
-      CodeInjectionForTesting.put(
-          point,
-          (local, remote, request) -> {
-            if (when.test(request) && failed.compareAndSet(false, true)) {
-              throw new IllegalStateException("injected failure");
-            }
-            return false;
-          });
+      injectFailure.run();
 
       SubmitResult once = cluster.propose(leader, leader, "2");
 
@@ -93,8 +102,6 @@ final class MinimalQuorumTest {
       assertEquals(SubmitResult.APPLIED, once);
       assertEquals(2, cluster.stateMachine(leader).appliedProposals());
       assertEquals(List.of("1", "2"), cluster.read((leader + 2) % 3));
-    } finally {
-      CodeInjectionForTesting.remove(point);
     }
   }
 }

@@ -23,7 +23,8 @@ import java.util.stream.Collectors;
  * Tidemark. Thread-safe.
  *
  * <p>{@code cmdline} lists the member's effective settings rather than the process's arguments,
- * which may contain passwords for the JVM or for an embedding application.
+ * which may contain passwords for the JVM or for an embedding application. With authentication
+ * enabled, it has only the name of the program.
  *
  * @param settings the effective settings by flag name
  */
@@ -47,6 +48,9 @@ public record DebugVarsHandler(Map<String, Object> settings, StatusReporter repo
   private JsonArray cmdline() {
     JsonArray arguments = new JsonArray();
     arguments.add("tidemark");
+    if (reporter.mayRequireAuthentication()) {
+      return arguments;
+    }
     settings.forEach(
         (flag, value) ->
             arguments.add(

@@ -17,7 +17,15 @@ export function create({ cluster }) {
   note.textContent = "Loading…";
   let limit = PAGE_SIZE;
   const details = new Map();
-  const poller = new Poller(REFRESH_MS, async (timeout) => {
+  const poller = new Poller(REFRESH_MS, (timeout) => refresh(timeout).catch(explainDenial));
+
+  function explainDenial(failure) {
+    if (!failure.message.includes("permission denied")) throw failure;
+    note.textContent = "";
+    show(body, empty("No leases to show", "Listing leases requires permission to read every key that has one."));
+  }
+
+  async function refresh(timeout) {
     const { leases = [] } = await call("/v3/lease/leases", {}, timeout());
     const ids = leases.map(({ ID }) => ID);
     for (const id of details.keys()) if (!ids.includes(id)) details.delete(id);
@@ -26,7 +34,7 @@ export function create({ cluster }) {
     const queue = [...visible];
     await Promise.all(Array.from({ length: MAX_IN_FLIGHT }, () => worker(queue, timeout)));
     draw(ids, visible);
-  });
+  }
 
   async function worker(queue, timeout) {
     for (let id = queue.shift(); id !== undefined; id = queue.shift()) {

@@ -11,8 +11,8 @@ import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.Limit;
+import io.tidemark.raftcore.fixtures.FreePorts;
 import io.tidemark.server.testing.SingleMemberCluster;
-import io.tidemark.server.testing.TestPortAllocator;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -37,7 +37,7 @@ class MetricsPortTest {
   /** Access to the metrics port must not give access to the member's data. */
   @Test
   void showsMetricsAndHealthAndNothingElse(@TempDir Path data) throws Exception {
-    int port = TestPortAllocator.take();
+    int port = FreePorts.take();
     try (SingleMemberCluster server =
         SingleMemberCluster.start(
             data, "--bcrypt-cost=4", "--listen-metrics-urls=http://127.0.0.1:" + port)) {

@@ -11,8 +11,8 @@ import io.tidemark.api.etcdserverpb.ClusterGrpc;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.MemberListRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.raftcore.fixtures.FreePorts;
 import io.tidemark.server.testing.SingleMemberCluster;
-import io.tidemark.server.testing.TestPortAllocator;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -65,8 +65,8 @@ final class AuthBootstrapTest {
   @Test
   void theLeaderAddsAndPromotesAMemberWhileAuthenticationIsEnabled() throws Exception {
     String[] flags = {"--autopilot", "--root-password=r", "--initial-cluster-state=new"};
-    String a = "http://127.0.0.1:" + TestPortAllocator.take();
-    String b = "http://127.0.0.1:" + TestPortAllocator.take();
+    String a = "http://127.0.0.1:" + FreePorts.take();
+    String b = "http://127.0.0.1:" + FreePorts.take();
     try (SingleMemberCluster first =
             SingleMemberCluster.start(
                 SingleMemberCluster.config("a", a, data.resolve("a"), List.of(), flags));

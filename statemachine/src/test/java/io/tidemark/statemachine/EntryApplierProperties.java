@@ -36,7 +36,7 @@ import net.jqwik.api.Provide;
  * Compares the state machine with the reference model. Random commands must produce the same
  * results, events and reads, regardless of how they are batched into entries.
  */
-final class KvStateMachineProperties {
+final class EntryApplierProperties {
   private static final int REOPEN_AFTER_ENTRY = 5;
 
   @Provide

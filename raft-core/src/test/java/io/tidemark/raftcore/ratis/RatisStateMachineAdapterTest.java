@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests what the state machine adapter leaves in Ratis's hands. */
 @Timeout(120)
 @Tag("slow")
-final class TidemarkStateMachineTest {
+final class RatisStateMachineAdapterTest {
   private static final Duration NO_ELECTION = Duration.ofSeconds(50);
 
   @TempDir Path directory;

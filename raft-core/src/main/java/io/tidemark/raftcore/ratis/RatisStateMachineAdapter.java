@@ -64,8 +64,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Ratis calls the methods on several threads; each method names its thread.
  */
-final class TidemarkStateMachine extends BaseStateMachine {
-  private static final Logger LOG = LoggerFactory.getLogger(TidemarkStateMachine.class);
+final class RatisStateMachineAdapter extends BaseStateMachine {
+  private static final Logger LOG = LoggerFactory.getLogger(RatisStateMachineAdapter.class);
 
   private static final CompletableFuture<Message> APPLIED =
       CompletableFuture.completedFuture(Message.EMPTY);
@@ -101,7 +101,7 @@ final class TidemarkStateMachine extends BaseStateMachine {
   /** Confined to the apply thread. */
   private boolean threadNamed;
 
-  TidemarkStateMachine(
+  RatisStateMachineAdapter(
       CheckpointSource store,
       SnapshotStorage storage,
       Path stagingDir,

@@ -54,7 +54,7 @@ import java.util.Set;
  *
  * <p>See also etcd's {@code applyEntryNormal} and {@code consistentIndex}.
  */
-public final class KvStateMachine {
+public final class EntryApplier {
   private final MvccStore store;
   private final InitialCluster initialCluster;
   private final AuthStore authStore;
@@ -75,7 +75,7 @@ public final class KvStateMachine {
    *     the store already has one
    * @param authStore is loaded with this store's users and roles and receives every later change
    */
-  public KvStateMachine(MvccStore store, InitialCluster initialCluster, AuthStore authStore) {
+  public EntryApplier(MvccStore store, InitialCluster initialCluster, AuthStore authStore) {
     this(
         store,
         initialCluster,
@@ -90,7 +90,7 @@ public final class KvStateMachine {
    *
    * @throws IllegalStateException if the feature level of the store is not supported
    */
-  public KvStateMachine(
+  public EntryApplier(
       MvccStore store,
       InitialCluster initialCluster,
       AuthStore authStore,

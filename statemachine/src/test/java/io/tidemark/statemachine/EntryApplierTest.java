@@ -31,7 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests puts, deletes, compactions and the handling of log entries. */
-final class KvStateMachineTest {
+final class EntryApplierTest {
   private final StateMachineFixture fixture = new StateMachineFixture();
 
   @AfterEach

@@ -1,9 +1,10 @@
-package io.tidemark.member.apply;
+package io.tidemark.tools.hooks;
 
 import com.google.gson.stream.JsonWriter;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.common.io.JsonText;
+import io.tidemark.member.apply.ApplyListener;
 import io.tidemark.mvcc.model.Change;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.statemachine.AppliedEntry;
@@ -14,34 +15,17 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.Optional;
 
 /**
  * Records every applied entry as a line of JSON for external checkers, before its proposer responds
  * to a client. The format is described in {@code docs/internals/fault-injection.md}. Entries
- * replayed after a crash are recorded again.
- *
- * <p>For tests only: it adds one file write per entry to the apply thread.
+ * replayed after a crash are recorded again. It adds one file write per entry to the apply thread.
  */
-public final class AppliedEntryDumper implements ApplyListener {
-  /**
-   * System property that enables the dump and names the directory in which each member writes its
-   * file.
-   */
-  public static final String PROPERTY = "tidemark.applied.dump";
-
+final class AppliedEntryDumper implements ApplyListener {
   private final Path file;
 
-  private AppliedEntryDumper(Path file) {
+  AppliedEntryDumper(Path file) {
     this.file = file;
-  }
-
-  /** Returns the dumper of a member, or empty unless {@link #PROPERTY} is set. */
-  public static Optional<ApplyListener> ifEnabled(String member) {
-    String directory = System.getProperty(PROPERTY, "");
-    return directory.isEmpty()
-        ? Optional.empty()
-        : Optional.of(new AppliedEntryDumper(Path.of(directory, member + ".jsonl")));
   }
 
   @Override
@@ -61,7 +45,6 @@ public final class AppliedEntryDumper implements ApplyListener {
   }
 
   private void write(long index, JsonText.Content fields) {
-
     try {
       Files.writeString(
           file,
