@@ -262,7 +262,9 @@ final class ContinuousBackupIT {
     Path otherKey =
         Files.writeString(
             directory.resolve("other-key"), "another key that is long enough to be used");
-    String snapshot = files(Path.of(archive.url(), "snapshots")).get(0).getFileName().toString();
+    // A restore begins with the newest snapshot.
+    List<Path> snapshots = files(Path.of(archive.url(), "snapshots"));
+    String snapshot = snapshots.get(snapshots.size() - 1).getFileName().toString();
     assertFailure(
         new ArchiveFixture(archive.url(), otherKey, directory),
         snapshot + " is encrypted with key ",

@@ -42,7 +42,8 @@ class DialTimeoutIT {
 
     Result impatient = put.withArgs("--dial-timeout=1s").run(TIMEOUT);
     assertEquals(2, impatient.exitCode(), impatient::describe);
-    assertTrue(impatient.err().contains("Connection refused"), impatient::describe);
+    assertTrue(
+        impatient.err().contains(": connection refused; check --endpoints"), impatient::describe);
     assertFalse(waiting.isDone());
 
     cluster.member(0).start();

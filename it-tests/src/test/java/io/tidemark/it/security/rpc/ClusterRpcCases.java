@@ -178,7 +178,7 @@ final class ClusterRpcCases {
         new RpcCase(
             "Usage of a prefix that no role covers",
             ConsoleGrpc.getUsageMethod(),
-            UsageRequest.newBuilder().setPrefix(bytes("~")).setSeparator(bytes("/")).build(),
+            UsageRequest.newBuilder().setPrefix(bytes("n")).setSeparator(bytes("/")).build(),
             RequiredAccess.ROOT,
             OK),
         new RpcCase(
@@ -208,7 +208,7 @@ final class ClusterRpcCases {
         new RpcCase(
             "Children of a prefix that no role covers",
             ConsoleGrpc.getChildrenMethod(),
-            ChildrenRequest.newBuilder().setPrefix(bytes("~")).setSeparator(bytes("/")).build(),
+            ChildrenRequest.newBuilder().setPrefix(bytes("n")).setSeparator(bytes("/")).build(),
             RequiredAccess.ROOT,
             OK));
   }
