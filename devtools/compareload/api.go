@@ -23,6 +23,8 @@ const (
 	txnPuts     = 100
 	fillClients = 4
 	bulkKeys    = 10_000
+
+	createClients = 256
 )
 
 // apiClient keeps a checksum of the responses that it receives. The checksum omits revisions,
@@ -55,7 +57,7 @@ func (c *apiClient) prepare(name string) (operation func(), repeat bool) {
 	tenth := func(first int) clientv3.OpOption { return clientv3.WithRange(namespace(first + c.objects/10)) }
 	switch name {
 	case "create":
-		return func() { c.putShuffled(1) }, false
+		return c.create, false
 	case "fill":
 		return c.fill, false
 	case "count":
@@ -133,12 +135,19 @@ func (c *apiClient) putAll(count int, put func(int) clientv3.Op) {
 // fill creates the objects, and overwrites them in another order, so that revisions do not follow keys.
 func (c *apiClient) fill() {
 	c.putAll(c.objects, func(i int) clientv3.Op { return putObject(i, 1) })
-	c.putShuffled(2)
+	order := c.shuffled()
+	c.putAll(c.objects, func(i int) clientv3.Op { return putObject(order[i], 2) })
 }
 
-func (c *apiClient) putShuffled(version int) {
-	order := rand.New(rand.NewPCG(0, 0)).Perm(c.objects)
-	c.putAll(c.objects, func(i int) clientv3.Op { return putObject(order[i], version) })
+// create puts each object on its own. etcd keeps its last 10,000 entries in memory, so that large
+// transactions would make it need far more than it does for Kubernetes.
+func (c *apiClient) create() {
+	order := c.shuffled()
+	concurrently(c.objects, createClients, func(i int) { must(c.Do(context.Background(), putObject(order[i], 1))) })
+}
+
+func (c *apiClient) shuffled() []int {
+	return rand.New(rand.NewPCG(0, 0)).Perm(c.objects)
 }
 
 func (c *apiClient) update() {

@@ -44,9 +44,9 @@ record ScaleRunner(Comparison comparison) {
     Results results = comparison.results();
     SystemUnderTest system = member.system();
     double pageMillis = api.execute(member, "first-page").millis();
-    results.add(peakMemory(objects), system, ProcessUsage.peakRssBytes(member.pid(0)) >> 20);
+    long peakBytes = ProcessUsage.peakRssBytes(member.pid(0));
     results.add(
-        measure("Memory without mapped files, at the end", objects, "MiB"),
+        measure("Memory without mapped files, before the restart", objects, "MiB"),
         system,
         ProcessUsage.anonymousBytes(member.pid(0)) >> 20);
     results.add(page(objects), system, pageMillis);
@@ -55,5 +55,7 @@ record ScaleRunner(Comparison comparison) {
     long startNanos = System.nanoTime();
     member.startMember(0);
     results.add(restart(objects), system, (System.nanoTime() - startNanos) / 1e9);
+    peakBytes = Math.max(peakBytes, ProcessUsage.peakRssBytes(member.pid(0)));
+    results.add(peakMemory(objects), system, peakBytes >> 20);
   }
 }
