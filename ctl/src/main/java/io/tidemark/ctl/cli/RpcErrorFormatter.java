@@ -30,7 +30,7 @@ public final class RpcErrorFormatter {
       Pattern.compile("Network closed|Connection reset|Broken pipe|[Cc]onnection closed");
 
   private static final String NO_HANDSHAKE =
-      "no endpoint has completed a handshake; check --endpoints, and that the member is not frozen";
+      "no endpoint has completed a handshake; check --endpoints, and that the members are ready";
 
   private RpcErrorFormatter() {}
 
@@ -43,7 +43,7 @@ public final class RpcErrorFormatter {
     }
     if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
       // gRPC says in the description whether the call ever had a connection.
-      return String.valueOf(text).contains("waiting_for_connection")
+      return String.valueOf(text).contains("was_still_waiting")
           ? "context deadline exceeded; " + NO_HANDSHAKE
           : "context deadline exceeded";
     }
