@@ -296,6 +296,11 @@ public final class ReadView implements AutoCloseable {
     KeyVersionScanner.visit(checkedReader(), key, bound, visitor);
   }
 
+  /** Like {@link WriteTxn#deletionRevision}. */
+  public long deletionRevision(ByteString key) {
+    return KeyVersionScanner.deletionRevision(checkedReader(), key, compactRevision());
+  }
+
   /** Visits the sizes of the readable versions of a range; see {@link UsageScanner#scan}. */
   public boolean scanUsage(KeyRange range, long before, UsageScanner.Visitor visitor) {
     return UsageScanner.scan(checkedReader(), range, before, visitor);

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.mvcc.history.KeyVersionScanner;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.LeaseAttachments;
@@ -117,6 +118,19 @@ public final class WriteTxn implements AutoCloseable {
       return null;
     }
     return withValue ? keys.findWithValue(key).toKeyValue(key) : newest.toKeyOnly(key);
+  }
+
+  /**
+   * Returns the revision that deleted a key which does not exist, or 0 if there is none after the
+   * compact revision. A key that one revision has created and deleted never existed. The current
+   * command must not have written yet.
+   */
+  public long deletionRevision(ByteString key) {
+    long own = keys.chain(key).lastDeletion();
+    if (own == 0) {
+      return KeyVersionScanner.deletionRevision(base, key, compactRevision());
+    }
+    return own > compactRevision() ? own : 0;
   }
 
   /** Returns the size of the value that {@link #get} would read, or 0. */

@@ -61,6 +61,7 @@ import static io.tidemark.statemachine.testing.TestRequests.bytes;
 import static io.tidemark.statemachine.testing.TestRequests.compact;
 import static io.tidemark.statemachine.testing.TestRequests.delete;
 import static io.tidemark.statemachine.testing.TestRequests.exists;
+import static io.tidemark.statemachine.testing.TestRequests.lastChange;
 import static io.tidemark.statemachine.testing.TestRequests.op;
 import static io.tidemark.statemachine.testing.TestRequests.put;
 import static io.tidemark.statemachine.testing.TestRequests.range;
@@ -236,6 +237,15 @@ final class ApplyCorpusCommands {
         "a put after an open-ended delete",
         transaction(op(delete("c", OPEN_END)), op(put("c", "4"))));
     log.accept("no operations", transaction());
+    List<RequestOp> lastChanges = new ArrayList<>();
+    for (String key : List.of("a", "d", "x")) {
+      for (long revision : List.of(0L, 7L, 8L)) {
+        lastChanges.add(op(txn(List.of(lastChange(key, revision)), List.of(), List.of())));
+      }
+    }
+    log.accept(
+        "the last change of a key that exists, was deleted, or never existed",
+        transaction(lastChanges));
     log.reject(
         "duplicate keys",
         DUPLICATE_KEY,

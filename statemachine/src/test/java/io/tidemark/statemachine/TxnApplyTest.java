@@ -5,6 +5,7 @@ import static io.tidemark.statemachine.testing.TestRequests.absent;
 import static io.tidemark.statemachine.testing.TestRequests.bytes;
 import static io.tidemark.statemachine.testing.TestRequests.delete;
 import static io.tidemark.statemachine.testing.TestRequests.exists;
+import static io.tidemark.statemachine.testing.TestRequests.lastChange;
 import static io.tidemark.statemachine.testing.TestRequests.op;
 import static io.tidemark.statemachine.testing.TestRequests.put;
 import static io.tidemark.statemachine.testing.TestRequests.range;
@@ -15,6 +16,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
@@ -31,7 +33,13 @@ import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -64,6 +72,58 @@ final class TxnApplyTest {
     return op.getResponseRange().getKvsList().stream()
         .map(kv -> kv.getValue().toStringUtf8())
         .toList();
+  }
+
+  /**
+   * The result must not depend on where entries end, nor on the progress of physical compaction.
+   */
+  @Test
+  void lastChangeSeesEveryDeletionAfterTheCompactRevision() throws Exception {
+    Random random = new Random(Long.getLong("seed", 1));
+    Map<String, Long> changedAt = new HashMap<>();
+    Set<String> existing = new HashSet<>();
+    long revision = 1;
+    long compacted = 0;
+    for (int entry = 0; entry < 300; entry++) {
+      List<Command> commands = new ArrayList<>();
+      List<Integer> checks = new ArrayList<>();
+      for (int step = random.nextInt(4); step >= 0; step--) {
+        String key = List.of("a", "a\0", "z").get(random.nextInt(3));
+        int kind = random.nextInt(8);
+        if (kind < 2) {
+          commands.add(new Command.Txn(txn(op(put(key, "v")))));
+          existing.add(key);
+          changedAt.put(key, ++revision);
+        } else if (kind < 5 && existing.remove(key)) {
+          commands.add(new Command.Txn(txn(op(delete(key)))));
+          changedAt.put(key, ++revision);
+        } else if (kind == 5) {
+          commands.add(new Command.Txn(txn(op(put("z", "v")), op(delete("z", OPEN_END)))));
+          revision++;
+          if (existing.remove("z")) {
+            changedAt.put("z", revision);
+          }
+        } else if (kind == 6 && revision > compacted) {
+          compacted += 1 + random.nextInt((int) (revision - compacted));
+          commands.add(
+              new Command.Compact(CompactionRequest.newBuilder().setRevision(compacted).build()));
+        }
+        long last = changedAt.getOrDefault(key, 0L);
+        long expected = existing.contains(key) || last > compacted ? last : 0;
+        checks.add(commands.size());
+        commands.add(
+            new Command.Txn(TxnRequest.newBuilder().addCompare(lastChange(key, expected)).build()));
+      }
+      List<CommandResult> results = fixture.apply(commands).results();
+      for (int check : checks) {
+        assertTrue(
+            StateMachineFixture.parse(results.get(check), TxnResponse::parseFrom).getSucceeded(),
+            () -> check + " of " + commands);
+      }
+      if (entry % 20 == 19 && compacted > 0) {
+        fixture.store().physicalCompaction(compacted).get(60, TimeUnit.SECONDS);
+      }
+    }
   }
 
   private EtcdError txnError(TxnRequest request) {

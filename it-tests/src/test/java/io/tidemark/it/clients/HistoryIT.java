@@ -53,6 +53,8 @@ final class HistoryIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Pattern TIME = Pattern.compile("\\d{4}-\\d\\d-\\d\\dT[\\d:]{8}\\.\\d{3}Z");
 
+  private static final int LARGEST_VALUE = 1_572_864 - 24;
+
   @RegisterExtension final ClustersExtension clustersExtension = ClustersExtension.perTest();
   @TempDir Path directory;
   private String endpoint = "";
@@ -202,8 +204,10 @@ final class HistoryIT {
       MemberClient client = use(cluster.member(0));
       assertGuardedRevert(client, () -> "--to-time=" + mark());
       assertRevertsADeletion(client, 200, 10);
-      // These puts leave no room for a guard.
-      assertRevertsADeletion(client, 2, 1_572_864 - 24);
+      // These puts are within a few bytes of the limit.
+      assertRevertsADeletion(client, 2, LARGEST_VALUE);
+      assertKeepsConcurrentChanges(client, 10);
+      assertKeepsConcurrentChanges(client, LARGEST_VALUE);
       for (int i = 0; i < 120; i++) {
         client.put("k", "v" + i).orThrow();
       }
@@ -434,6 +438,49 @@ final class HistoryIT {
         ctl("revert --prefix /many/ --to-revision " + revision)
             .endsWith(": 0 keys to change, 0 skipped\n"));
     ctl("del --prefix /many/");
+  }
+
+  /** Another client writes after the changes have been read; only /c/0 is left alone. */
+  private void assertKeepsConcurrentChanges(MemberClient client, int valueBytes) {
+    for (int i = 0; i < 3; i++) {
+      client.put("/c/" + i, "v".repeat(valueBytes)).orThrow();
+    }
+    ctl("del --prefix /c/");
+    long deletion = client.put("/other", "").orThrow().getHeader().getRevision() - 1;
+    Result result =
+        runWithConcurrentWrites(
+            "revert --revision " + deletion,
+            Map.of(
+                "to change",
+                () -> List.of("put /c/1 other", "put /c/2 other", "del /c/2").forEach(this::ctl)));
+    assertEquals(1, result.exitCode());
+    assertTrue(
+        result
+            .out()
+            .endsWith(
+                """
+                not reverted "/c/1": changed by another client
+                not reverted "/c/2": changed by another client
+                Reverted 1 key
+                """),
+        result::describe);
+    assertEquals("/c/0\n\n/c/1\n\n", ctl("get --prefix /c/ --keys-only"));
+    assertEquals("other\n", ctl("get /c/1 --print-value-only"));
+
+    ctl("del --prefix /c/");
+    long read = client.put("/other", "").orThrow().getHeader().getRevision();
+    result =
+        runWithConcurrentWrites(
+            "revert --revision " + (read - 1),
+            Map.of(
+                "to change",
+                () -> List.of("put /other 1", "compaction " + (read + 1)).forEach(this::ctl)));
+    assertEquals(
+        "0 The history after revision "
+            + read
+            + " has been compacted meanwhile. A key that was created and deleted again in that part may have been restored.\n",
+        result.exitCode() + " " + result.err());
+    ctl("del --prefix /c/");
   }
 
   /** Expects an empty store. {@code target} is called at revision 7. */

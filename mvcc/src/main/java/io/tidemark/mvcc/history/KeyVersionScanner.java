@@ -44,6 +44,19 @@ public final class KeyVersionScanner {
     new KeyVersionScanner(reader, key, before, visitor).scan();
   }
 
+  /**
+   * Returns the revision that deleted a key which does not exist, or 0 if there is none after
+   * {@code compactRevision}. The result does not depend on the progress of physical compaction.
+   */
+  public static long deletionRevision(StoreReader reader, ByteString key, long compactRevision) {
+    byte[] from = KeyCodec.historyKey(key, reader.state().revision());
+    byte[] end = KeyCodec.historyUpperBound(from);
+    try (RowIterator iterator = reader.newIterator(ColumnFamily.HISTORY, from, end, true)) {
+      long deletion = iterator.isValid() ? VersionedValue.supersededAt(iterator.value()) : 0;
+      return deletion > compactRevision ? deletion : 0;
+    }
+  }
+
   private void scan() {
     byte[] row = reader.get(ColumnFamily.KEYS, key.toByteArray());
     VersionedValue newest = row == null ? null : VersionedValue.decodeLatestRow(row);

@@ -50,6 +50,25 @@ public final class VersionChain {
     return base == null && newest() == null;
   }
 
+  /** Returns the transaction's last revision that deleted an earlier version, or 0 for none. */
+  public long lastDeletion() {
+    for (int i = versions.size() - 1; i >= 0; i--) {
+      if (versions.get(i).tombstone() && existedBefore(i)) {
+        return versions.get(i).modRevision();
+      }
+    }
+    return 0;
+  }
+
+  private boolean existedBefore(int index) {
+    int earlier = index;
+    while (earlier >= 0
+        && versions.get(earlier).modRevision() == versions.get(index).modRevision()) {
+      earlier--;
+    }
+    return earlier < 0 ? base != null : !versions.get(earlier).tombstone();
+  }
+
   /** Returns whether the transaction's latest version is at {@code revision}. */
   public boolean isChangedAt(long revision) {
     return !versions.isEmpty() && versions.get(versions.size() - 1).modRevision() == revision;

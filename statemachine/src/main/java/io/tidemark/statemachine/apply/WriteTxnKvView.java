@@ -38,6 +38,11 @@ record WriteTxnKvView(WriteTxn txn) implements KvView {
   }
 
   @Override
+  public long deletionRevision(ByteString key) {
+    return txn.deletionRevision(key);
+  }
+
+  @Override
   public void forEach(KeyRange range, boolean withValues, Predicate<KeyValue> visitor) {
     txn.forEach(range, withValues, visitor);
   }

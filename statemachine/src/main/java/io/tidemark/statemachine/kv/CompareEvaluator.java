@@ -5,6 +5,7 @@ import io.tidemark.api.etcdserverpb.Compare;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.api.tidemarkpb.CompareTargetExtension;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.KeyRangeSet;
 import java.util.ArrayDeque;
@@ -12,8 +13,10 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -33,6 +36,9 @@ final class CompareEvaluator {
   private final KvView view;
   private final Consumer<KeyValue> onCompared;
   private final IdentityHashMap<Compare, Boolean> rangeResults = new IdentityHashMap<>(0);
+
+  /** For the same reason, the history of a key is searched only once. */
+  private final Map<ByteString, Long> deletions = new TreeMap<>(UNSIGNED);
 
   CompareEvaluator(TxnRequest request, KvView view, Consumer<KeyValue> onCompared) {
     this.request = request;
@@ -54,7 +60,7 @@ final class CompareEvaluator {
     if (compare.getRangeEnd().isEmpty()) {
       KeyValue kv = view.get(compare.getKey(), needsValue(compare));
       if (kv == null) {
-        return matchesMissingKey(compare);
+        return isLastChange(compare) ? matchesDeletion(compare) : matchesMissingKey(compare);
       }
       onCompared.accept(kv);
       return matches(compare, kv);
@@ -66,6 +72,18 @@ final class CompareEvaluator {
           .forEach(this::evaluateRanges);
     }
     return Objects.requireNonNull(rangeResults.get(compare));
+  }
+
+  private boolean matchesDeletion(Compare compare) {
+    long revision = deletions.computeIfAbsent(compare.getKey(), view::deletionRevision);
+    KeyValue tombstone =
+        KeyValue.newBuilder().setKey(compare.getKey()).setModRevision(revision).build();
+    onCompared.accept(tombstone);
+    return matches(compare, tombstone);
+  }
+
+  private static boolean isLastChange(Compare compare) {
+    return compare.getTargetValue() == CompareTargetExtension.LAST_CHANGE_VALUE;
   }
 
   private static Stream<Compare> rangeCompares(TxnRequest txn) {
@@ -152,7 +170,7 @@ final class CompareEvaluator {
    * is zero or empty.
    */
   private static int compareTarget(Compare compare, KeyValue kv) {
-    return switch (compare.getTarget()) {
+    return switch (isLastChange(compare) ? Compare.CompareTarget.MOD : compare.getTarget()) {
       case VERSION -> Long.compare(kv.getVersion(), compare.getVersion());
       case CREATE -> Long.compare(kv.getCreateRevision(), compare.getCreateRevision());
       case MOD -> Long.compare(kv.getModRevision(), compare.getModRevision());

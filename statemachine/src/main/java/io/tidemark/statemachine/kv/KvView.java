@@ -26,6 +26,12 @@ public interface KvView {
   @Nullable KeyValue get(ByteString key, boolean withValue);
 
   /**
+   * Returns the revision that deleted a key which does not exist, or 0 if there is none after the
+   * compact revision.
+   */
+  long deletionRevision(ByteString key);
+
+  /**
    * Visits the latest version of each key in the range, in ascending order, until {@code visitor}
    * returns false.
    */

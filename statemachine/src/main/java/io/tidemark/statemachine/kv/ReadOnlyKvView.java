@@ -37,6 +37,11 @@ record ReadOnlyKvView(ReadView view, BooleanSupplier cancelled) implements KvVie
   }
 
   @Override
+  public long deletionRevision(ByteString key) {
+    return checkedView().deletionRevision(key);
+  }
+
+  @Override
   public void forEach(KeyRange range, boolean withValues, Predicate<KeyValue> visitor) {
     checkedView().forEach(range, 0, withValues, visitor);
   }

@@ -8,6 +8,7 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.tidemarkpb.CompareTargetExtension;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -56,7 +57,22 @@ public final class AdmissionValidator {
     if (error != null) {
       return error;
     }
-    return isReadOnly(request) ? null : validateSize(request);
+    return isReadOnly(request) ? null : validateSize(withoutGuard(request));
+  }
+
+  /** Returns what the size limit applies to; see {@link CompareTargetExtension#LAST_CHANGE}. */
+  private static MessageLite withoutGuard(TxnRequest request) {
+    if (request.getCompareCount() != 1
+        || request.getCompare(0).getTargetValue() != CompareTargetExtension.LAST_CHANGE_VALUE
+        || request.getSuccessCount() != 1
+        || request.getFailureCount() != 0) {
+      return request;
+    }
+    RequestOp operation = request.getSuccess(0);
+    if (operation.hasRequestPut()) {
+      return operation.getRequestPut();
+    }
+    return operation.hasRequestDeleteRange() ? operation.getRequestDeleteRange() : request;
   }
 
   public @Nullable EtcdError validateRange(RangeRequest request) {

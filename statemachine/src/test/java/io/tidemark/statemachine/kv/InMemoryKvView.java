@@ -39,6 +39,11 @@ final class InMemoryKvView implements KvView {
   }
 
   @Override
+  public long deletionRevision(ByteString key) {
+    return 0;
+  }
+
+  @Override
   public void forEach(KeyRange range, boolean withValues, Predicate<KeyValue> visitor) {
     for (KeyValue kv : kvs.values()) {
       if (range.contains(kv.getKey()) && !visitor.test(select(kv, withValues))) {

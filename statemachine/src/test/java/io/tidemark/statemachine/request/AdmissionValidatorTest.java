@@ -2,6 +2,7 @@ package io.tidemark.statemachine.request;
 
 import static io.tidemark.statemachine.testing.TestRequests.absent;
 import static io.tidemark.statemachine.testing.TestRequests.delete;
+import static io.tidemark.statemachine.testing.TestRequests.lastChange;
 import static io.tidemark.statemachine.testing.TestRequests.op;
 import static io.tidemark.statemachine.testing.TestRequests.put;
 import static io.tidemark.statemachine.testing.TestRequests.range;
@@ -13,6 +14,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.CompactionRequest;
+import io.tidemark.api.etcdserverpb.Compare;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
@@ -165,6 +167,24 @@ final class AdmissionValidatorTest {
     assertNull(validator.validateRange(range(longKey)));
     assertNull(validator.validateTxn(txn(op(range(longKey)))), "a read never reaches the log");
     assertNull(validator.validateCompact(CompactionRequest.newBuilder().setRevision(-5).build()));
+  }
+
+  @Test
+  void theGuardOfARevertDoesNotCountTowardTheSize() {
+    Compare guard = lastChange("k", 0);
+    TxnRequest fits = txn(op(put("k", "v".repeat(95)))).toBuilder().addCompare(guard).build();
+    assertNull(validator.validateTxn(fits));
+    assertNull(
+        validator.validateTxn(fits.toBuilder().setSuccess(0, op(delete("k".repeat(98)))).build()));
+    for (TxnRequest.Builder large :
+        List.of(
+            fits.toBuilder().setSuccess(0, op(put("k", "v".repeat(96)))),
+            fits.toBuilder().setCompare(0, absent("k")),
+            fits.toBuilder().addCompare(guard),
+            fits.toBuilder().addSuccess(op(range("k"))),
+            fits.toBuilder().addFailure(op(range("k"))))) {
+      assertEquals(EtcdError.REQUEST_TOO_LARGE, validator.validateTxn(large.build()));
+    }
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.tidemarkpb.CompareTargetExtension;
 import java.util.List;
 
 /** Factory methods for KV requests in tests. */
@@ -99,6 +100,15 @@ public final class TestRequests {
   /** Returns a compare that succeeds only if the key exists. */
   public static Compare exists(String key) {
     return version(key, Compare.CompareResult.GREATER, 0);
+  }
+
+  /** Returns a compare that succeeds if the key was last put or deleted at the revision. */
+  public static Compare lastChange(String key, long revision) {
+    return Compare.newBuilder()
+        .setKey(bytes(key))
+        .setTargetValue(CompareTargetExtension.LAST_CHANGE_VALUE)
+        .setModRevision(revision)
+        .build();
   }
 
   /** Returns a compare that succeeds only if the key does not exist. */

@@ -6,6 +6,7 @@ import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.api.tidemarkpb.CompareTargetExtension;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.mvcc.model.KeyComparator;
 import java.util.function.Consumer;
@@ -84,28 +85,31 @@ record KeyRevert(
     return target == null ? 0 : target.getLease();
   }
 
-  /** Returns an upper bound of the bytes that the change sends or replaces. */
-  long sizeBytes() {
-    return toGuardedOp().getSerializedSize() + (current == null ? 0L : current.getSerializedSize());
-  }
-
   /**
-   * Returns a nested transaction that makes the change unless the key has changed since {@link
-   * #current}. Otherwise it reads the key, which an earlier attempt may have reverted.
+   * Returns a transaction that makes the change unless the key has changed since {@link #current}.
+   *
+   * @param readRevision the revision at which {@link #current} was read; 0 for etcd, where a key
+   *     that has been created and deleted since cannot be told from one that has not
    */
-  RequestOp toGuardedOp() {
-    TxnRequest.Builder txn = TxnRequest.newBuilder();
-    txn.addCompareBuilder()
-        .setKey(key)
-        .setTarget(Compare.CompareTarget.MOD)
-        .setResult(Compare.CompareResult.EQUAL)
-        .setModRevision(expectedRevision);
-    txn.addFailureBuilder().getRequestRangeBuilder().setKey(key);
-    return RequestOp.newBuilder().setRequestTxn(txn.addSuccess(toOp())).build();
+  TxnRequest toGuardedTxn(long readRevision) {
+    Compare.Builder guard =
+        Compare.newBuilder()
+            .setKey(key)
+            .setResult(Compare.CompareResult.EQUAL)
+            .setModRevision(expectedRevision);
+    if (readRevision == 0) {
+      guard.setTarget(Compare.CompareTarget.MOD);
+    } else {
+      guard.setTargetValue(CompareTargetExtension.LAST_CHANGE_VALUE);
+      if (expectedRevision == 0) {
+        guard.setResult(Compare.CompareResult.LESS).setModRevision(readRevision + 1);
+      }
+    }
+    return TxnRequest.newBuilder().addCompare(guard).addSuccess(toOp()).build();
   }
 
   /** Returns the put or the deletion that makes the change. */
-  RequestOp toOp() {
+  private RequestOp toOp() {
     RequestOp.Builder op = RequestOp.newBuilder();
     if (target == null) {
       op.getRequestDeleteRangeBuilder().setKey(key);

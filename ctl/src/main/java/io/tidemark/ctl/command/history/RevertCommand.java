@@ -50,6 +50,7 @@ public final class RevertCommand extends CliCommand implements Runnable {
   private long skipped;
   private long superseded;
   private ByteString supersededKey = ByteString.EMPTY;
+  private @Nullable ByteString createdKey;
 
   @Parameters(
       paramLabel = "KEY",
@@ -126,11 +127,12 @@ public final class RevertCommand extends CliCommand implements Runnable {
       throws IOException {
     ResponseHeader header = currentHeader(connection, range);
     String mode = (undoneRevision > 0 ? "undo " : "") + (range.isSingle() ? "key " : "prefix ");
+    String timeline = HistoryClient.timeline(connection);
     Path stem =
         RevertPlan.stem(
             directory,
             header.getClusterId(),
-            HistoryClient.timeline(connection),
+            timeline,
             ByteString.copyFromUtf8(mode).concat(range.key()));
     long timeMillis = time == null ? 0 : time.toEpochMilli();
     long target = undoneRevision > 0 ? undoneRevision - 1 : toRevision;
@@ -162,8 +164,7 @@ public final class RevertCommand extends CliCommand implements Runnable {
       plan.save(source);
     } catch (StatusRuntimeException e) {
       Path wanted = plan.file();
-      if (!EtcdError.COMPACTED.message().equals(e.getStatus().getDescription())
-          || changes + skipped > 0) {
+      if (!isCompacted(e) || changes + skipped > 0) {
         throw e;
       }
       plan =
@@ -174,7 +175,12 @@ public final class RevertCommand extends CliCommand implements Runnable {
       err().print("Revision " + target + " has been compacted; using " + wanted + "\n");
     }
     Path file = plan.file();
-    execute(connection, plan, unfinished.stream().noneMatch(saved -> saved.file().equals(file)));
+    RevertWriter writer = new RevertWriter(connection, timeline.isEmpty() ? 0 : plan.from(), out());
+    execute(
+        connection,
+        plan,
+        writer,
+        unfinished.stream().noneMatch(saved -> saved.file().equals(file)));
   }
 
   /** A user who undoes a revision need not be able to read the first key of the range. */
@@ -279,6 +285,7 @@ public final class RevertCommand extends CliCommand implements Runnable {
   private void print(ClusterConnection connection, KeyRevert change) {
     if (isPossible(connection, change)) {
       changes++;
+      createdKey = change.current() == null ? change.key() : createdKey;
       out().print(change.describe());
     } else {
       skipped++;
@@ -286,9 +293,9 @@ public final class RevertCommand extends CliCommand implements Runnable {
     }
   }
 
-  private void execute(ClusterConnection connection, RevertPlan plan, boolean isNew)
+  private void execute(
+      ClusterConnection connection, RevertPlan plan, RevertWriter writer, boolean isNew)
       throws IOException {
-    RevertWriter writer = new RevertWriter(connection, out());
     String rerun =
         "run the command again with "
             + optionFor(plan)
@@ -323,15 +330,40 @@ public final class RevertCommand extends CliCommand implements Runnable {
     if (changes > 0) {
       out().print("Reverted " + keys(writer.reverted()) + "\n");
     }
+    if (undoneRevision > 0
+        && createdKey != null
+        && isCompacted(connection, createdKey, plan.from())) {
+      err()
+          .print(
+              "The history after revision %d has been compacted meanwhile. A key that was created and deleted again in that part may have been restored.\n"
+                  .formatted(plan.from()));
+    }
     if (writer.failed() > 0) {
       throw CommandException.failure(
           keys(writer.failed())
               + " could not be reverted; see the lines that start with \"not reverted\""
               + (writer.anyTooLarge()
-                  ? "; for those that are too large, restore the --max-request-bytes with which they were written, and "
-                      + rerun
+                  ? "; for those that are too large, raise --max-request-bytes, and " + rerun
                   : ""));
     }
+  }
+
+  private static boolean isCompacted(ClusterConnection connection, ByteString key, long revision) {
+    RangeRequest probe =
+        RangeRequest.newBuilder().setKey(key).setRevision(revision).setCountOnly(true).build();
+    try {
+      var unused = connection.callWithTokenRefresh(() -> connection.kv().range(probe));
+      return false;
+    } catch (StatusRuntimeException e) {
+      if (isCompacted(e)) {
+        return true;
+      }
+      throw e;
+    }
+  }
+
+  private static boolean isCompacted(StatusRuntimeException e) {
+    return EtcdError.COMPACTED.message().equals(e.getStatus().getDescription());
   }
 
   /**

@@ -33,6 +33,7 @@ final class RevertWriter {
   private static final int MAX_RESPONSE_BYTES = 8 << 20;
 
   private final ClusterConnection connection;
+  private final long readRevision;
   private final PrintStream out;
   private final List<KeyRevert> batch = new ArrayList<>();
   private long batchBytes;
@@ -40,8 +41,10 @@ final class RevertWriter {
   private long failed;
   private boolean anyTooLarge;
 
-  RevertWriter(ClusterConnection connection, PrintStream out) {
+  /** Creates a writer; see {@link KeyRevert#toGuardedTxn} for {@code readRevision}. */
+  RevertWriter(ClusterConnection connection, long readRevision, PrintStream out) {
     this.connection = connection;
+    this.readRevision = readRevision;
     this.out = out;
   }
 
@@ -62,7 +65,10 @@ final class RevertWriter {
 
   /** Queues a change, and returns whether it first wrote all earlier ones. */
   boolean add(KeyRevert change) {
-    long bytes = change.sizeBytes();
+    KeyValue replaced = change.current();
+    long bytes =
+        toNestedTxn(change).getSerializedSize()
+            + (replaced == null ? 0L : replaced.getSerializedSize());
     boolean isFull = batch.size() == MAX_KEYS || batchBytes + bytes > MAX_BYTES;
     if (isFull) {
       flush();
@@ -83,7 +89,7 @@ final class RevertWriter {
   private void write(List<KeyRevert> changes) {
     TxnRequest request =
         TxnRequest.newBuilder()
-            .addAllSuccess(changes.stream().map(KeyRevert::toGuardedOp).toList())
+            .addAllSuccess(changes.stream().map(this::toNestedTxn).toList())
             .build();
     TxnResponse response;
     try {
@@ -106,6 +112,15 @@ final class RevertWriter {
     }
   }
 
+  /**
+   * If the guard fails, the transaction reads the key, which an earlier attempt may have reverted.
+   */
+  private RequestOp toNestedTxn(KeyRevert change) {
+    TxnRequest.Builder txn = change.toGuardedTxn(readRevision).toBuilder();
+    txn.addFailureBuilder().getRequestRangeBuilder().setKey(change.key());
+    return RequestOp.newBuilder().setRequestTxn(txn).build();
+  }
+
   /** Counts a key whose guard has failed as reverted if it already has its target. */
   private void checkUnwritten(KeyRevert change, List<KeyValue> found) {
     if (KeyRevert.isSame(found.isEmpty() ? null : found.get(0), change.target())) {
@@ -120,7 +135,7 @@ final class RevertWriter {
    * ended.
    */
   private void handleFailure(
-      List<KeyRevert> changes, StatusRuntimeException failure, boolean isGuarded) {
+      List<KeyRevert> changes, StatusRuntimeException failure, boolean isNested) {
     String message = failure.getStatus().getDescription();
     boolean leaseEnded = EtcdError.LEASE_NOT_FOUND.message().equals(message);
     // gRPC rejects a request that is far too large. etcd's own errors with this code are not about
@@ -135,8 +150,8 @@ final class RevertWriter {
       write(changes.subList(changes.size() / 2, changes.size()));
     } else if (leaseEnded) {
       out.print(changes.get(0).describeSkipped() + "\n");
-    } else if (tooLarge && isGuarded) {
-      writeWithoutGuard(changes.get(0));
+    } else if (tooLarge && isNested) {
+      writeAlone(changes.get(0));
     } else if (tooLarge) {
       anyTooLarge = true;
       fail(changes.get(0), RpcErrorFormatter.message(failure));
@@ -145,29 +160,19 @@ final class RevertWriter {
     }
   }
 
-  /**
-   * Writes a key that leaves no room for its guard in a request. The check is then a request of its
-   * own, so a change of another client in between is overwritten.
-   */
-  private void writeWithoutGuard(KeyRevert change) {
-    RangeRequest read = RangeRequest.newBuilder().setKey(change.key()).build();
-    List<KeyValue> found = call(kv -> kv.range(read)).getKvsList();
-    KeyValue current = found.isEmpty() ? null : found.get(0);
-    if ((current == null ? 0 : current.getModRevision()) == change.expectedRevision()) {
-      RequestOp op = change.toOp();
-      try {
-        call(
-            kv ->
-                op.hasRequestPut()
-                    ? kv.put(op.getRequestPut())
-                    : kv.deleteRange(op.getRequestDeleteRange()));
+  /** Writes a key near the size limit, in the one form whose guard does not count toward it. */
+  private void writeAlone(KeyRevert change) {
+    try {
+      if (call(kv -> kv.txn(change.toGuardedTxn(readRevision))).getSucceeded()) {
         reverted++;
-      } catch (StatusRuntimeException e) {
-        handleFailure(List.of(change), e, false);
+        return;
       }
-    } else {
-      checkUnwritten(change, found);
+    } catch (StatusRuntimeException e) {
+      handleFailure(List.of(change), e, false);
+      return;
     }
+    RangeRequest read = RangeRequest.newBuilder().setKey(change.key()).build();
+    checkUnwritten(change, call(kv -> kv.range(read)).getKvsList());
   }
 
   private <T> T call(Function<KVBlockingStub, T> rpc) {
