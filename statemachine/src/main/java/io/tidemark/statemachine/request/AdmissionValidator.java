@@ -27,6 +27,9 @@ public final class AdmissionValidator {
   /** The operations and compares that one entry may have. */
   public static final int MAX_NESTED_OPERATIONS = 32_768;
 
+  /** Bounds the tags, lengths and numbers that a guard adds to a write, besides its key. */
+  private static final int MAX_GUARD_OVERHEAD_BYTES = 64;
+
   private final RequestLimits limits;
 
   public AdmissionValidator(RequestLimits limits) {
@@ -69,10 +72,13 @@ public final class AdmissionValidator {
       return request;
     }
     RequestOp operation = request.getSuccess(0);
-    if (operation.hasRequestPut()) {
-      return operation.getRequestPut();
-    }
-    return operation.hasRequestDeleteRange() ? operation.getRequestDeleteRange() : request;
+    // A put with ignore_value can add a lease to a value that has no room for one.
+    PutRequest put = operation.getRequestPut().toBuilder().clearLease().build();
+    DeleteRangeRequest deletion = operation.getRequestDeleteRange();
+    MessageLite write = operation.hasRequestPut() ? put : deletion;
+    int keyBytes = (operation.hasRequestPut() ? put.getKey() : deletion.getKey()).size();
+    int guardBytes = request.getSerializedSize() - write.getSerializedSize();
+    return guardBytes <= keyBytes + MAX_GUARD_OVERHEAD_BYTES ? write : request;
   }
 
   public @Nullable EtcdError validateRange(RangeRequest request) {

@@ -174,12 +174,15 @@ final class AdmissionValidatorTest {
     Compare guard = lastChange("k", 0);
     TxnRequest fits = txn(op(put("k", "v".repeat(95)))).toBuilder().addCompare(guard).build();
     assertNull(validator.validateTxn(fits));
+    RequestOp withLease = op(put("k", "v".repeat(95)).toBuilder().setLease(-1).build());
+    assertNull(validator.validateTxn(fits.toBuilder().setSuccess(0, withLease).build()));
     assertNull(
         validator.validateTxn(fits.toBuilder().setSuccess(0, op(delete("k".repeat(98)))).build()));
     for (TxnRequest.Builder large :
         List.of(
             fits.toBuilder().setSuccess(0, op(put("k", "v".repeat(96)))),
             fits.toBuilder().setCompare(0, absent("k")),
+            fits.toBuilder().setCompare(0, lastChange("k".repeat(99), 0)),
             fits.toBuilder().addCompare(guard),
             fits.toBuilder().addSuccess(op(range("k"))),
             fits.toBuilder().addFailure(op(range("k"))))) {

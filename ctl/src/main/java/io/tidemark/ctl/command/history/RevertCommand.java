@@ -330,9 +330,7 @@ public final class RevertCommand extends CliCommand implements Runnable {
     if (changes > 0) {
       out().print("Reverted " + keys(writer.reverted()) + "\n");
     }
-    if (undoneRevision > 0
-        && createdKey != null
-        && isCompacted(connection, createdKey, plan.from())) {
+    if (createdKey != null && isCompacted(connection, createdKey, plan.from())) {
       err()
           .print(
               "The history after revision %d has been compacted meanwhile. A key that was created and deleted again in that part may have been restored.\n"
