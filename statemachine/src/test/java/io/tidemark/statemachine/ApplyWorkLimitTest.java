@@ -36,6 +36,7 @@ import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.feature.ApplyLimits;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.kv.KvCounters;
@@ -62,13 +63,20 @@ final class ApplyWorkLimitTest {
 
   private static SupportedLevels levels() {
     FeatureLevel real = FeatureLevel.BASELINE;
+    ApplyLimits limits = real.limits();
+    ApplyLimits lowered =
+        new ApplyLimits(
+            limits.maxResponseBytes(),
+            limits.maxSupersededBytes(),
+            limits.maxKeptValueBytes(),
+            LIMIT,
+            limits.maxExpiredKeys(),
+            limits.maxStoredResultBytes(),
+            limits.maxLeaseTtlSeconds(),
+            limits.maxOperations(),
+            limits.maxVisitedKeys());
     return new SupportedLevels(
-        List.of(
-            new FeatureLevel(
-                real.number(),
-                real.release(),
-                real.commandKinds(),
-                real.limits().withMaxScannedKeys(LIMIT))));
+        List.of(new FeatureLevel(real.number(), real.release(), real.commandKinds(), lowered)));
   }
 
   @BeforeEach

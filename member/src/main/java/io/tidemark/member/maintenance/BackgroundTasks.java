@@ -1,6 +1,5 @@
 package io.tidemark.member.maintenance;
 
-import io.grpc.ManagedChannel;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmType;
@@ -264,10 +263,7 @@ public final class BackgroundTasks implements AutoCloseable {
 
     @Override
     public CompletableFuture<Long> joiningIdAt(String peerUrl) {
-      ManagedChannel channel = node.openChannel(URI.create(peerUrl));
-      return DiscoveryRpc.describe(
-              channel, DescribeClusterRequest.getDefaultInstance(), 2 * RPC_TIMEOUT_NANOS)
-          .whenComplete((response, failure) -> channel.shutdownNow())
+      return DiscoveryRpc.identify(node.openChannel(URI.create(peerUrl)), 2 * RPC_TIMEOUT_NANOS)
           .handle((response, failure) -> failure == null ? response.getJoiningId() : 0);
     }
 

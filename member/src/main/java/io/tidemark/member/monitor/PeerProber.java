@@ -1,6 +1,5 @@
 package io.tidemark.member.monitor;
 
-import io.grpc.ManagedChannel;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.clusterconfig.TidemarkVersion;
@@ -95,12 +94,9 @@ public final class PeerProber {
 
   private void tryNewUrls(PeerInfo peer) {
     for (URI url : peer.peerUrls()) {
-      ManagedChannel channel = node.openChannel(url);
       Futures.whenComplete(
-          DiscoveryRpc.describe(
-              channel, DescribeClusterRequest.getDefaultInstance(), TIMEOUT_NANOS),
+          DiscoveryRpc.identify(node.openChannel(url), TIMEOUT_NANOS),
           (response, failure) -> {
-            channel.shutdownNow();
             if (response != null
                 && response.getMemberId() == peer.id()
                 && response.getDirectory().getTimeline().equals(timeline())) {

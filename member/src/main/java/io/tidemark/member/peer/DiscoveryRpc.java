@@ -1,6 +1,7 @@
 package io.tidemark.member.peer;
 
 import io.grpc.Channel;
+import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
@@ -42,6 +43,13 @@ public final class DiscoveryRpc {
   public static CompletableFuture<DescribeClusterResponse> describe(
       Channel channel, DescribeClusterRequest request, long timeoutNanos) {
     return PeerClient.call(channel, DESCRIBE_CLUSTER, request, timeoutNanos);
+  }
+
+  /** Asks who listens at the other end of a new channel, and then shuts the channel down. */
+  public static CompletableFuture<DescribeClusterResponse> identify(
+      ManagedChannel channel, long timeoutNanos) {
+    return describe(channel, DescribeClusterRequest.getDefaultInstance(), timeoutNanos)
+        .whenComplete((response, failure) -> channel.shutdownNow());
   }
 
   /** Asks a peer to add this member to its cluster. */

@@ -31,18 +31,4 @@ public record ApplyLimits(
     int maxStoredResultBytes,
     long maxLeaseTtlSeconds,
     int maxOperations,
-    long maxVisitedKeys) {
-
-  public ApplyLimits withMaxScannedKeys(long keys) {
-    return new ApplyLimits(
-        maxResponseBytes,
-        maxSupersededBytes,
-        maxKeptValueBytes,
-        keys,
-        maxExpiredKeys,
-        maxStoredResultBytes,
-        maxLeaseTtlSeconds,
-        maxOperations,
-        maxVisitedKeys);
-  }
-}
+    long maxVisitedKeys) {}
