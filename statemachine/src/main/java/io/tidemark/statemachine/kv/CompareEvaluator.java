@@ -13,9 +13,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -38,7 +38,7 @@ final class CompareEvaluator {
   private final IdentityHashMap<Compare, Boolean> rangeResults = new IdentityHashMap<>(0);
 
   /** For the same reason, the history of a key is searched only once. */
-  private final Map<ByteString, Long> deletions = new TreeMap<>(UNSIGNED);
+  private final SortedMap<ByteString, Long> deletions = new TreeMap<>(UNSIGNED);
 
   CompareEvaluator(TxnRequest request, KvView view, Consumer<KeyValue> onCompared) {
     this.request = request;
