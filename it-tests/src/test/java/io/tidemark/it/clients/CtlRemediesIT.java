@@ -149,7 +149,7 @@ class CtlRemediesIT {
     String revert = "revert large --to-revision 2 --plan-dir=" + other.directory();
     assertFails(
         ctl(other, 0, revert),
-        "restore the --max-request-bytes with which they were written, and run the command again with --to-revision 2");
+        "raise --max-request-bytes, and run the command again with --to-revision 2");
     other.kill(0);
     other.member(0).setSpec(spec);
     other.restart(0);

@@ -330,7 +330,7 @@ final class HistoryIT {
                   "not reverted",
                   () -> ctl("auth enable")));
       assertEquals(
-          "Error: etcdserver: user name is empty; at least 126 of 293 keys were reverted; to continue, run the command again with --to-revision "
+          "Error: etcdserver: user name is empty; at least 125 of 293 keys were reverted; to continue, run the command again with --to-revision "
               + target
               + " instead of --to-time\n",
           interrupted.err());
@@ -469,17 +469,33 @@ final class HistoryIT {
 
     ctl("del --prefix /c/");
     long read = client.put("/other", "").orThrow().getHeader().getRevision();
-    result =
-        runWithConcurrentWrites(
-            "revert --revision " + (read - 1),
-            Map.of(
-                "to change",
-                () -> List.of("put /other 1", "compaction " + (read + 1)).forEach(this::ctl)));
-    assertEquals(
-        "0 The history after revision "
-            + read
-            + " has been compacted meanwhile. A key that was created and deleted again in that part may have been restored.\n",
-        result.exitCode() + " " + result.err());
+    String revert = "revert --revision " + (read - 1);
+    List<String> writes = List.of("put /c/1 other", "del /c/1", "compaction " + (read + 2));
+    result = runWithConcurrentWrites(revert, Map.of("to change", () -> writes.forEach(this::ctl)));
+    for (Result refused : List.of(result, run(revert))) {
+      assertEquals(1, refused.exitCode());
+      assertTrue(
+          refused
+              .out()
+              .endsWith(
+                  """
+                  not reverted "/c/0": its history has been compacted
+                  not reverted "/c/1": its history has been compacted
+                  Reverted 0 keys
+                  """),
+          refused::describe);
+      assertTrue(refused.err().endsWith("--revision " + (read - 1) + " --force\n"));
+    }
+    assertEquals("", ctl("get --prefix /c/ --keys-only"));
+
+    // A deletion that can still be seen is respected even then.
+    List.of("put /c/1 other", "del /c/1").forEach(this::ctl);
+    result = run(revert + " --force");
+    assertTrue(
+        result.out().endsWith("not reverted \"/c/1\": changed by another client\nReverted 1 key\n"),
+        result::describe);
+    assertTrue(result.err().contains("in that part may have been restored.\n"), result::describe);
+    assertEquals("/c/0\n\n", ctl("get --prefix /c/ --keys-only"));
     ctl("del --prefix /c/");
   }
 

@@ -65,20 +65,21 @@ public final class AdmissionValidator {
 
   /** Returns what the size limit applies to; see {@link CompareTargetExtension#LAST_CHANGE}. */
   private static MessageLite withoutGuard(TxnRequest request) {
+    int count = request.getSuccessCount();
     if (request.getCompareCount() != 1
         || request.getCompare(0).getTargetValue() != CompareTargetExtension.LAST_CHANGE_VALUE
-        || request.getSuccessCount() != 1
+        || !(count == 1 || (count == 2 && request.getSuccess(0).hasRequestRange()))
         || request.getFailureCount() != 0) {
       return request;
     }
-    RequestOp operation = request.getSuccess(0);
+    RequestOp operation = request.getSuccess(count - 1);
     // A put with ignore_value can add a lease to a value that has no room for one.
     PutRequest put = operation.getRequestPut().toBuilder().clearLease().build();
     DeleteRangeRequest deletion = operation.getRequestDeleteRange();
     MessageLite write = operation.hasRequestPut() ? put : deletion;
     int keyBytes = (operation.hasRequestPut() ? put.getKey() : deletion.getKey()).size();
     int guardBytes = request.getSerializedSize() - write.getSerializedSize();
-    return guardBytes <= keyBytes + MAX_GUARD_OVERHEAD_BYTES ? write : request;
+    return guardBytes <= count * (keyBytes + MAX_GUARD_OVERHEAD_BYTES) ? write : request;
   }
 
   public @Nullable EtcdError validateRange(RangeRequest request) {

@@ -178,8 +178,11 @@ final class AdmissionValidatorTest {
     assertNull(validator.validateTxn(fits.toBuilder().setSuccess(0, withLease).build()));
     assertNull(
         validator.validateTxn(fits.toBuilder().setSuccess(0, op(delete("k".repeat(98)))).build()));
+    assertNull(validator.validateTxn(fits.toBuilder().addSuccess(0, op(range("k"))).build()));
     for (TxnRequest.Builder large :
         List.of(
+            fits.toBuilder().addSuccess(0, op(range("k".repeat(199)))),
+            fits.toBuilder().addSuccess(0, op(put("j", ""))),
             fits.toBuilder().setSuccess(0, op(put("k", "v".repeat(96)))),
             fits.toBuilder().setCompare(0, absent("k")),
             fits.toBuilder().setCompare(0, lastChange("k".repeat(99), 0)),

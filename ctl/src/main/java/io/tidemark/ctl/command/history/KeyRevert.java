@@ -80,6 +80,11 @@ record KeyRevert(
     return (target == null ? event : event.setKv(target)).build();
   }
 
+  /** Returns whether this creates the key, and is not {@linkplain #asDone only checked}. */
+  boolean creates() {
+    return expectedRevision == 0;
+  }
+
   /** Returns the lease to attach the key to, or 0 for none. */
   long lease() {
     return target == null ? 0 : target.getLease();
@@ -101,7 +106,7 @@ record KeyRevert(
       guard.setTarget(Compare.CompareTarget.MOD);
     } else {
       guard.setTargetValue(CompareTargetExtension.LAST_CHANGE_VALUE);
-      if (expectedRevision == 0) {
+      if (creates()) {
         guard.setResult(Compare.CompareResult.LESS).setModRevision(readRevision + 1);
       }
     }

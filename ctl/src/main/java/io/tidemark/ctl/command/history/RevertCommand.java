@@ -50,7 +50,6 @@ public final class RevertCommand extends CliCommand implements Runnable {
   private long skipped;
   private long superseded;
   private ByteString supersededKey = ByteString.EMPTY;
-  private @Nullable ByteString createdKey;
 
   @Parameters(
       paramLabel = "KEY",
@@ -81,6 +80,12 @@ public final class RevertCommand extends CliCommand implements Runnable {
 
   @Option(names = "--dry-run", description = "Only show the difference.")
   boolean dryRun;
+
+  @Option(
+      names = "--force",
+      description =
+          "With --revision, create keys even if a compaction may have hidden a later deletion.")
+  boolean force;
 
   @Option(
       names = "--plan-dir",
@@ -175,7 +180,8 @@ public final class RevertCommand extends CliCommand implements Runnable {
       err().print("Revision " + target + " has been compacted; using " + wanted + "\n");
     }
     Path file = plan.file();
-    RevertWriter writer = new RevertWriter(connection, timeline.isEmpty() ? 0 : plan.from(), out());
+    RevertWriter writer =
+        new RevertWriter(connection, timeline.isEmpty() ? 0 : plan.from(), isForced(), out());
     execute(
         connection,
         plan,
@@ -249,6 +255,11 @@ public final class RevertCommand extends CliCommand implements Runnable {
     }
   }
 
+  /** A return to an earlier state discards later changes in any case. */
+  private boolean isForced() {
+    return force || undoneRevision == 0;
+  }
+
   private String optionFor(RevertPlan plan) {
     return undoneRevision > 0
         ? "--revision " + (plan.target() + 1)
@@ -285,7 +296,6 @@ public final class RevertCommand extends CliCommand implements Runnable {
   private void print(ClusterConnection connection, KeyRevert change) {
     if (isPossible(connection, change)) {
       changes++;
-      createdKey = change.current() == null ? change.key() : createdKey;
       out().print(change.describe());
     } else {
       skipped++;
@@ -324,13 +334,13 @@ public final class RevertCommand extends CliCommand implements Runnable {
           "%s; at least %s of %s were reverted; to continue, %s"
               .formatted(RpcErrorFormatter.message(e), writer.reverted(), keys(changes), rerun));
     }
-    if (!writer.anyTooLarge()) {
+    if (!writer.anyLeft()) {
       plan.delete();
     }
     if (changes > 0) {
       out().print("Reverted " + keys(writer.reverted()) + "\n");
     }
-    if (createdKey != null && isCompacted(connection, createdKey, plan.from())) {
+    if (writer.compacted() && isForced()) {
       err()
           .print(
               "The history after revision %d has been compacted meanwhile. A key that was created and deleted again in that part may have been restored.\n"
@@ -342,21 +352,12 @@ public final class RevertCommand extends CliCommand implements Runnable {
               + " could not be reverted; see the lines that start with \"not reverted\""
               + (writer.anyTooLarge()
                   ? "; for those that are too large, raise --max-request-bytes, and " + rerun
+                  : "")
+              + (writer.anyUnchecked()
+                  ? "; where the history has been compacted, another client may have deleted the key again; to create those keys anyway, "
+                      + rerun
+                      + " --force"
                   : ""));
-    }
-  }
-
-  private static boolean isCompacted(ClusterConnection connection, ByteString key, long revision) {
-    RangeRequest probe =
-        RangeRequest.newBuilder().setKey(key).setRevision(revision).setCountOnly(true).build();
-    try {
-      var unused = connection.callWithTokenRefresh(() -> connection.kv().range(probe));
-      return false;
-    } catch (StatusRuntimeException e) {
-      if (isCompacted(e)) {
-        return true;
-      }
-      throw e;
     }
   }
 

@@ -23,8 +23,8 @@ import java.util.function.Function;
  * others. A change may be written again: it then counts as reverted. Blocks.
  */
 final class RevertWriter {
-  /** The default of {@code --max-txn-ops} is 128, and a nested transaction counts once more. */
-  private static final int MAX_KEYS = 127;
+  /** The default of {@code --max-txn-ops} is 128, and a nested transaction adds up to two. */
+  private static final int MAX_KEYS = 126;
 
   /** Below the default of {@code --max-request-bytes}. */
   private static final long MAX_BYTES = 1 << 20;
@@ -34,17 +34,27 @@ final class RevertWriter {
 
   private final ClusterConnection connection;
   private final long readRevision;
+  private final boolean force;
   private final PrintStream out;
   private final List<KeyRevert> batch = new ArrayList<>();
   private long batchBytes;
   private long reverted;
   private long failed;
   private boolean anyTooLarge;
+  private boolean compacted;
+  private boolean anyUnchecked;
 
-  /** Creates a writer; see {@link KeyRevert#toGuardedTxn} for {@code readRevision}. */
-  RevertWriter(ClusterConnection connection, long readRevision, PrintStream out) {
+  /**
+   * Creates a writer.
+   *
+   * @param readRevision see {@link KeyRevert#toGuardedTxn}
+   * @param force whether to create keys after a compaction has passed {@code readRevision}, and may
+   *     have removed their deletion by another client
+   */
+  RevertWriter(ClusterConnection connection, long readRevision, boolean force, PrintStream out) {
     this.connection = connection;
     this.readRevision = readRevision;
+    this.force = force;
     this.out = out;
   }
 
@@ -53,7 +63,7 @@ final class RevertWriter {
     return reverted;
   }
 
-  /** Returns the number of keys that were changed concurrently or are too large. */
+  /** Returns the number of keys that were reported as not reverted. */
   long failed() {
     return failed;
   }
@@ -61,6 +71,21 @@ final class RevertWriter {
   /** Returns whether a key failed because of the server's limit on the size of a request. */
   boolean anyTooLarge() {
     return anyTooLarge;
+  }
+
+  /** Returns whether a key was to be created after a compaction had passed the read revision. */
+  boolean compacted() {
+    return compacted;
+  }
+
+  /** Returns whether a key was not created only because of that compaction. */
+  boolean anyUnchecked() {
+    return anyUnchecked;
+  }
+
+  /** Returns whether a later run could write a key that has failed. */
+  boolean anyLeft() {
+    return anyTooLarge || anyUnchecked;
   }
 
   /** Queues a change, and returns whether it first wrote all earlier ones. */
@@ -75,7 +100,7 @@ final class RevertWriter {
     }
     batch.add(change);
     batchBytes += bytes;
-    return isFull && !anyTooLarge;
+    return isFull && !anyLeft();
   }
 
   void flush() {
@@ -113,10 +138,28 @@ final class RevertWriter {
   }
 
   /**
+   * A compaction removes the deletion that the guard of a new key looks for. The transaction thus
+   * also reads at the read revision, which fails it as a whole once that has been compacted.
+   */
+  private TxnRequest toTxn(KeyRevert change) {
+    TxnRequest txn = (isWithheld(change) ? change.asDone() : change).toGuardedTxn(readRevision);
+    if (!change.creates() || readRevision == 0 || compacted) {
+      return txn;
+    }
+    RangeRequest.Builder read =
+        RangeRequest.newBuilder().setKey(change.key()).setRevision(readRevision).setCountOnly(true);
+    return txn.toBuilder().addSuccess(0, RequestOp.newBuilder().setRequestRange(read)).build();
+  }
+
+  private boolean isWithheld(KeyRevert change) {
+    return change.creates() && compacted && !force;
+  }
+
+  /**
    * If the guard fails, the transaction reads the key, which an earlier attempt may have reverted.
    */
   private RequestOp toNestedTxn(KeyRevert change) {
-    TxnRequest.Builder txn = change.toGuardedTxn(readRevision).toBuilder();
+    TxnRequest.Builder txn = toTxn(change).toBuilder();
     txn.addFailureBuilder().getRequestRangeBuilder().setKey(change.key());
     return RequestOp.newBuilder().setRequestTxn(txn).build();
   }
@@ -125,6 +168,9 @@ final class RevertWriter {
   private void checkUnwritten(KeyRevert change, List<KeyValue> found) {
     if (KeyRevert.isSame(found.isEmpty() ? null : found.get(0), change.target())) {
       reverted++;
+    } else if (found.isEmpty() && isWithheld(change)) {
+      anyUnchecked = true;
+      fail(change, "its history has been compacted");
     } else {
       fail(change, "changed by another client");
     }
@@ -132,7 +178,7 @@ final class RevertWriter {
 
   /**
    * Splits a transaction that exceeds a limit of the server, or refers to a lease that has just
-   * ended.
+   * ended. Repeats one that has met a compaction.
    */
   private void handleFailure(
       List<KeyRevert> changes, StatusRuntimeException failure, boolean isNested) {
@@ -145,7 +191,10 @@ final class RevertWriter {
             || (failure.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED
                 && !String.valueOf(message).startsWith("etcdserver: "));
     boolean tooManyOps = EtcdError.TOO_MANY_OPS.message().equals(message);
-    if (changes.size() > 1 && (leaseEnded || tooLarge || tooManyOps)) {
+    if (!compacted && EtcdError.COMPACTED.message().equals(message)) {
+      compacted = true;
+      write(changes);
+    } else if (changes.size() > 1 && (leaseEnded || tooLarge || tooManyOps)) {
       write(changes.subList(0, changes.size() / 2));
       write(changes.subList(changes.size() / 2, changes.size()));
     } else if (leaseEnded) {
@@ -163,7 +212,7 @@ final class RevertWriter {
   /** Writes a key near the size limit, in the one form whose guard does not count toward it. */
   private void writeAlone(KeyRevert change) {
     try {
-      if (call(kv -> kv.txn(change.toGuardedTxn(readRevision))).getSucceeded()) {
+      if (call(kv -> kv.txn(toTxn(change))).getSucceeded()) {
         reverted++;
         return;
       }
