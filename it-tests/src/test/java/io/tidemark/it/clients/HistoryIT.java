@@ -295,6 +295,36 @@ final class HistoryIT {
   }
 
   @Test
+  @Tag("long")
+  void aPlanIsNotReplacedByOneWithFewerKeys() {
+    try (TidemarkCluster cluster =
+        TidemarkCluster.builder().withAdditionalArgs("--max-txn-ops=2").start()) {
+      use(cluster.member(0));
+      List.of(
+              "put /a 1",
+              "put /b 1",
+              "put /c 1",
+              "del --prefix /",
+              "user add root:p",
+              "user grant-role root root",
+              "user add ann:p",
+              "role add ann",
+              "role grant-permission ann readwrite /a",
+              "role grant-permission ann readwrite /c",
+              "user grant-role ann ann")
+          .forEach(this::ctl);
+      Map<String, Runnable> interruption = Map.of("to change", () -> ctl("auth enable"));
+      assertEquals(1, runWithConcurrentWrites("revert --revision 5", interruption).exitCode());
+
+      String refusal = error("revert --revision 5 --user=ann:p");
+      assertTrue(refusal.startsWith("1 Error: an unfinished revert of this revision has"), refusal);
+      ctl("compaction 5 --user=root:p");
+      ctl("revert --revision 5 --user=root:p");
+      assertEquals("/a\n1\n/b\n1\n/c\n1\n", ctl("get --prefix / --user=root:p"));
+    }
+  }
+
+  @Test
   void revertNeedsNoHistoryOnceItWrites() throws IOException {
     try (TidemarkCluster cluster = TidemarkCluster.builder().start()) {
       MemberClient client = use(cluster.member(0));

@@ -158,8 +158,8 @@ public final class RevertCommand extends CliCommand implements Runnable {
     RevertPlan plan =
         new RevertPlan(
             Path.of(stem.toString() + target + ".plan"), header.getRevision(), target, timeMillis);
-    Consumer<Consumer<KeyRevert>> source = readChanges(connection, range, plan);
-    try {
+    try (RevertPlan.KeyMatcher savedKeys = new RevertPlan.KeyMatcher(plan)) {
+      Consumer<Consumer<KeyRevert>> source = readChanges(connection, range, plan, savedKeys);
       if (dryRun) {
         source.accept(change -> print(connection, change));
         printSummary(plan);
@@ -202,7 +202,10 @@ public final class RevertCommand extends CliCommand implements Runnable {
 
   /** Returns what reads the changes to make from the history, and passes each to its argument. */
   private Consumer<Consumer<KeyRevert>> readChanges(
-      ClusterConnection connection, KeyRange range, RevertPlan plan) {
+      ClusterConnection connection,
+      KeyRange range,
+      RevertPlan plan,
+      RevertPlan.KeyMatcher savedKeys) {
     if (undoneRevision == 0) {
       return visitor ->
           KeyRevert.forEach(
@@ -224,23 +227,33 @@ public final class RevertCommand extends CliCommand implements Runnable {
                     .setRevision(undoneRevision)
                     .setLastRevision(undoneRevision))
             .build();
-    return visitor ->
-        HistoryClient.forEachPage(
-            connection,
-            request,
-            page -> {
-              // At the compact revision, the changes are left but the versions before them are not.
-              if (page.getCompactRevision() > 0
-                  || page.getChangesList().stream()
-                      .anyMatch(
-                          change -> !change.hasPrevKv() && change.getKv().getVersion() != 1)) {
-                throw Status.OUT_OF_RANGE
-                    .withDescription(EtcdError.COMPACTED.message())
-                    .asRuntimeException();
-              }
-              page.getChangesList().forEach(change -> undo(change, visitor));
-              return true;
-            });
+    return visitor -> {
+      HistoryClient.forEachPage(
+          connection,
+          request,
+          page -> {
+            // At the compact revision, the changes are left but the versions before them are not.
+            if (page.getCompactRevision() > 0
+                || page.getChangesList().stream()
+                    .anyMatch(change -> !change.hasPrevKv() && change.getKv().getVersion() != 1)) {
+              throw Status.OUT_OF_RANGE
+                  .withDescription(EtcdError.COMPACTED.message())
+                  .asRuntimeException();
+            }
+            for (KeyVersion change : page.getChangesList()) {
+              savedKeys.accept(change.getKv().getKey());
+              undo(change, visitor);
+            }
+            return true;
+          });
+      // The history leaves out what the user may not read, so the saved plan can hold more.
+      if (!savedKeys.hasMatchedAll()) {
+        throw CommandException.failure(
+            "an unfinished revert of this revision has keys that you may not read; finish it as a user who may, or delete "
+                + plan.file()
+                + " to abandon it");
+      }
+    };
   }
 
   private void undo(KeyVersion change, Consumer<KeyRevert> visitor) {
@@ -332,7 +345,8 @@ public final class RevertCommand extends CliCommand implements Runnable {
       throw new CommandException(
           RpcErrorFormatter.exitCode(e),
           "%s; at least %s of %s were reverted; to continue, %s"
-              .formatted(RpcErrorFormatter.message(e), writer.reverted(), keys(changes), rerun));
+                  .formatted(RpcErrorFormatter.message(e), writer.reverted(), keys(changes), rerun)
+              + (isDenied ? " as a user who may write all of them" : ""));
     }
     if (!writer.anyLeft()) {
       plan.delete();

@@ -199,7 +199,7 @@ final class RevertWriter {
       write(changes.subList(changes.size() / 2, changes.size()));
     } else if (leaseEnded) {
       out.print(changes.get(0).describeSkipped() + "\n");
-    } else if (tooLarge && isNested) {
+    } else if ((tooLarge || tooManyOps) && isNested) {
       writeAlone(changes.get(0));
     } else if (tooLarge) {
       anyTooLarge = true;
@@ -209,7 +209,7 @@ final class RevertWriter {
     }
   }
 
-  /** Writes a key near the size limit, in the one form whose guard does not count toward it. */
+  /** Writes a key in the smallest form, whose guard does not count toward the size limit. */
   private void writeAlone(KeyRevert change) {
     try {
       if (call(kv -> kv.txn(toTxn(change))).getSucceeded()) {
