@@ -38,7 +38,8 @@ final class UnfinishedPromotionTest {
       assertTrue(cluster.beginChange(leader, Set.of(0, 1, 2, learner), Set.of()).isPresent());
       // A real successor has a majority in its term, so the old leader cannot commit its entry.
       try (FakeRaftPeer next = new FakeRaftPeer(cluster, successor, term + 1, lagging)) {
-        assertEquals(term + 1, next.append(term, index, index - 1).join().getTerm());
+        var unused = next.append(term, index, index - 1).join();
+        await("the new term", () -> cluster.node(lagging).term() == term + 1);
       }
       try (FakeRaftPeer next = new FakeRaftPeer(cluster, successor, term + 1, learner)) {
         await("the entry", () -> next.append(term, index, index).join().getMatchIndex() == index);
