@@ -325,6 +325,28 @@ final class HistoryIT {
   }
 
   @Test
+  @Tag("long")
+  void aRevertDoesNotWriteThePlanOfAnotherRun() {
+    try (TidemarkCluster cluster = TidemarkCluster.builder().start()) {
+      use(cluster.member(0));
+      List.of("put /a 1", "del /a", "user add root:p", "user grant-role root root")
+          .forEach(this::ctl);
+      Runnable otherRun =
+          () -> {
+            ctl("put /other 1");
+            runWithConcurrentWrites(
+                "revert --revision 3", Map.of("to change", () -> ctl("auth enable")));
+            ctl("auth disable --user=root:p");
+          };
+      Result result = runWithConcurrentWrites("revert --revision 3", Map.of("to change", otherRun));
+      assertTrue(result.err().startsWith("Error: another run of this revert"), result::describe);
+      assertEquals("", ctl("get /a"));
+      ctl("revert --revision 3");
+      assertEquals("/a\n1\n", ctl("get /a"));
+    }
+  }
+
+  @Test
   void revertNeedsNoHistoryOnceItWrites() throws IOException {
     try (TidemarkCluster cluster = TidemarkCluster.builder().start()) {
       MemberClient client = use(cluster.member(0));

@@ -4,6 +4,7 @@ import com.google.common.hash.Hashing;
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.mvccpb.Event;
+import io.tidemark.ctl.cli.CommandException;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
@@ -115,7 +116,12 @@ record RevertPlan(Path file, long from, long target, long timeMillis) {
   void forEach(ObjLongConsumer<KeyRevert> visitor) throws IOException {
     try (DataInputStream in =
         new DataInputStream(new BufferedInputStream(Files.newInputStream(file)))) {
-      in.skipNBytes(PROGRESS_OFFSET);
+      // The guards of these changes hold only for the revision at which they were read.
+      if (in.readLong() != from) {
+        throw CommandException.failure(
+            "another run of this revert has replaced " + file + "; let that run finish");
+      }
+      in.skipNBytes(PROGRESS_OFFSET - Long.BYTES);
       long done = in.readLong();
       long number = 0;
       for (Event event; (event = Event.parseDelimitedFrom(in)) != null; number++) {
