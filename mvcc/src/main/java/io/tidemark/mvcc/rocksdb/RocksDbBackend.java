@@ -596,8 +596,9 @@ public final class RocksDbBackend {
       throw storageException("background work", e);
     }
     throw new StorageException(
-        "a compaction of RocksDB has failed, usually because the disk was full; see "
-            + Path.of(db.getName(), "LOG"));
+        "a flush or compaction of RocksDB has failed; see "
+            + Path.of(db.getName(), "LOG")
+            + ". Usually the disk is full: free up space or enlarge the volume");
   }
 
   /** Makes RocksDB discard unflushed writes when it closes, as a crash would. */
