@@ -2,8 +2,6 @@
  * Workarounds for safety, liveness and performance problems in Ratis. All access to Ratis's private
  * methods and fields lies in this package, and is valid only for the version that {@link
  * io.tidemark.raftcore.ratis.workaround.RatisVersion} requires.
- *
- * <p>It also holds the peer port's access to the internals of grpc-netty.
  */
 @NullMarked
 package io.tidemark.raftcore.ratis.workaround;
