@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -185,7 +186,10 @@ public final class ToyStateMachine implements ReplicatedStateMachine, Checkpoint
     content.add(command(confState).toStringUtf8());
     content.addAll(lines);
     try {
-      Files.write(Files.createDirectories(target).resolve(FILE), content);
+      // A simulated crash copies the directory at any moment, and must not find a partial list.
+      Path file = Files.createDirectories(target).resolve(FILE + ".tmp");
+      Files.write(file, content);
+      Files.move(file, target.resolve(FILE), StandardCopyOption.ATOMIC_MOVE);
       Files.writeString(target.resolve("version"), "1"); // so that a transfer has two chunks
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -1,8 +1,10 @@
 package io.tidemark.raftcore.ratis.election;
 
 import static io.tidemark.raftcore.fixtures.LocalCluster.await;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.collect.Iterables;
 import com.google.common.collect.Sets;
 import com.google.errorprone.annotations.FormatMethod;
 import com.google.protobuf.ByteString;
@@ -15,6 +17,7 @@ import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.ratis.workaround.RatisInternals;
 import io.tidemark.raftcore.testing.ToyCluster;
 import io.tidemark.raftcore.testing.ToyNetwork;
+import io.tidemark.raftcore.testing.ToyStateMachine;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -459,13 +462,14 @@ final class ElectionSchedule {
     cluster.configure(voters, learners);
     commit(voters, 1);
     for (int node : voters) {
+      ToyStateMachine stateMachine = cluster.stateMachine(node);
       await(
-          "member " + node + " to have all acknowledged entries",
-          () ->
-              cluster.stateMachine(node).lines().stream()
-                  .filter(line -> line.startsWith("line"))
-                  .toList()
-                  .equals(acknowledged));
+          "member " + node + " to apply the last acknowledged entry",
+          () -> stateMachine.lines().contains(Iterables.getLast(acknowledged)));
+      assertIterableEquals(
+          acknowledged,
+          stateMachine.lines().stream().filter(line -> line.startsWith("line")).toList(),
+          "the entries of member " + node);
     }
     step("recovered, voters %s", voters);
   }
