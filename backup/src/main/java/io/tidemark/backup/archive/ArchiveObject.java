@@ -50,6 +50,9 @@ public record ArchiveObject(
       Comparator.comparingLong(ArchiveObject::lastIndex)
           .thenComparingLong(ArchiveObject::elapsedMillis);
 
+  /** The version in a name. It also covers the format of the log entries in a segment. */
+  private static final String FORMAT = ".v3";
+
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
@@ -58,7 +61,7 @@ public record ArchiveObject(
           "(snapshots|log)/(?<timeline>[0-9TZ.]{20}-[0-9a-f]{1,16}(\\.\\d{1,9})?)"
               + "/0(?<last>\\d{18})-(?<first>\\d{1,18})-r(?<revision>\\d{1,18})"
               + "-(?<time>[0-9TZ.]{20})(?<unordered>u)?-e(?<elapsed>\\d{1,18})"
-              + "-(?<start>[0-9a-f]{16})-(?<end>[0-9a-f]{16})(?<format>\\.v2)?"
+              + "-(?<start>[0-9a-f]{16})-(?<end>[0-9a-f]{16})(?<format>\\.v[23])?"
               + "\\.gz(\\.(?<key>[0-9a-f]{8})\\.enc)?");
 
   /** The two kinds of objects, each with its own top-level prefix. */
@@ -108,7 +111,7 @@ public record ArchiveObject(
   /**
    * Returns the object with a listed name, or empty for a file that is not part of an archive.
    *
-   * @throws IOException if the name has no format version. Every restore, upload and deletion
+   * @throws IOException if the name has an earlier format. Every restore, upload and deletion
    *     follows a listing, so such an archive stays as it is, and no key is needed to tell.
    */
   static Optional<ArchiveObject> parse(ObjectStore.Item item) throws IOException {
@@ -116,7 +119,7 @@ public record ArchiveObject(
     if (!name.matches()) {
       return Optional.empty();
     }
-    if (name.group("format") == null) {
+    if (!FORMAT.equals(name.group("format"))) {
       throw new IOException(
           TidemarkVersion.earlierRelease("timeline " + name.group("timeline") + " of the archive")
               + ". If the archive has other timelines too, move the folders of this one out of it");
@@ -158,7 +161,7 @@ public record ArchiveObject(
   public String name() {
     return String.format(
         Locale.ROOT,
-        "%s-%d-r%d-%s%s-e%d-%016x-%016x.v2.gz%s",
+        "%s-%d-r%d-%s%s-e%d-%016x-%016x%s.gz%s",
         kind.before(timeline, lastIndex()),
         firstIndex(),
         revision,
@@ -167,6 +170,7 @@ public record ArchiveObject(
         elapsedMillis,
         start.hash,
         end.hash,
+        FORMAT,
         keyId.isEmpty() ? "" : "." + keyId + ".enc");
   }
 }

@@ -128,7 +128,7 @@ final class ArchiveTest {
     ArchiveObject segment = segment(5, 6);
     String name =
         "log/20270115T080000.000Z-abc/0000000000000000006-5-r12-20270115T080006.123Z-e77"
-            + "-0000000000000a04-0000000000000a06.v2.gz";
+            + "-0000000000000a04-0000000000000a06.v3.gz";
     assertEquals(name, segment.name());
     assertEquals(Optional.of(segment), ArchiveObject.parse(new ObjectStore.Item(name, 0, "")));
     assertEquals(Optional.empty(), ArchiveObject.parse(new ObjectStore.Item(name + ".bak", 0, "")));
@@ -149,12 +149,14 @@ final class ArchiveTest {
         HexFormat.of().formatHex(out.toByteArray()));
   }
 
-  @Test
-  void anArchiveOfAnEarlierReleaseIsNotListed() throws IOException {
+  @ParameterizedTest
+  @ValueSource(strings = {"", ".v2"})
+  void anArchiveOfAnEarlierReleaseIsNotListed(String format) throws IOException {
     for (ArchiveObject object : List.of(snapshot(state(4)), segment(5, 6))) {
       upload(plainArchive(), object, "");
       Files.move(
-          directory.resolve(object.name()), directory.resolve(object.name().replace(".v2", "")));
+          directory.resolve(object.name()),
+          directory.resolve(object.name().replace(".v3", format)));
     }
     for (Executable listing :
         List.<Executable>of(
