@@ -44,6 +44,11 @@ public record MemberMetadata(MetadataRecord fields) {
    * @param action what the member is about to do, such as "join cluster 7"
    */
   public static Optional<String> checkLevel(String action, int level, String release) {
+    if (release.equals("0.4")) { // its level 1 has other formats than that of later releases
+      return Optional.of(
+          "Tidemark %s cannot %s: %s"
+              .formatted(TidemarkVersion.TIDEMARK, action, TidemarkVersion.earlierRelease("it")));
+    }
     try {
       SupportedLevels.OF_PROCESS.require(level, release);
       return Optional.empty();

@@ -135,6 +135,20 @@ final class MetadataFileTest {
   }
 
   @Test
+  void rejectsTheFirstLevelOfAnUnsupportedRelease() throws IOException {
+    MetadataRecord earlier =
+        MEMBER.fields().toBuilder().setFeatureLevel(1).setFeatureLevelRelease("0.4").build();
+    MetadataFile.write(directory, new MemberMetadata(earlier));
+    assertEquals(
+        "Tidemark %s cannot use the data directory %s: %s"
+            .formatted(
+                TidemarkVersion.TIDEMARK,
+                directory.getParent(),
+                TidemarkVersion.earlierRelease("it")),
+        readError());
+  }
+
+  @Test
   void rejectsAnUnknownLevel() throws IOException {
     MetadataRecord later =
         MEMBER.fields().toBuilder().setFeatureLevel(77).setFeatureLevelRelease("77.0").build();
