@@ -76,8 +76,7 @@ class InterruptedSnapshotInstallTest {
         TestCluster.revision(cluster.put(leader, "k" + n % 10, value).get(20, TimeUnit.SECONDS));
       }
       Path snapshot = directory.resolve("snapshot");
-      Path newest = newestSnapshot(cluster.directoryOf(leader));
-      copy(newest, snapshot.resolve(newest.getFileName()));
+      copyNewestSnapshot(cluster.directoryOf(leader), snapshot);
 
       long revision = cluster.member(leader).store().revision();
       for (Step step : Step.values()) {
@@ -136,6 +135,28 @@ class InterruptedSnapshotInstallTest {
         () -> names(kv).filter(name -> name.startsWith("store-")).toList().equals(List.of(live)));
     assertEquals(
         List.of(), names(group(dataDir)).filter(name -> name.startsWith("sm.tmp")).toList());
+  }
+
+  /**
+   * Copies the newest snapshot of a running member. The member deletes a snapshot only after it has
+   * taken a newer one, so a copy is complete if its snapshot is still the newest afterwards.
+   */
+  private static void copyNewestSnapshot(Path dataDir, Path to) throws IOException {
+    while (true) {
+      Path newest = newestSnapshot(dataDir);
+      Files.createDirectories(to);
+      try {
+        copy(newest, to.resolve(newest.getFileName()));
+        if (newest.equals(newestSnapshot(dataDir))) {
+          return;
+        }
+      } catch (IOException | UncheckedIOException e) {
+        if (newest.equals(newestSnapshot(dataDir))) {
+          throw e;
+        }
+      }
+      delete(to);
+    }
   }
 
   private static Path newestSnapshot(Path dataDir) {
