@@ -152,7 +152,8 @@ class TlsClientsIT {
     Result result =
         NodeScripts.run(
             "check-tls.js",
-            endpoint,
+            // Node.js rejects an IP address as the TLS server name, before it connects.
+            endpoint.replace("127.0.0.1", "localhost"),
             ca.certificate().toString(),
             trustedIdentity.certificate().toString(),
             trustedIdentity.key().toString());
