@@ -91,7 +91,7 @@
     <aws-sdk.version>2.61.7</aws-sdk.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <error-prone.version>2.42.0</error-prone.version>
-    <google-java-format.version>1.28.0</google-java-format.version>
+    <google-java-format.version>2.0.0</google-java-format.version>
     <grpc.version>1.86.0</grpc.version>
     <gson.version>2.15.0</gson.version>
     <guava.version>33.8.0-jre</guava.version>
@@ -598,7 +598,7 @@
             <configuration>
               <rules>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[25,)</version>
                 </requireJavaVersion>
                 <requireMavenVersion>
                   <version>[3.8,)</version>
@@ -708,7 +708,7 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.5.0</version>
+        <version>3.12.0</version>
         <configuration>
           <java>
             <includes>

@@ -106,20 +106,19 @@ public final class SnapshotFileReader implements AutoCloseable {
     SnapshotKeyCounter liveKeys =
         new SnapshotKeyCounter(
             MetaBucket.compactRevision(file), MetaBucket.isCompactionFinished(file));
-    file.forEachBucket(
-        (name, bucket) -> {
-          crc.update(name.asReadOnlyByteBuffer());
-          boolean isKeyBucket = name.toStringUtf8().equals(KeyBucket.NAME);
-          file.forEachEntryOf(
-              bucket,
-              (key, value) -> {
-                crc.update(key.asReadOnlyByteBuffer());
-                crc.update(value.asReadOnlyByteBuffer());
-                if (isKeyBucket) {
-                  liveKeys.add(key, value);
-                }
-              });
-        });
+    file.forEachBucket((name, bucket) -> {
+      crc.update(name.asReadOnlyByteBuffer());
+      boolean isKeyBucket = name.toStringUtf8().equals(KeyBucket.NAME);
+      file.forEachEntryOf(
+          bucket,
+          (key, value) -> {
+            crc.update(key.asReadOnlyByteBuffer());
+            crc.update(value.asReadOnlyByteBuffer());
+            if (isKeyBucket) {
+              liveKeys.add(key, value);
+            }
+          });
+    });
     return new FileStatus(
         crc.getValue(),
         liveKeys.revision(),

@@ -68,43 +68,41 @@ final class FlagValuesLoader {
       known.put(flag.envVarName(), flag);
     }
     new TreeMap<>(env)
-        .forEach(
-            (variable, value) -> {
-              if (!variable.startsWith("ETCD_") || value.isEmpty()) {
-                return;
-              }
-              Flag flag = known.get(variable.replace("ETCD_EXPERIMENTAL_", "ETCD_"));
-              if (flag != null) {
-                // If both ETCD_X and its old name ETCD_EXPERIMENTAL_X are set, ETCD_X wins.
-                if (variable.equals(flag.envVarName()) || !flags.isSet(flag.name())) {
-                  flags.assign(flag.name(), value, variable);
-                }
-              } else if (!NON_FLAG_ENV_VARS.contains(variable)) {
-                flags.addWarning("unrecognized environment variable: " + variable + "=" + value);
-              }
-            });
+        .forEach((variable, value) -> {
+          if (!variable.startsWith("ETCD_") || value.isEmpty()) {
+            return;
+          }
+          Flag flag = known.get(variable.replace("ETCD_EXPERIMENTAL_", "ETCD_"));
+          if (flag != null) {
+            // If both ETCD_X and its old name ETCD_EXPERIMENTAL_X are set, ETCD_X wins.
+            if (variable.equals(flag.envVarName()) || !flags.isSet(flag.name())) {
+              flags.assign(flag.name(), value, variable);
+            }
+          } else if (!NON_FLAG_ENV_VARS.contains(variable)) {
+            flags.addWarning("unrecognized environment variable: " + variable + "=" + value);
+          }
+        });
   }
 
   private void readArgs() {
     args.values()
-        .forEach(
-            (typedName, value) -> {
-              Flag flag = FlagRegistry.INSTANCE.find(typedName);
-              if (flag == null) {
-                flags.addWarning("--" + typedName + " is obsolete and has no effect");
-                return;
-              }
-              if (flags.source(flag.name()).equals(flag.envVarName())) {
-                flags.addWarning(
-                    "recognized environment variable "
-                        + flag.envVarName()
-                        + ", but unused: shadowed by corresponding flag");
-              }
-              if (!flag.name().equals(typedName)) {
-                flags.addWarning("--" + typedName + " is the former name of --" + flag.name());
-              }
-              flags.assign(flag.name(), value, "flag -" + typedName);
-            });
+        .forEach((typedName, value) -> {
+          Flag flag = FlagRegistry.INSTANCE.find(typedName);
+          if (flag == null) {
+            flags.addWarning("--" + typedName + " is obsolete and has no effect");
+            return;
+          }
+          if (flags.source(flag.name()).equals(flag.envVarName())) {
+            flags.addWarning(
+                "recognized environment variable "
+                    + flag.envVarName()
+                    + ", but unused: shadowed by corresponding flag");
+          }
+          if (!flag.name().equals(typedName)) {
+            flags.addWarning("--" + typedName + " is the former name of --" + flag.name());
+          }
+          flags.assign(flag.name(), value, "flag -" + typedName);
+        });
   }
 
   private void reportUnsupportedFlags() {

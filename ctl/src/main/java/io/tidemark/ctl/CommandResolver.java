@@ -76,11 +76,10 @@ final class CommandResolver {
     Map<String, CommandLine> commands = parent.getSubcommands();
     List<CommandLine> matches =
         commands.entrySet().stream()
-            .filter(
-                entry ->
-                    commands.containsKey(word)
-                        ? entry.getKey().equals(word)
-                        : entry.getKey().startsWith(word))
+            .filter(entry ->
+                commands.containsKey(word)
+                    ? entry.getKey().equals(word)
+                    : entry.getKey().startsWith(word))
             .map(Map.Entry::getValue)
             .distinct()
             .toList();

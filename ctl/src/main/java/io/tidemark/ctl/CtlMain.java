@@ -175,11 +175,10 @@ public final class CtlMain {
         .registerConverter(long.class, CtlMain::parseInteger)
         .registerConverter(boolean.class, CtlMain::parseBoolean)
         .registerConverter(Boolean.class, CtlMain::parseBoolean)
-        .setDefaultValueProvider(
-            argument -> {
-              String value = env.get(variable(argument));
-              return value == null || value.isEmpty() ? null : value;
-            })
+        .setDefaultValueProvider(argument -> {
+          String value = env.get(variable(argument));
+          return value == null || value.isEmpty() ? null : value;
+        })
         .setExecutionStrategy(parsed -> execute(parsed, context.options()))
         .setParameterExceptionHandler((failure, rawArgs) -> reportUsageError(failure, context))
         .setExecutionExceptionHandler(
@@ -334,9 +333,8 @@ public final class CtlMain {
 
   private static boolean parseBoolean(String text) {
     return GoBool.parse(text)
-        .orElseThrow(
-            () ->
-                new CommandLine.TypeConversionException(
-                    "'" + text + "' is not a boolean; the valid values are true and false"));
+        .orElseThrow(() ->
+            new CommandLine.TypeConversionException(
+                "'" + text + "' is not a boolean; the valid values are true and false"));
   }
 }

@@ -451,13 +451,12 @@ public final class RaftMember implements AutoCloseable {
   }
 
   private void startComponents() throws IOException {
-    replica.initializeStores(
-        store -> {
-          store.setCompactionHandler(watchableStore::onCompaction);
-          store.setPrevKvWatched(watchableStore::isPrevKvWatched);
-          store.setReclaimHandler(node.snapshotter()::replaceLatest);
-          store.onFailure(fatal("flushing or compacting the store"));
-        });
+    replica.initializeStores(store -> {
+      store.setCompactionHandler(watchableStore::onCompaction);
+      store.setPrevKvWatched(watchableStore::isPrevKvWatched);
+      store.setReclaimHandler(node.snapshotter()::replaceLatest);
+      store.onFailure(fatal("flushing or compacting the store"));
+    });
     if (replica.store().resumedCompaction()) {
       compactionMetrics.onScheduled(replica.store(), replica.compactRevision());
     }

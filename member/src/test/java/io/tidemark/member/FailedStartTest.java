@@ -54,11 +54,10 @@ final class FailedStartTest {
     try (Stream<Path> files = Files.walk(member)) {
       return files
           .filter(Files::isRegularFile)
-          .filter(
-              file ->
-                  name.equals("log")
-                      ? file.getFileName().toString().startsWith("log_")
-                      : file.endsWith(name))
+          .filter(file ->
+              name.equals("log")
+                  ? file.getFileName().toString().startsWith("log_")
+                  : file.endsWith(name))
           .findFirst()
           .orElseThrow(() -> new AssertionError("no " + name));
     }

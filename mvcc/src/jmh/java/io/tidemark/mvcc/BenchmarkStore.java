@@ -86,32 +86,30 @@ final class BenchmarkStore implements AutoCloseable {
     while (at < keys) {
       int from = at;
       int to = Math.min(keys, at + 1_000);
-      commit(
-          txn -> {
-            for (int i = from; i < to; i++) {
-              txn.put(key(i), value(), 0);
-            }
-            txn.finishCommand();
-          });
+      commit(txn -> {
+        for (int i = from; i < to; i++) {
+          txn.put(key(i), value(), 0);
+        }
+        txn.finishCommand();
+      });
       at = to;
     }
   }
 
   private void writeHistoryEntry() {
-    commit(
-        txn -> {
-          for (int i = 0; i < COMMANDS_PER_ENTRY; i++) {
-            int roll = random.nextInt(10);
-            if (roll == 0) {
-              txn.put(newKey(), value(), 0);
-            } else if (roll == 1) {
-              txn.deleteRange(KeyRange.single(randomKey()), kv -> {});
-            } else {
-              txn.put(randomKey(), value(), 0);
-            }
-            txn.finishCommand();
-          }
-        });
+    commit(txn -> {
+      for (int i = 0; i < COMMANDS_PER_ENTRY; i++) {
+        int roll = random.nextInt(10);
+        if (roll == 0) {
+          txn.put(newKey(), value(), 0);
+        } else if (roll == 1) {
+          txn.deleteRange(KeyRange.single(randomKey()), kv -> {});
+        } else {
+          txn.put(randomKey(), value(), 0);
+        }
+        txn.finishCommand();
+      }
+    });
   }
 
   interface TxnBody {
@@ -132,14 +130,13 @@ final class BenchmarkStore implements AutoCloseable {
     for (int i = 0; i < chosen.length; i++) {
       chosen[i] = randomKey();
     }
-    commit(
-        txn -> {
-          txn.prefetch(java.util.List.of(chosen));
-          for (ByteString key : chosen) {
-            txn.put(key, value(), 0);
-            txn.finishCommand();
-          }
-        });
+    commit(txn -> {
+      txn.prefetch(java.util.List.of(chosen));
+      for (ByteString key : chosen) {
+        txn.put(key, value(), 0);
+        txn.finishCommand();
+      }
+    });
   }
 
   /** Commits one entry that creates keys at random positions. */
@@ -148,14 +145,13 @@ final class BenchmarkStore implements AutoCloseable {
     for (int i = 0; i < chosen.length; i++) {
       chosen[i] = newKey();
     }
-    commit(
-        txn -> {
-          txn.prefetch(java.util.List.of(chosen));
-          for (ByteString key : chosen) {
-            txn.put(key, value(), 0);
-            txn.finishCommand();
-          }
-        });
+    commit(txn -> {
+      txn.prefetch(java.util.List.of(chosen));
+      for (ByteString key : chosen) {
+        txn.put(key, value(), 0);
+        txn.finishCommand();
+      }
+    });
   }
 
   ByteString randomKey() {

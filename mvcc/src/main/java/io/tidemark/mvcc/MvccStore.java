@@ -399,11 +399,10 @@ public final class MvccStore implements AutoCloseable {
    * @return the applied position stored in the checkpoint
    */
   public LogPosition checkpoint(Path target) {
-    withBackend(
-        () -> {
-          flushScheduler.flush();
-          backend.checkpoint(target);
-        });
+    withBackend(() -> {
+      flushScheduler.flush();
+      backend.checkpoint(target);
+    });
     synchronized (deletionLock) {
       // Wait for a large deletion that is still being written. The checkpoint already contains its
       // Raft entry, whose index must not be reported before the entry is applied.

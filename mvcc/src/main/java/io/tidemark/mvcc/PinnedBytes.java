@@ -48,14 +48,13 @@ final class PinnedBytes {
     }
     bySequence.remove(snapshot.sequence());
     Map.Entry<Long, Entry> older = bySequence.lowerEntry(snapshot.sequence());
-    entry.listed.forEach(
-        (revision, bytes) -> {
-          if (older != null && revision <= older.getValue().revision) {
-            older.getValue().listed.merge(revision, bytes, Long::sum);
-          } else {
-            total -= bytes;
-          }
-        });
+    entry.listed.forEach((revision, bytes) -> {
+      if (older != null && revision <= older.getValue().revision) {
+        older.getValue().listed.merge(revision, bytes, Long::sum);
+      } else {
+        total -= bytes;
+      }
+    });
   }
 
   /**

@@ -59,12 +59,11 @@ class CheckpointFilesTest {
       put(store, 1);
       AtomicBoolean stop = new AtomicBoolean();
       CompletableFuture<Void> writer =
-          CompletableFuture.runAsync(
-              () -> {
-                for (long index = 2; !stop.get(); index++) {
-                  put(store, index);
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            for (long index = 2; !stop.get(); index++) {
+              put(store, index);
+            }
+          });
       try {
         for (int i = 0; i < checkpoints; i++) {
           long before = store.applied().index();

@@ -26,12 +26,11 @@ class ConcurrentFlushTest {
     try (MvccStore store = MvccStore.open(directory.resolve("db"), MvccLimits.defaults())) {
       AtomicBoolean stop = new AtomicBoolean();
       CompletableFuture<Void> flusher =
-          CompletableFuture.runAsync(
-              () -> {
-                while (!stop.get()) {
-                  store.backend().flush();
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            while (!stop.get()) {
+              store.backend().flush();
+            }
+          });
       try {
         for (int round = 0; round < ROUNDS; round++) {
           StoreTestUtils.put(store, store.applied().index() + 1, "k" + round, "v");

@@ -42,11 +42,10 @@ final class CountIndexChecker {
     int maxKeys = store.backend().countIndexConfig().maxKeysPerBucket();
     checker.buckets.values().forEach(row -> assertTrue(CountSpan.decodeKeyCount(row) <= maxKeys));
     assertTrue(checker.buckets.keySet().containsAll(checker.groups.keySet()));
-    checker.groups.forEach(
-        (start, row) ->
-            assertEquals(
-                span(checker.groups, start, checker.buckets.navigableKeySet()).size(),
-                CountSpan.decodeBucketCount(row)));
+    checker.groups.forEach((start, row) ->
+        assertEquals(
+            span(checker.groups, start, checker.buckets.navigableKeySet()).size(),
+            CountSpan.decodeBucketCount(row)));
     return checker.buckets.size();
   }
 

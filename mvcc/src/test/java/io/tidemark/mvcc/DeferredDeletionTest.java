@@ -102,14 +102,13 @@ class DeferredDeletionTest {
         RocksDbProbes.perfCounters(
             actual.backend(),
             () ->
-                apply(
-                    txn -> {
-                      for (int i = 10; i <= keys / 2; i += 10) {
-                        KeyRange range =
-                            new KeyRange(name.apply(keys / 2 - i), name.apply(keys / 2 + i));
-                        assertEquals(20, txn.deleteRange(range, kv -> {}));
-                      }
-                    }));
+                apply(txn -> {
+                  for (int i = 10; i <= keys / 2; i += 10) {
+                    KeyRange range =
+                        new KeyRange(name.apply(keys / 2 - i), name.apply(keys / 2 + i));
+                    assertEquals(20, txn.deleteRange(range, kv -> {}));
+                  }
+                }));
 
     long skipped = counters.getOrDefault("internal_delete_skipped_count", 0L);
     assertTrue(skipped < 50 * keys, "tombstones passed: " + skipped);
@@ -134,10 +133,9 @@ class DeferredDeletionTest {
           actual.flush();
           actual.backend().checkpoint(directory.resolve(copies.get(copies.size() - 1)));
         });
-    apply(
-        txn ->
-            assertEquals(
-                12, byLease ? txn.deleteAttachedKeys(7) : txn.deleteRange(KeyRange.ALL, kv -> {})));
+    apply(txn ->
+        assertEquals(
+            12, byLease ? txn.deleteAttachedKeys(7) : txn.deleteRange(KeyRange.ALL, kv -> {})));
     assertEquals(3, copies.size());
     assertEquals(0, actual.openViews());
     for (String name : copies) {
@@ -163,13 +161,12 @@ class DeferredDeletionTest {
 
   private void fill(Random random) {
     int[] leases = random.ints(KEYS, 0, 3).toArray();
-    apply(
-        txn -> {
-          for (int i = 0; i < KEYS; i++) {
-            // Every fifth value is too large for its row in keys, with or without a copy in values.
-            txn.put(key(i), utf8(("v" + index).repeat(i % 5 == 4 ? 200 * i : 1)), leases[i]);
-          }
-        });
+    apply(txn -> {
+      for (int i = 0; i < KEYS; i++) {
+        // Every fifth value is too large for its row in keys, with or without a copy in values.
+        txn.put(key(i), utf8(("v" + index).repeat(i % 5 == 4 ? 200 * i : 1)), leases[i]);
+      }
+    });
   }
 
   private void apply(Consumer<WriteTxn> command) {
@@ -220,29 +217,25 @@ class DeferredDeletionTest {
         case 0 -> {
           long lease = random.nextInt(3);
           puts.add(range.key());
-          ops.add(
-              txn ->
-                  String.valueOf(StoreTestUtils.putWithPrevKv(txn, range.key(), utf8("w"), lease)));
+          ops.add(txn ->
+              String.valueOf(StoreTestUtils.putWithPrevKv(txn, range.key(), utf8("w"), lease)));
         }
         case 1, 2 ->
-            ops.add(
-                txn -> {
-                  List<Object> result = new ArrayList<>();
-                  result.add(txn.deleteRange(range, puts::contains, result::add));
-                  return result;
-                });
+            ops.add(txn -> {
+              List<Object> result = new ArrayList<>();
+              result.add(txn.deleteRange(range, puts::contains, result::add));
+              return result;
+            });
         default -> {
           boolean withValues = random.nextBoolean();
-          ops.add(
-              txn ->
-                  ReferenceMvccStore.decodeKvs(
-                      txn.range(RangeQuery.of(KeyRange.single(range.key()), 0))));
-          ops.add(
-              txn -> {
-                List<Object> kvs = new ArrayList<>();
-                txn.forEach(range, withValues, kvs::add);
-                return kvs;
-              });
+          ops.add(txn ->
+              ReferenceMvccStore.decodeKvs(
+                  txn.range(RangeQuery.of(KeyRange.single(range.key()), 0))));
+          ops.add(txn -> {
+            List<Object> kvs = new ArrayList<>();
+            txn.forEach(range, withValues, kvs::add);
+            return kvs;
+          });
         }
       }
     }

@@ -216,13 +216,12 @@ class KeyCountTest {
   private void check() {
     keysByRevision.put(store.revision(), copy());
     try (ReadView view = store.view()) {
-      keysByRevision.forEach(
-          (at, keysAtRevision) -> {
-            assertEquals(keysAtRevision.size(), view.count(KeyRange.ALL, at), () -> "seed " + SEED);
-            for (int i = 0; i < rangesPerRevision; i++) {
-              check(view, at, keysAtRevision);
-            }
-          });
+      keysByRevision.forEach((at, keysAtRevision) -> {
+        assertEquals(keysAtRevision.size(), view.count(KeyRange.ALL, at), () -> "seed " + SEED);
+        for (int i = 0; i < rangesPerRevision; i++) {
+          check(view, at, keysAtRevision);
+        }
+      });
     }
   }
 

@@ -284,15 +284,14 @@ class MvccLifecycleTest {
     try (MvccStore store = MvccStore.open(directory.resolve("db"), limits)) {
       AtomicBoolean stop = new AtomicBoolean();
       CompletableFuture<Long> reader =
-          CompletableFuture.supplyAsync(
-              () -> {
-                long views = 0;
-                do {
-                  checkView(store, left, right);
-                  views++;
-                } while (!stop.get());
-                return views;
-              });
+          CompletableFuture.supplyAsync(() -> {
+            long views = 0;
+            do {
+              checkView(store, left, right);
+              views++;
+            } while (!stop.get());
+            return views;
+          });
       for (int i = 1; i <= 600; i++) {
         try (WriteTxn txn = store.begin(1, i)) {
           txn.prefetch(List.of(left, right));

@@ -391,12 +391,10 @@ final class PageCostTest {
 
   private long createdOrDeletedSince(long revision) {
     return sizes.entrySet().stream()
-        .mapToLong(
-            key ->
-                key.getValue().tailMap(revision, false).entrySet().stream()
-                    .filter(
-                        v -> v.getValue() == ABSENT || size(key.getKey(), v.getKey() - 1) == ABSENT)
-                    .count())
+        .mapToLong(key ->
+            key.getValue().tailMap(revision, false).entrySet().stream()
+                .filter(v -> v.getValue() == ABSENT || size(key.getKey(), v.getKey() - 1) == ABSENT)
+                .count())
         .sum();
   }
 

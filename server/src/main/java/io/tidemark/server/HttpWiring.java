@@ -72,13 +72,12 @@ final class HttpWiring {
         "/metrics", metrics.with(scrape -> ClientMetrics.addTo(scrape, methods.clients())));
     clientRouter.addGet(
         "/metrics",
-        metrics.with(
-            scrape -> {
-              // The client port must not reveal user names to a client that has not logged in.
-              if (!context.authorizer().authState().isEnabled()) {
-                ClientMetrics.addTo(scrape, methods.clients());
-              }
-            }));
+        metrics.with(scrape -> {
+          // The client port must not reveal user names to a client that has not logged in.
+          if (!context.authorizer().authState().isEnabled()) {
+            ClientMetrics.addTo(scrape, methods.clients());
+          }
+        }));
 
     if (config.http().gateway() && config.http().console()) {
       new GatewayHandler(methods).register(clientRouter);

@@ -211,12 +211,11 @@ public final class Main {
   /** Does nothing unless a test has added a controller to the class path. */
   private static void startFailpointControllers() throws IOException {
     for (FailpointController controller : ServiceLoader.load(FailpointController.class)) {
-      controller.start(
-          message -> {
-            printToStderr(message);
-            LoggingConfigurator.flushQueues();
-            Runtime.getRuntime().halt(EXIT_PANIC);
-          });
+      controller.start(message -> {
+        printToStderr(message);
+        LoggingConfigurator.flushQueues();
+        Runtime.getRuntime().halt(EXIT_PANIC);
+      });
     }
   }
 
@@ -263,19 +262,18 @@ public final class Main {
     Futures.logFailure(
         member
             .ready()
-            .thenRun(
-                () -> {
-                  log.atInfo()
-                      .addKeyValue("member", config.name())
-                      .addKeyValue("client-urls", config.urls().listenClient())
-                      .log(READY_MESSAGE);
-                  SystemdNotifier.notifyReady();
-                  if (config.bootstrap().forceNewCluster()) {
-                    // scripts/recover waits for this line on stderr, because the log may be
-                    // redirected.
-                    printToStderr(READY_MESSAGE);
-                  }
-                }));
+            .thenRun(() -> {
+              log.atInfo()
+                  .addKeyValue("member", config.name())
+                  .addKeyValue("client-urls", config.urls().listenClient())
+                  .log(READY_MESSAGE);
+              SystemdNotifier.notifyReady();
+              if (config.bootstrap().forceNewCluster()) {
+                // scripts/recover waits for this line on stderr, because the log may be
+                // redirected.
+                printToStderr(READY_MESSAGE);
+              }
+            }));
   }
 
   /**

@@ -95,14 +95,13 @@ final class MemberConfigMapper {
     config.urls().listenPeer().stream()
         .filter(url -> Urls.isUnix(url) != unix)
         .findFirst()
-        .ifPresent(
-            url -> {
-              throw new IllegalArgumentException(
-                  "--listen-peer-urls must be either all TCP or all Unix sockets: "
-                      + config.urls().listenPeer().get(0)
-                      + ", "
-                      + url);
-            });
+        .ifPresent(url -> {
+          throw new IllegalArgumentException(
+              "--listen-peer-urls must be either all TCP or all Unix sockets: "
+                  + config.urls().listenPeer().get(0)
+                  + ", "
+                  + url);
+        });
     TlsInfo files = config.security().peer();
     return files.enabled() || files.trustedCaFile() == null
         ? tls(files, peerFixturesDir(config), config, memory)

@@ -101,10 +101,9 @@ record RaftGauges(
         .distinct()
         .map(MemberIds::hex)
         .forEach(id -> scrape.add("etcd_network_known_peers", 1, "Local", self, "Remote", id));
-    traffic.forEach(
-        (id, peer) ->
-            scrape.add(
-                "etcd_network_active_peers", peer.isActive() ? 1 : 0, "Local", self, "Remote", id));
+    traffic.forEach((id, peer) ->
+        scrape.add(
+            "etcd_network_active_peers", peer.isActive() ? 1 : 0, "Local", self, "Remote", id));
   }
 
   /**

@@ -31,9 +31,8 @@ record ReplicaHealthChecks(
   @Override
   public List<String> alarms() {
     return context.store().alarms().all().stream()
-        .map(
-            alarm ->
-                alarm.getAlarm() == AlarmType.UNRECOGNIZED ? "UNKNOWN" : alarm.getAlarm().name())
+        .map(alarm ->
+            alarm.getAlarm() == AlarmType.UNRECOGNIZED ? "UNKNOWN" : alarm.getAlarm().name())
         .toList();
   }
 
@@ -70,21 +69,19 @@ record ReplicaHealthChecks(
         .thenCombine(
             statusReporter.logFlushed(),
             (failure, flushed) -> flushed ? failure : Optional.of(EtcdError.TIMEOUT))
-        .thenCompose(
-            failure ->
-                failure.isPresent()
-                    ? CompletableFuture.completedFuture(failure.get().message())
-                    : readOnceReady());
+        .thenCompose(failure ->
+            failure.isPresent()
+                ? CompletableFuture.completedFuture(failure.get().message())
+                : readOnceReady());
   }
 
   private CompletionStage<String> readOnceReady() {
     return readiness
         .awaitOpen()
-        .thenCompose(
-            open ->
-                open
-                    ? serializableRead()
-                    : CompletableFuture.completedFuture(EtcdError.TIMEOUT.message()));
+        .thenCompose(open ->
+            open
+                ? serializableRead()
+                : CompletableFuture.completedFuture(EtcdError.TIMEOUT.message()));
   }
 
   private String read() {

@@ -159,15 +159,14 @@ final class DiscoveryTest {
     List<Callable<Boolean>> members = new ArrayList<>();
     for (int i = 1; i <= 6; i++) {
       MemberConfig config = config("m" + i, "http://127.0.0.1:" + i);
-      members.add(
-          () -> {
-            try {
-              return join(config).containsKey(config.name());
-            } catch (IOException e) {
-              assertTrue(message(e).startsWith("discovery: cluster is full"), e::toString);
-              return false;
-            }
-          });
+      members.add(() -> {
+        try {
+          return join(config).containsKey(config.name());
+        } catch (IOException e) {
+          assertTrue(message(e).startsWith("discovery: cluster is full"), e::toString);
+          return false;
+        }
+      });
     }
     int admitted = 0;
     for (Future<Boolean> member : threads.invokeAll(members)) {

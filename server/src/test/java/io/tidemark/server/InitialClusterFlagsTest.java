@@ -103,14 +103,13 @@ final class InitialClusterFlagsTest {
     }
 
     FutureTask<ResponseHeader> joined =
-        new FutureTask<>(
-            () -> {
-              try {
-                return putThrough(second);
-              } finally {
-                warnings.add("the joining member has stopped");
-              }
-            });
+        new FutureTask<>(() -> {
+          try {
+            return putThrough(second);
+          } finally {
+            warnings.add("the joining member has stopped");
+          }
+        });
     new Thread(joined, "joining").start();
     String failure = warnings.take();
     assertTrue(failure.startsWith("failed to get cluster response; retrying"), failure);

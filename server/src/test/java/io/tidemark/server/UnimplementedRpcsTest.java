@@ -130,10 +130,9 @@ final class UnimplementedRpcsTest {
   @TestFactory
   Stream<DynamicTest> everyMethodIsImplementedOrReturnsUnimplemented() {
     return EmptyRpcs.methods()
-        .map(
-            method ->
-                DynamicTest.dynamicTest(
-                    method.getFullMethodName(), () -> assertImplementedAsListed(method)));
+        .map(method ->
+            DynamicTest.dynamicTest(
+                method.getFullMethodName(), () -> assertImplementedAsListed(method)));
   }
 
   private static void assertImplementedAsListed(MethodDescriptor<?, ?> method) throws Exception {

@@ -106,9 +106,8 @@ public class ApplyBench {
 
   private static List<List<ByteString>> leaseEntries() {
     return List.of(
-        encodeEach(
-            id ->
-                new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(1).build())),
+        encodeEach(id ->
+            new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(1).build())),
         encodeEach(id -> new Command.Put(put(id).setLease(id).build())));
   }
 

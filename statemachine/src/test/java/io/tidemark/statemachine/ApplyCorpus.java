@@ -129,9 +129,8 @@ final class ApplyCorpus {
     String text = String.join("\n", Files.readAllLines(directory(level).resolve(section + ".txt")));
     return Arrays.stream(text.split("\n\n", -1))
         .map(block -> block.lines().toList())
-        .map(
-            lines ->
-                new Block(select(lines, "# ").get(0), select(lines, "> "), select(lines, "< ")))
+        .map(lines ->
+            new Block(select(lines, "# ").get(0), select(lines, "> "), select(lines, "< ")))
         .toList();
   }
 

@@ -105,15 +105,12 @@ final class LeaseApplyTest {
   /** Otherwise a member that restarted after the grant would diverge from one that did not. */
   @Test
   void grantAdoptsRestoredKeysWithSameLeaseId() {
-    fixture.writeDirectly(
-        batch -> {
-          batch.put(bytes("restored"), bytes("v"), 7);
-          batch.tablePut(
-              SystemTable.LEASE_KEY,
-              LeaseAttachments.encode(7, bytes("restored")),
-              ByteString.EMPTY);
-          batch.tablePut(SystemTable.META, LeaseSchema.RESTORED_KEY, ByteString.EMPTY);
-        });
+    fixture.writeDirectly(batch -> {
+      batch.put(bytes("restored"), bytes("v"), 7);
+      batch.tablePut(
+          SystemTable.LEASE_KEY, LeaseAttachments.encode(7, bytes("restored")), ByteString.EMPTY);
+      batch.tablePut(SystemTable.META, LeaseSchema.RESTORED_KEY, ByteString.EMPTY);
+    });
     fixture.reopen();
     fixture.apply(grant(7, 60));
     fixture.apply(new Command.Put(leased("new", 7)));

@@ -75,11 +75,10 @@ final class RevisionStampTest {
   }
 
   private long timeOf(long revision) {
-    return read(
-        view ->
-            Optional.ofNullable(StampTable.find(view, revision))
-                .map(RevisionStamp::timeMillis)
-                .orElse(0L));
+    return read(view ->
+        Optional.ofNullable(StampTable.find(view, revision))
+            .map(RevisionStamp::timeMillis)
+            .orElse(0L));
   }
 
   /** Returns the revision at each time, or 0 if it is unknown. */

@@ -64,18 +64,16 @@ final class WriteResponseProperties {
             apply(commands, fixture, model, responses);
             // A member takes its view when any number of further entries have been applied.
             try (ReadView view = fixture.store().view(hold)) {
-              responses.forEach(
-                  (response, expected) ->
-                      assertEquals(expected.response(), response.readAll(view)));
+              responses.forEach((response, expected) ->
+                  assertEquals(expected.response(), response.readAll(view)));
             }
           }
           try (ReadView view = fixture.store().view(hold)) {
-            responses.forEach(
-                (response, expected) ->
-                    assertEquals(
-                        expected.response(),
-                        ResponseEncoder.headerOnly(expected.revision())
-                            .concat(readInChunks(response, view, random))));
+            responses.forEach((response, expected) ->
+                assertEquals(
+                    expected.response(),
+                    ResponseEncoder.headerOnly(expected.revision())
+                        .concat(readInChunks(response, view, random))));
           }
         }
       }

@@ -121,11 +121,8 @@ record FieldDiff(Lines out) {
     return item instanceof Fields object
         ? Stream.of("name", "type")
             .filter(name -> object.fields().get(name) instanceof Text)
-            .map(
-                name ->
-                    name
-                        + ": "
-                        + YamlPrinter.scalar(Objects.requireNonNull(object.fields().get(name))))
+            .map(name ->
+                name + ": " + YamlPrinter.scalar(Objects.requireNonNull(object.fields().get(name))))
             .findFirst()
             .orElse(null)
         : null;

@@ -132,10 +132,12 @@ final class ValuesTest {
         diff(
             """
             {"same":1,"db":{"pool":20,"host":"db1"},"big":12345678901234567890,
-             "servers":[{"name":"a"},{"name":"b","ports":[1,2,3]}]}""",
+             "servers":[{"name":"a"},{"name":"b","ports":[1,2,3]}]}\
+            """,
             """
             {"db":{"host":"db2","pool":"20"},"same":1,"big":12345678901234567891,"new":[[1],{"a":null,"b":{}}],
-             "servers":[{"name":"first"},{"name":"a"},{"name":"b","ports":[1,4,3]}]}"""));
+             "servers":[{"name":"first"},{"name":"a"},{"name":"b","ports":[1,4,3]}]}\
+            """));
     assertEquals(
         "#only the formatting or the order of fields has changed\n",
         diff("{\"a\":1,\"b\":2}", "{\"b\":2, \"a\":1}"));
@@ -280,10 +282,8 @@ final class ValuesTest {
       for (List<Line> lines :
           List.of(VALUES.diff(real, value, MAX_LINES), VALUES.diff(value, null, MAX_LINES))) {
         assertTrue(!lines.isEmpty() && lines.size() <= MAX_LINES + 1);
-        lines.forEach(
-            line ->
-                assertTrue(
-                    line.text().length() < 1_100 && !line.text().contains("\n"), line::text));
+        lines.forEach(line ->
+            assertTrue(line.text().length() < 1_100 && !line.text().contains("\n"), line::text));
       }
     }
   }

@@ -120,12 +120,11 @@ final class ProgressNotifier {
     // A round visits every watcher on the event loop, so a very large stream gets fewer.
     long interval = MIN_PER_WATCHER_INTERVAL_NANOS * (1 + stream.watchers.activeCount() / 10_000);
     if (stream.watchers.tryAcquirePerWatcherProgress(nowNanos, interval)) {
-      stream.watchers.forEach(
-          watcher -> {
-            if (watcher.canReportProgress(notifiedRevision)) {
-              stream.cursor.offerProgress(watcher, notifiedRevision);
-            }
-          });
+      stream.watchers.forEach(watcher -> {
+        if (watcher.canReportProgress(notifiedRevision)) {
+          stream.cursor.offerProgress(watcher, notifiedRevision);
+        }
+      });
     }
   }
 

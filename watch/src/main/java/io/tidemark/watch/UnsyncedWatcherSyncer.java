@@ -55,9 +55,8 @@ final class UnsyncedWatcherSyncer {
 
   private static final List<TaskKind> INLINE_KINDS =
       Arrays.stream(Priority.values())
-          .flatMap(
-              priority ->
-                  Stream.of(false, true).map(coalesce -> new TaskKind(priority, coalesce, null)))
+          .flatMap(priority ->
+              Stream.of(false, true).map(coalesce -> new TaskKind(priority, coalesce, null)))
           .toList();
 
   /**

@@ -157,14 +157,13 @@ public final class WatchableStore implements AutoCloseable {
   }
 
   private void runBlocking(Runnable task, Consumer<Throwable> onFatalError) {
-    catchUpThreads.execute(
-        () -> {
-          try {
-            task.run();
-          } catch (RuntimeException | Error failure) {
-            onFatalError.accept(failure);
-          }
-        });
+    catchUpThreads.execute(() -> {
+      try {
+        task.run();
+      } catch (RuntimeException | Error failure) {
+        onFatalError.accept(failure);
+      }
+    });
   }
 
   /** Starts delivering events. Must be called only once. */
@@ -206,14 +205,13 @@ public final class WatchableStore implements AutoCloseable {
   }
 
   void retain(Supplier<WatchHistory.Pin> uncompacted, long compactRevision) {
-    signalDispatchers(
-        dispatcher -> {
-          if (dispatcher.hasStreams()) {
-            dispatcher.retained().add(compactRevision, uncompacted.get());
-          } else {
-            dispatcher.retained().reset(compactRevision);
-          }
-        });
+    signalDispatchers(dispatcher -> {
+      if (dispatcher.hasStreams()) {
+        dispatcher.retained().add(compactRevision, uncompacted.get());
+      } else {
+        dispatcher.retained().reset(compactRevision);
+      }
+    });
   }
 
   /**

@@ -37,10 +37,9 @@ final class KeyHashCollisionTest {
     List<WatchSpec> specs =
         IntStream.range(0, WATCHERS)
             .mapToObj(i -> Integer.toBinaryString(1 << 15 | i))
-            .map(
-                bits ->
-                    WatchTestHarness.watch(
-                        WatchTestHarness.key(bits.replace("0", "Aa").replace("1", block)), 0))
+            .map(bits ->
+                WatchTestHarness.watch(
+                    WatchTestHarness.key(bits.replace("0", "Aa").replace("1", block)), 0))
             .toList();
     WatchTestHarness harness =
         new WatchTestHarness(WatchLimits.forHeap(MemoryBudget.DEFAULT.heap()));

@@ -208,13 +208,12 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
     }
     assertTrue(
         pendingCreates.isEmpty(), () -> "create requests without a response: " + pendingCreates);
-    watchers.forEach(
-        (id, watcher) -> {
-          if (watcher.compactRevision == 0) {
-            List<Event> missing = model.events(watcher.spec, watcher.nextRevision, Long.MAX_VALUE);
-            assertEquals(List.of(), missing, () -> "events never delivered to watcher " + id);
-          }
-        });
+    watchers.forEach((id, watcher) -> {
+      if (watcher.compactRevision == 0) {
+        List<Event> missing = model.events(watcher.spec, watcher.nextRevision, Long.MAX_VALUE);
+        assertEquals(List.of(), missing, () -> "events never delivered to watcher " + id);
+      }
+    });
   }
 
   /** Verifies this stream with the {@code WatchChecker} that the integration tests also use. */

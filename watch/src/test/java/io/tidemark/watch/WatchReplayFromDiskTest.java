@@ -112,14 +112,13 @@ final class WatchReplayFromDiskTest {
   /** Writes entries of up to three random commands over a few keys. */
   private void write(Random random, int entries) {
     for (int i = 0; i < entries; i++) {
-      apply(
-          entry -> {
-            int commands = 1 + random.nextInt(3);
-            for (int c = 0; c < commands; c++) {
-              command(random, entry);
-              entry.finishCommand();
-            }
-          });
+      apply(entry -> {
+        int commands = 1 + random.nextInt(3);
+        for (int c = 0; c < commands; c++) {
+          command(random, entry);
+          entry.finishCommand();
+        }
+      });
     }
   }
 
@@ -203,13 +202,12 @@ final class WatchReplayFromDiskTest {
   @Test
   void bug18089And19179() throws Exception {
     ByteString key = WatchTestHarness.bytes("gone");
-    apply(
-        entry -> {
-          entry.put(key, WatchTestHarness.bytes("1"), 0);
-          entry.finishCommand();
-          entry.deleteRange(KeyRange.single(key), kv -> {});
-          entry.finishCommand();
-        });
+    apply(entry -> {
+      entry.put(key, WatchTestHarness.bytes("1"), 0);
+      entry.finishCommand();
+      entry.deleteRange(KeyRange.single(key), kv -> {});
+      entry.finishCommand();
+    });
     write(new Random(5), 60);
     compact(3);
     store.defragment().get(); // also deletes the compacted events
@@ -228,12 +226,11 @@ final class WatchReplayFromDiskTest {
     WatchStream stream = watch.newWatchStream(unusedLoop, "", WatchAuthorizer.ALLOW_ALL, () -> {});
     stream.create(spec(ALL, 5, true));
     shard.doWork(); // This submits a catch-up task.
-    store.setCompactionHandler(
-        (view, revision) -> {
-          shard.stepCatchUpWorker();
-          shard.doWork();
-          watch.onCompaction(view, revision);
-        });
+    store.setCompactionHandler((view, revision) -> {
+      shard.stepCatchUpWorker();
+      shard.doWork();
+      watch.onCompaction(view, revision);
+    });
     compact(10);
     assertEquals(expected, readAll(stream));
   }
@@ -286,11 +283,10 @@ final class WatchReplayFromDiskTest {
     ByteString value = ByteString.copyFrom(new byte[8_000]);
     List<ByteString> keys =
         IntStream.range(100, 300).mapToObj(i -> WatchTestHarness.bytes("key" + i)).toList();
-    apply(
-        entry -> {
-          keys.forEach(key -> entry.put(key, value, 0));
-          entry.finishCommand();
-        });
+    apply(entry -> {
+      keys.forEach(key -> entry.put(key, value, 0));
+      entry.finishCommand();
+    });
     WatchStream stream = watch.newWatchStream(unusedLoop, "", WatchAuthorizer.ALLOW_ALL, () -> {});
     stream.create(spec(ALL, 0, true));
     Consumer<WriteTxn> delete =

@@ -93,16 +93,15 @@ final class WatchTestHarness {
   void publish(List<RevisionBatch> batches) {
     store.notify(
         batches.stream()
-            .map(
-                batch ->
-                    store.isPrevKvWatched() || batch.revision() % 3 != 0
-                        ? batch
-                        : new RevisionBatch(
-                            batch.revision(),
-                            batch.withoutPrevKv().changes(),
-                            batch.bytes(),
-                            batch.span(),
-                            true))
+            .map(batch ->
+                store.isPrevKvWatched() || batch.revision() % 3 != 0
+                    ? batch
+                    : new RevisionBatch(
+                        batch.revision(),
+                        batch.withoutPrevKv().changes(),
+                        batch.bytes(),
+                        batch.span(),
+                        true))
             .toList());
   }
 
@@ -191,11 +190,10 @@ final class WatchTestHarness {
   void checkComplete() {
     runAndRead();
     EventLog log = model.eventLog();
-    clients.forEach(
-        client -> {
-          client.checkComplete();
-          client.verifyAgainstLog(log, model.revision());
-        });
+    clients.forEach(client -> {
+      client.checkComplete();
+      client.verifyAgainstLog(log, model.revision());
+    });
   }
 
   static ByteString bytes(String text) {

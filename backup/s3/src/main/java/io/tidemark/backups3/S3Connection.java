@@ -78,14 +78,13 @@ final class S3Connection implements AutoCloseable {
                 Apache5HttpClient.builder()
                     .connectionTimeout(CONNECT_TIMEOUT)
                     .socketTimeout(READ_TIMEOUT))
-            .overrideConfiguration(
-                config ->
-                    config
-                        .apiCallTimeout(CALL_TIMEOUT)
-                        .retryStrategy(
-                            AwsRetryStrategy.standardRetryStrategy().toBuilder()
-                                .maxAttempts(MAX_ATTEMPTS)
-                                .build()));
+            .overrideConfiguration(config ->
+                config
+                    .apiCallTimeout(CALL_TIMEOUT)
+                    .retryStrategy(
+                        AwsRetryStrategy.standardRetryStrategy().toBuilder()
+                            .maxAttempts(MAX_ATTEMPTS)
+                            .build()));
     if (endpoint != null) {
       builder.endpointOverride(endpoint);
     }

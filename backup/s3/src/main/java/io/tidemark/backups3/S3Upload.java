@@ -119,28 +119,25 @@ final class S3Upload extends OutputStream {
     if (id == null) {
       RequestBody body = body();
       Duration timeout = bodyTimeout();
-      send(
-          s3 ->
-              s3.putObject(
-                  request ->
-                      request
-                          .bucket(bucket)
-                          .key(key)
-                          .overrideConfiguration(config -> config.apiCallTimeout(timeout)),
-                  body));
+      send(s3 ->
+          s3.putObject(
+              request ->
+                  request
+                      .bucket(bucket)
+                      .key(key)
+                      .overrideConfiguration(config -> config.apiCallTimeout(timeout)),
+              body));
       return;
     }
     uploadPart();
-    send(
-        s3 ->
-            s3.completeMultipartUpload(
-                request ->
-                    request
-                        .bucket(bucket)
-                        .key(key)
-                        .uploadId(id)
-                        .multipartUpload(upload -> upload.parts(parts))
-                        .overrideConfiguration(config -> config.apiCallTimeout(COMPLETE_TIMEOUT))));
+    send(s3 ->
+        s3.completeMultipartUpload(request ->
+            request
+                .bucket(bucket)
+                .key(key)
+                .uploadId(id)
+                .multipartUpload(upload -> upload.parts(parts))
+                .overrideConfiguration(config -> config.apiCallTimeout(COMPLETE_TIMEOUT))));
     uploadId = null;
   }
 
@@ -162,13 +159,12 @@ final class S3Upload extends OutputStream {
           "abort",
           name,
           s3 ->
-              s3.abortMultipartUpload(
-                  request ->
-                      request
-                          .bucket(bucket)
-                          .key(key)
-                          .uploadId(id)
-                          .overrideConfiguration(config -> config.apiCallTimeout(ABORT_TIMEOUT))));
+              s3.abortMultipartUpload(request ->
+                  request
+                      .bucket(bucket)
+                      .key(key)
+                      .uploadId(id)
+                      .overrideConfiguration(config -> config.apiCallTimeout(ABORT_TIMEOUT))));
     } catch (IOException e) {
       // The caller reports the first failure. As after a crash, only a lifecycle rule deletes the
       // parts.

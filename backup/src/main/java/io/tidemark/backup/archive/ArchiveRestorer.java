@@ -119,16 +119,14 @@ public final class ArchiveRestorer implements Closeable {
     EntryApplier machine =
         new EntryApplier(store, new InitialCluster(0, List.of()), new AuthStore());
     checkState(store, plan.snapshot());
-    plan.forEachSegment(
-        segment -> {
-          try (InputStream in = new BufferedInputStream(Files.newInputStream(download(segment)))) {
-            if (SegmentCodec.read(
-                segment, in, (index, entry) -> apply(machine, plan, index, entry))) {
-              checkState(store, segment);
-            }
-          }
-          return true;
-        });
+    plan.forEachSegment(segment -> {
+      try (InputStream in = new BufferedInputStream(Files.newInputStream(download(segment)))) {
+        if (SegmentCodec.read(segment, in, (index, entry) -> apply(machine, plan, index, entry))) {
+          checkState(store, segment);
+        }
+      }
+      return true;
+    });
   }
 
   /** Applies an entry as far as it precedes the point, and returns whether all of it does. */

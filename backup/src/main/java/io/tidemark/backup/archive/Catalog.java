@@ -97,14 +97,13 @@ public final class Catalog {
   private Stream<ArchiveObject> objectsFrom(long index) {
     Listing.Cursor snapshotCursor = cursor(Kind.SNAPSHOT, index);
     Listing.Cursor segmentCursor = cursor(Kind.SEGMENT, index);
-    return stream(
-        () -> {
-          ArchiveObject snapshot = snapshotCursor.peek();
-          ArchiveObject segment = segmentCursor.peek();
-          return segment == null || (snapshot != null && snapshot.lastIndex() < segment.lastIndex())
-              ? snapshotCursor.poll()
-              : segmentCursor.poll();
-        });
+    return stream(() -> {
+      ArchiveObject snapshot = snapshotCursor.peek();
+      ArchiveObject segment = segmentCursor.peek();
+      return segment == null || (snapshot != null && snapshot.lastIndex() < segment.lastIndex())
+          ? snapshotCursor.poll()
+          : segmentCursor.poll();
+    });
   }
 
   private Listing.Cursor cursor(Kind kind, long index) {

@@ -91,12 +91,11 @@ public final class BboltReader implements AutoCloseable {
   /** Visits the entries of the named bucket. Does nothing if the bucket does not exist. */
   public void forEachEntry(String name, Visitor visitor) throws IOException {
     ByteString bucketName = ByteString.copyFromUtf8(name);
-    forEachBucket(
-        (key, value) -> {
-          if (key.equals(bucketName)) {
-            forEachEntryOf(value, visitor);
-          }
-        });
+    forEachBucket((key, value) -> {
+      if (key.equals(bucketName)) {
+        forEachEntryOf(value, visitor);
+      }
+    });
   }
 
   /**
@@ -132,12 +131,11 @@ public final class BboltReader implements AutoCloseable {
   public @Nullable ByteString lastKey(String name) throws IOException {
     ByteString bucketName = ByteString.copyFromUtf8(name);
     @Nullable ByteString[] found = new @Nullable ByteString[1];
-    forEachBucket(
-        (key, value) -> {
-          if (key.equals(bucketName)) {
-            found[0] = lastKeyOf(value);
-          }
-        });
+    forEachBucket((key, value) -> {
+      if (key.equals(bucketName)) {
+        found[0] = lastKeyOf(value);
+      }
+    });
     return found[0];
   }
 

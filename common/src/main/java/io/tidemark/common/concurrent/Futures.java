@@ -21,14 +21,13 @@ public final class Futures {
   /** Logs an error if the stage fails. Cancellation is part of a shutdown and is not logged. */
   public static void logFailure(CompletionStage<?> stage) {
     var unused =
-        stage.exceptionally(
-            failure -> {
-              Throwable cause = unwrap(failure);
-              if (!(cause instanceof CancellationException)) {
-                LOG.error("asynchronous task failed", cause);
-              }
-              return null;
-            });
+        stage.exceptionally(failure -> {
+          Throwable cause = unwrap(failure);
+          if (!(cause instanceof CancellationException)) {
+            LOG.error("asynchronous task failed", cause);
+          }
+          return null;
+        });
   }
 
   /**

@@ -141,12 +141,11 @@ public enum Failpoint {
   /** Like {@link #enable(Runnable)}, for the next hit only. */
   public void enableOnce(Runnable onHit) {
     AtomicBoolean due = new AtomicBoolean(true);
-    enable(
-        () -> {
-          if (due.getAndSet(false)) {
-            onHit.run();
-          }
-        });
+    enable(() -> {
+      if (due.getAndSet(false)) {
+        onHit.run();
+      }
+    });
   }
 
   public void disable() {

@@ -32,11 +32,10 @@ public final class JsonText {
 
   /** Returns the text of an object with the names and values that {@code fields} writes. */
   public static String object(Content fields) {
-    return of(
-        json -> {
-          fields.writeTo(json.beginObject());
-          json.endObject();
-        });
+    return of(json -> {
+      fields.writeTo(json.beginObject());
+      json.endObject();
+    });
   }
 
   /** Writes an array of strings. */

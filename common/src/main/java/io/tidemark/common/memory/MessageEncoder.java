@@ -26,20 +26,18 @@ public final class MessageEncoder {
     List<ByteString> parts = new ArrayList<>();
     message
         .getAllFields()
-        .forEach(
-            (field, value) -> {
-              if (field.getType() != FieldDescriptor.Type.BYTES
-                  && field.getType() != FieldDescriptor.Type.MESSAGE) {
-                parts.add(
-                    message.newBuilderForType().setField(field, value).build().toByteString());
-                return;
-              }
-              for (Object element : value instanceof List<?> list ? list : List.of(value)) {
-                ByteString payload =
-                    element instanceof Message nested ? encode(nested) : (ByteString) element;
-                parts.add(field(field.getNumber(), payload));
-              }
-            });
+        .forEach((field, value) -> {
+          if (field.getType() != FieldDescriptor.Type.BYTES
+              && field.getType() != FieldDescriptor.Type.MESSAGE) {
+            parts.add(message.newBuilderForType().setField(field, value).build().toByteString());
+            return;
+          }
+          for (Object element : value instanceof List<?> list ? list : List.of(value)) {
+            ByteString payload =
+                element instanceof Message nested ? encode(nested) : (ByteString) element;
+            parts.add(field(field.getNumber(), payload));
+          }
+        });
     parts.add(message.getUnknownFields().toByteString());
     return ByteString.copyFrom(parts); // concatenates
   }

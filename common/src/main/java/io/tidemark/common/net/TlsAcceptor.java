@@ -164,12 +164,11 @@ public final class TlsAcceptor {
         context.newEngine(channel.alloc()),
         channel,
         task ->
-            pool.execute(
-                () -> {
-                  if (channel.isOpen()) {
-                    task.run();
-                  }
-                }));
+            pool.execute(() -> {
+              if (channel.isOpen()) {
+                task.run();
+              }
+            }));
   }
 
   private synchronized void charge(Handler handler, long bytes) {
@@ -203,13 +202,12 @@ public final class TlsAcceptor {
       }
       var unused =
           handshakeFuture()
-              .addListener(
-                  finished -> {
-                    release(this);
-                    if (finished.cause() instanceof SSLException) {
-                      failedHandshakes.increment();
-                    }
-                  });
+              .addListener(finished -> {
+                release(this);
+                if (finished.cause() instanceof SSLException) {
+                  failedHandshakes.increment();
+                }
+              });
       super.handlerAdded(ctx);
     }
 

@@ -25,11 +25,10 @@ final class FairExecutorTest {
   @BeforeEach
   void blockThread() throws InterruptedException {
     CountDownLatch running = new CountDownLatch(1);
-    executor.execute(
-        () -> {
-          running.countDown();
-          unblock.acquireUninterruptibly();
-        });
+    executor.execute(() -> {
+      running.countDown();
+      unblock.acquireUninterruptibly();
+    });
     running.await();
   }
 

@@ -44,14 +44,13 @@ public final class GoFormat {
   public static String escapeUnprintable(String text) {
     StringBuilder escaped = new StringBuilder();
     text.codePoints()
-        .forEach(
-            codePoint -> {
-              if (codePoint == '\t' || isPrintable(codePoint)) {
-                escaped.appendCodePoint(codePoint);
-              } else {
-                appendQuoted(escaped, codePoint);
-              }
-            });
+        .forEach(codePoint -> {
+          if (codePoint == '\t' || isPrintable(codePoint)) {
+            escaped.appendCodePoint(codePoint);
+          } else {
+            appendQuoted(escaped, codePoint);
+          }
+        });
     return escaped.toString();
   }
 
@@ -146,10 +145,9 @@ public final class GoFormat {
   public static Duration parseDuration(String option, String text) {
     return GoDuration.parse(text)
         .filter(duration -> !duration.isNegative())
-        .orElseThrow(
-            () ->
-                CommandException.badArguments(
-                    "invalid argument " + quote(text) + " for \"" + option + "\": not a duration"));
+        .orElseThrow(() ->
+            CommandException.badArguments(
+                "invalid argument " + quote(text) + " for \"" + option + "\": not a duration"));
   }
 
   /**

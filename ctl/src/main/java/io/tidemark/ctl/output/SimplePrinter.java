@@ -92,13 +92,12 @@ public record SimplePrinter(PrintStream out, Content content, boolean hex) imple
   public void alarms(AlarmResponse response) {
     response
         .getAlarmsList()
-        .forEach(
-            alarm ->
-                printLine(
-                    "memberID:"
-                        + Long.toUnsignedString(alarm.getMemberID())
-                        + " alarm:"
-                        + alarm.getAlarm()));
+        .forEach(alarm ->
+            printLine(
+                "memberID:"
+                    + Long.toUnsignedString(alarm.getMemberID())
+                    + " alarm:"
+                    + alarm.getAlarm()));
   }
 
   @Override

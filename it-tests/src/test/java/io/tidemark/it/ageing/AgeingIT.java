@@ -71,9 +71,8 @@ final class AgeingIT {
     AgeingCluster cluster = clusters.register(new AgeingCluster(archive));
     List<Action> actions =
         Stream.of(Action.values())
-            .filter(
-                action ->
-                    SELECTED.isEmpty() || List.of(SELECTED.split(",")).contains(action.name()))
+            .filter(action ->
+                SELECTED.isEmpty() || List.of(SELECTED.split(",")).contains(action.name()))
             .toList();
     long end = System.nanoTime() + limit.toNanos();
     List<String> grown = new ArrayList<>();
@@ -146,10 +145,9 @@ final class AgeingIT {
     cluster.compact();
     cluster.root(0).put("k", "v").orThrow();
     return MEMBERS.stream()
-        .map(
-            member ->
-                CompletableFuture.supplyAsync(
-                    () -> Resource.measure(cluster, member), task -> new Thread(task).start()))
+        .map(member ->
+            CompletableFuture.supplyAsync(
+                () -> Resource.measure(cluster, member), task -> new Thread(task).start()))
         .toList()
         .stream()
         .map(CompletableFuture::join)

@@ -55,8 +55,7 @@ final class DiscardedFuturesTest {
         .matcher(source)
         .results()
         .map(MatchResult::group)
-        .anyMatch(
-            statement ->
-                CALLBACK.matcher(statement).find() && !statement.contains(".exceptionally("));
+        .anyMatch(statement ->
+            CALLBACK.matcher(statement).find() && !statement.contains(".exceptionally("));
   }
 }

@@ -412,10 +412,9 @@ final class ArchiveChaosIT {
           return ageSeconds > 0
               && MEMBERS.stream()
                   .map(cluster::metrics)
-                  .anyMatch(
-                      metrics ->
-                          metrics.get("tidemark_backup_restorable_revision") == last.revision()
-                              && metrics.get("tidemark_backup_lag_seconds") < ageSeconds);
+                  .anyMatch(metrics ->
+                      metrics.get("tidemark_backup_restorable_revision") == last.revision()
+                          && metrics.get("tidemark_backup_lag_seconds") < ageSeconds);
         });
   }
 

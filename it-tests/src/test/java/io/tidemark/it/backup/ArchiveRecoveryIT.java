@@ -265,21 +265,15 @@ final class ArchiveRecoveryIT {
 
     assertEquals(List.of(first.from()), archive.ranges().stream().map(Range::from).toList());
     assertEquals(List.of(0L, 0L), List.of(metric("gaps_total"), metric("failures_total")));
-    states.forEach(
-        (time, hash) -> {
-          assertEquals(hash, archive.restoreAndHash("--to-time=" + time));
-          String read =
-              TidemarkctlRunner.of(
-                      "--endpoints=" + cluster.endpoint(0),
-                      "get",
-                      "key",
-                      "--at=" + time,
-                      "-w",
-                      "json")
-                  .run()
-                  .out();
-          assertTrue(read.contains("\"mod_revision\":" + hash.revision() + ","), read);
-        });
+    states.forEach((time, hash) -> {
+      assertEquals(hash, archive.restoreAndHash("--to-time=" + time));
+      String read =
+          TidemarkctlRunner.of(
+                  "--endpoints=" + cluster.endpoint(0), "get", "key", "--at=" + time, "-w", "json")
+              .run()
+              .out();
+      assertTrue(read.contains("\"mod_revision\":" + hash.revision() + ","), read);
+    });
 
     assertEveryCommandRefusesARepeatedTime();
   }

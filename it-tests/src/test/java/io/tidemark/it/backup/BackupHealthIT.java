@@ -119,11 +119,10 @@ final class BackupHealthIT {
     Map<String, String> credentials =
         Map.of("AWS_ACCESS_KEY_ID", "id", "AWS_SECRET_ACCESS_KEY", "secret");
     return ClusterSpec.of(2)
-        .start(
-            member ->
-                index.getAndIncrement() == 0
-                    ? member.withFlags(flags).withEnvironment(credentials)
-                    : member);
+        .start(member ->
+            index.getAndIncrement() == 0
+                ? member.withFlags(flags).withEnvironment(credentials)
+                : member);
   }
 
   private static void moveLeader(ProcessCluster cluster, int target) {

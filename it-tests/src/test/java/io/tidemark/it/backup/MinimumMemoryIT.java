@@ -155,12 +155,11 @@ final class MinimumMemoryIT {
         clusters.register(
             ClusterSpec.of(1)
                 .flags("--max-txn-ops=100000")
-                .startAfter(
-                    member -> {
-                      spec = member.spec();
-                      member.setCgroup(cgroup);
-                      member.setSpec(spec.withEnvironment(Map.of("TIDEMARK_JVM_FLAGS", "")));
-                    }));
+                .startAfter(member -> {
+                  spec = member.spec();
+                  member.setCgroup(cgroup);
+                  member.setSpec(spec.withEnvironment(Map.of("TIDEMARK_JVM_FLAGS", "")));
+                }));
     client = cluster.client(0).withTimeout(TIMEOUT);
     var granted =
         client.lease().leaseGrant(LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(9999).build());

@@ -114,18 +114,17 @@ final class S3BackupIT {
     Files.createDirectories(config.directory());
     RunRecording recording =
         new ChaosRunner(config, System.out::println)
-            .run(
-                member -> {
-                  MemberClient client =
-                      clusters
-                          .register(MemberClient.connect(member.clientPort()))
-                          .withTimeout(Duration.ofSeconds(1));
-                  repeat(300, () -> sampleHash(client, hashes));
-                  return member
-                      .withEnvironment(s3.environment())
-                      .withFlags(archive.memberFlags())
-                      .withFlags("--backup-snapshot-interval=20s");
-                });
+            .run(member -> {
+              MemberClient client =
+                  clusters
+                      .register(MemberClient.connect(member.clientPort()))
+                      .withTimeout(Duration.ofSeconds(1));
+              repeat(300, () -> sampleHash(client, hashes));
+              return member
+                  .withEnvironment(s3.environment())
+                  .withFlags(archive.memberFlags())
+                  .withFlags("--backup-snapshot-interval=20s");
+            });
     background.shutdownNow();
     assertTrue(background.awaitTermination(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
     s3.resume();

@@ -134,16 +134,15 @@ final class S3ObjectStoreIT extends ObjectStoreContract {
     try (InputStream in = store.get("a/large")) {
       CountDownLatch paused = new CountDownLatch(1);
       CompletableFuture<String> upload =
-          failureInBackground(
-              () ->
-                  store.put(
-                      "a/b",
-                      out -> {
-                        out.write(new byte[6 * MIB]);
-                        server.pause();
-                        paused.countDown();
-                        out.write(new byte[6 * MIB]); // more than the socket buffers hold
-                      }));
+          failureInBackground(() ->
+              store.put(
+                  "a/b",
+                  out -> {
+                    out.write(new byte[6 * MIB]);
+                    server.pause();
+                    paused.countDown();
+                    out.write(new byte[6 * MIB]); // more than the socket buffers hold
+                  }));
       assertTrue(paused.await(30, TimeUnit.SECONDS));
       CompletableFuture<String> download = failureInBackground(in::readAllBytes);
       CompletableFuture<String> listing = failureInBackground(() -> store.list("a/", "", 1));

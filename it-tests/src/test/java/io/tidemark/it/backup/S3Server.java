@@ -51,9 +51,9 @@ public final class S3Server implements AutoCloseable {
         Files.writeString(
             dir.resolve("s3.json"),
             """
-        {"identities": [{"name": "test", "actions": ["Admin", "Read", "Write", "List"],
-          "credentials": [{"accessKey": "%s", "secretKey": "%s"}]}]}
-        """
+            {"identities": [{"name": "test", "actions": ["Admin", "Read", "Write", "List"],
+              "credentials": [{"accessKey": "%s", "secretKey": "%s"}]}]}
+            """
                 .formatted(ACCESS_KEY, SECRET));
     ExternalCommand command =
         ExternalCommand.of(

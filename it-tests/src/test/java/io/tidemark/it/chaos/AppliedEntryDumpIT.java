@@ -47,15 +47,14 @@ final class AppliedEntryDumpIT {
     Map<Long, String> first = lines(cluster, 0);
     assertTrue(
         first.values().stream()
-            .anyMatch(
-                line ->
-                    line.endsWith(
-                        ",\"outcomes\":[\"OK\"],\"revisions\":[{\"revision\":"
-                            + revision
-                            + ",\"events\":[{\"type\":\"PUT\",\"key\":\"a2V5\",\"value\":\"dmFsdWU=\""
-                            + ",\"createRevision\":"
-                            + revision
-                            + ",\"version\":1,\"lease\":\"0\"}]}]}")),
+            .anyMatch(line ->
+                line.endsWith(
+                    ",\"outcomes\":[\"OK\"],\"revisions\":[{\"revision\":"
+                        + revision
+                        + ",\"events\":[{\"type\":\"PUT\",\"key\":\"a2V5\",\"value\":\"dmFsdWU=\""
+                        + ",\"createRevision\":"
+                        + revision
+                        + ",\"version\":1,\"lease\":\"0\"}]}]}")),
         first::toString);
     for (int i = 1; i < 3; i++) {
       Map<Long, String> other = lines(cluster, i);

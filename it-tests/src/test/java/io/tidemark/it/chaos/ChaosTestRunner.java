@@ -136,10 +136,8 @@ final class ChaosTestRunner {
     assertFalse(runRecording.lockHolds().isEmpty(), "the lock was never held");
     double succeeded =
         runRecording.operations().stream()
-            .filter(
-                o ->
-                    o.request() instanceof KvRequest.Txn txn
-                        && !txn.expectedModRevisions().isEmpty())
+            .filter(o ->
+                o.request() instanceof KvRequest.Txn txn && !txn.expectedModRevisions().isEmpty())
             .flatMap(o -> o.result().success().stream())
             .mapToInt(success -> success.changed() ? 1 : 0)
             .average()

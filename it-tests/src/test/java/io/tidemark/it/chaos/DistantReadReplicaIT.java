@@ -113,13 +113,12 @@ final class DistantReadReplicaIT {
 
   /** Returns about 4 KB of JSON with fixed field names and random IDs. */
   private static String json(Random random) {
-    return Stream.generate(
-            () ->
-                "{\"address\":\"10.0.%d.%d\",\"conditions\":{\"ready\":true,\"serving\":true},\"targetRef\":{\"kind\":\"Pod\",\"uid\":\"%s\"}}"
-                    .formatted(
-                        random.nextInt(256),
-                        random.nextInt(256),
-                        new UUID(random.nextLong(), random.nextLong())))
+    return Stream.generate(() ->
+            "{\"address\":\"10.0.%d.%d\",\"conditions\":{\"ready\":true,\"serving\":true},\"targetRef\":{\"kind\":\"Pod\",\"uid\":\"%s\"}}"
+                .formatted(
+                    random.nextInt(256),
+                    random.nextInt(256),
+                    new UUID(random.nextLong(), random.nextLong())))
         .limit(28)
         .collect(Collectors.joining(",", "[", "]"));
   }
@@ -203,10 +202,9 @@ final class DistantReadReplicaIT {
         time(nanos, "serializable read", () -> replica.getSerializable("other").orThrow());
       }
     }
-    nanos.forEach(
-        (name, samples) ->
-            System.out.printf(
-                "%s: median %.1f ms%n", name, samples.stream().sorted().toList().get(10) / 1e6));
+    nanos.forEach((name, samples) ->
+        System.out.printf(
+            "%s: median %.1f ms%n", name, samples.stream().sorted().toList().get(10) / 1e6));
   }
 
   @CanIgnoreReturnValue

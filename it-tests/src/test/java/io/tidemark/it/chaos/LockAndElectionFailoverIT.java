@@ -124,12 +124,11 @@ class LockAndElectionFailoverIT {
       for (int i = 0; i < contenders; i++) {
         Contender contender = new Contender(cluster, 0x1000 + i, i % 3, deadline);
         running.add(
-            threads.submit(
-                () -> {
-                  Acquisition acquisition = contender.lockOnce();
-                  remaining.countDown();
-                  return acquisition;
-                }));
+            threads.submit(() -> {
+              Acquisition acquisition = contender.lockOnce();
+              remaining.countDown();
+              return acquisition;
+            }));
       }
       for (int kill = 1; kill <= kills; kill++) {
         long killAtRemaining = contenders - (long) contenders * kill / (kills + 1);
@@ -163,15 +162,13 @@ class LockAndElectionFailoverIT {
     for (Acquisition acquisition : acquisitions) {
       KeyLifetime own =
           lifetimes.getOrDefault(acquisition.key, List.of()).stream()
-              .filter(
-                  lifetime ->
-                      lifetime.createRevision <= acquisition.fromRevision
-                          && acquisition.fromRevision < lifetime.deleteRevision)
+              .filter(lifetime ->
+                  lifetime.createRevision <= acquisition.fromRevision
+                      && acquisition.fromRevision < lifetime.deleteRevision)
               .findFirst()
-              .orElseThrow(
-                  () ->
-                      new AssertionError(
-                          "acquired the lock without a key in the wait queue: " + acquisition));
+              .orElseThrow(() ->
+                  new AssertionError(
+                      "acquired the lock without a key in the wait queue: " + acquisition));
       for (List<KeyLifetime> others : lifetimes.values()) {
         for (KeyLifetime other : others) {
           assertTrue(
@@ -216,11 +213,10 @@ class LockAndElectionFailoverIT {
                     createRevision == null ? 0 : createRevision, event.getKv().getModRevision()));
       }
     }
-    open.forEach(
-        (key, createRevision) ->
-            lifetimes
-                .computeIfAbsent(key, k -> new ArrayList<>())
-                .add(new KeyLifetime(createRevision, Long.MAX_VALUE)));
+    open.forEach((key, createRevision) ->
+        lifetimes
+            .computeIfAbsent(key, k -> new ArrayList<>())
+            .add(new KeyLifetime(createRevision, Long.MAX_VALUE)));
     lifetimes
         .values()
         .forEach(list -> list.sort(Comparator.comparingLong(KeyLifetime::createRevision)));

@@ -148,9 +148,8 @@ class PowerLossIT {
   private ProcessCluster startSingleMember(boolean walDir) {
     return clustersExtension.register(
         withFrequentSnapshots(1)
-            .start(
-                spec ->
-                    walDir ? spec.withFlags("--wal-dir=" + spec.dataDir() + "/disk/wal") : spec));
+            .start(spec ->
+                walDir ? spec.withFlags("--wal-dir=" + spec.dataDir() + "/disk/wal") : spec));
   }
 
   private void write(ProcessCluster cluster, int member, String prefix, int puts) {

@@ -69,11 +69,10 @@ final class ClientGuidesIT {
                 "--client-cert-auth");
     ProcessCluster cluster =
         CLUSTERS.register(
-            secure.start(
-                spec ->
-                    spec.withFlags(
-                        "--listen-client-urls=%s,https://127.0.0.1:%d"
-                            .formatted(spec.clientUrl(), tlsPort))));
+            secure.start(spec ->
+                spec.withFlags(
+                    "--listen-client-urls=%s,https://127.0.0.1:%d"
+                        .formatted(spec.clientUrl(), tlsPort))));
     TidemarkctlRunner ctl = TidemarkctlRunner.of("--endpoints=" + cluster.endpoint(0));
     for (String command :
         List.of(

@@ -188,10 +188,9 @@ class EtcdctlIT {
     List<String> expected =
         List.of(0, 1, 2).stream()
             .map(i -> cluster.member(i).spec())
-            .map(
-                spec ->
-                    "started, %s, %s, %s, false"
-                        .formatted(spec.name(), spec.peerUrl(), spec.clientUrl()))
+            .map(spec ->
+                "started, %s, %s, %s, false"
+                    .formatted(spec.name(), spec.peerUrl(), spec.clientUrl()))
             .toList();
     assertEquals(expected, actual);
     assertTrue(

@@ -113,13 +113,12 @@ class EtcdutlIT {
 
   @Test
   void unsupportedCommandsNameTheAlternative() {
-    UNSUPPORTED.forEach(
-        (line, alternative) -> {
-          String[] parts = line.split(" ", 2);
-          Result result = run(ProgramName.valueOf(parts[0]), parts[1]);
-          assertEquals(4, result.exitCode(), line);
-          assertTrue(result.err().contains(alternative), result.err());
-        });
+    UNSUPPORTED.forEach((line, alternative) -> {
+      String[] parts = line.split(" ", 2);
+      Result result = run(ProgramName.valueOf(parts[0]), parts[1]);
+      assertEquals(4, result.exitCode(), line);
+      assertTrue(result.err().contains(alternative), result.err());
+    });
   }
 
   @Test

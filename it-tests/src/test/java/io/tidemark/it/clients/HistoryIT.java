@@ -600,10 +600,10 @@ final class HistoryIT {
               1,
               difference
                   + """
-              skip "/a/lease3": lease 0000000000000003 no longer exists
-              not reverted "/a/raced": changed by another client
-              Reverted 3 keys
-              """,
+                  skip "/a/lease3": lease 0000000000000003 no longer exists
+                  not reverted "/a/raced": changed by another client
+                  Reverted 3 keys
+                  """,
               "Error: 1 key could not be reverted; see the lines that start with \"not reverted\"\n"),
           result);
       ctl("put /end 1");
@@ -643,12 +643,11 @@ final class HistoryIT {
 
           @Override
           public void flush() {
-            writes.forEach(
-                (text, write) -> {
-                  if (toString(UTF_8).contains(text) && seen.add(text)) {
-                    write.run();
-                  }
-                });
+            writes.forEach((text, write) -> {
+              if (toString(UTF_8).contains(text) && seen.add(text)) {
+                write.run();
+              }
+            });
           }
         };
     int exitCode =

@@ -129,12 +129,11 @@ final class ManyClientsIT {
           .limit(calls)
           .toList()
           .forEach(CompletableFuture::join);
-      Stream.generate(
-              () ->
-                  client
-                      .getKVClient()
-                      .get(KEY)
-                      .thenApply(response -> response.getKvs().get(0).getVersion()))
+      Stream.generate(() ->
+              client
+                  .getKVClient()
+                  .get(KEY)
+                  .thenApply(response -> response.getKvs().get(0).getVersion()))
           .limit(calls)
           .toList()
           .forEach(version -> assertEquals(calls, version.join()));

@@ -40,13 +40,12 @@ class SpringStarterIT {
             .web(WebApplicationType.NONE)
             .registerShutdownHook(false)
             .run("--spring.config.import=etcd:", "--etcd.endpoints=" + etcd.endpoint(0))) {
-      context.addApplicationListener(
-          event -> {
-            if (event instanceof PayloadApplicationEvent<?> wrapper
-                && wrapper.getPayload() instanceof EtcdConfigChangedEvent payload) {
-              changed.complete(payload);
-            }
-          });
+      context.addApplicationListener(event -> {
+        if (event instanceof PayloadApplicationEvent<?> wrapper
+            && wrapper.getPayload() instanceof EtcdConfigChangedEvent payload) {
+          changed.complete(payload);
+        }
+      });
       assertEquals("hello", context.getEnvironment().getProperty("greeting.text"));
       etcd.client(0).put("/config/application/greeting/text", "goodbye").orThrow();
       assertEquals(

@@ -250,11 +250,8 @@ class TidemarkctlIT {
               result
                   .out()
                   .lines()
-                  .map(
-                      line ->
-                          line.replaceAll("[ |]+", " ")
-                              .replaceAll("127[.\\d]+:\\d+", "CLIENT")
-                              .strip())
+                  .map(line ->
+                      line.replaceAll("[ |]+", " ").replaceAll("127[.\\d]+:\\d+", "CLIENT").strip())
                   .filter(line -> line.startsWith("m"))
                   .sorted()
                   .toList();

@@ -110,13 +110,12 @@ final class HelmChartIT {
             "tls.enabled=true", "needs either tls.issuerRef",
             "bootstrap=a,import.path=b,import.volume.nfs.path=c", "only one of",
             "tls.serverSecret=a", "no effect without tls.enabled=true")
-        .forEach(
-            (values, error) -> {
-              Result result =
-                  helm.withArgs("template", chart, "--set=tls.peerSecret=p," + values)
-                      .run(Commands.TIMEOUT);
-              assertTrue(result.exitCode() == 1 && result.err().contains(error), result::describe);
-            });
+        .forEach((values, error) -> {
+          Result result =
+              helm.withArgs("template", chart, "--set=tls.peerSecret=p," + values)
+                  .run(Commands.TIMEOUT);
+          assertTrue(result.exitCode() == 1 && result.err().contains(error), result::describe);
+        });
   }
 
   @Test
@@ -125,9 +124,9 @@ final class HelmChartIT {
         Files.writeString(
             directory.resolve("values.yaml"),
             """
-        restore: {url: "s3://b/p", timeline: "0012e3", toRevision: 12345678901}
-        s3: {serviceAccountAnnotations: {role: reader}}
-        """);
+            restore: {url: "s3://b/p", timeline: "0012e3", toRevision: 12345678901}
+            s3: {serviceAccountAnnotations: {role: reader}}
+            """);
     Map<String, JsonObject> objects = new HashMap<>();
     parseYaml(
             run(
@@ -137,10 +136,8 @@ final class HelmChartIT {
                     "db",
                     HelmRelease.CHART.toString(),
                     "--values=" + values)))
-        .forEach(
-            object ->
-                objects.put(
-                    string(object, "kind") + "/" + string(object, "metadata.name"), object));
+        .forEach(object ->
+            objects.put(string(object, "kind") + "/" + string(object, "metadata.name"), object));
     assertSafeDefaults(objects);
     JsonElement pod =
         Commands.at(
@@ -213,17 +210,16 @@ final class HelmChartIT {
     AtomicBoolean stopped = new AtomicBoolean();
     clustersExtension.register(() -> stopped.set(true));
     CompletableFuture<Void> writer =
-        CompletableFuture.runAsync(
-            () -> {
-              for (int i = 0; !stopped.get(); i++) {
-                if (asRoot("put", "key" + i, "", "--endpoints=" + HelmRelease.url(i % 3, 2379))
-                        .run(Commands.TIMEOUT)
-                        .exitCode()
-                    == 0) {
-                  acknowledged.add("key" + i);
-                }
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          for (int i = 0; !stopped.get(); i++) {
+            if (asRoot("put", "key" + i, "", "--endpoints=" + HelmRelease.url(i % 3, 2379))
+                    .run(Commands.TIMEOUT)
+                    .exitCode()
+                == 0) {
+              acknowledged.add("key" + i);
+            }
+          }
+        });
     long pid = release.pid(0);
     for (int replicas : List.of(5, 3)) {
       release.apply(SECURE + ",replicas=" + replicas);
@@ -365,14 +361,13 @@ final class HelmChartIT {
             .toList();
     assertEquals(
         IntStream.range(0, replicas)
-            .mapToObj(
-                i ->
-                    List.of(
-                        "started",
-                        HelmRelease.podName(i),
-                        HelmRelease.url(i, 2380),
-                        HelmRelease.url(i, 2379),
-                        "false"))
+            .mapToObj(i ->
+                List.of(
+                    "started",
+                    HelmRelease.podName(i),
+                    HelmRelease.url(i, 2380),
+                    HelmRelease.url(i, 2379),
+                    "false"))
             .collect(Collectors.toSet()),
         rows.stream().map(row -> row.subList(1, row.size())).collect(Collectors.toSet()));
     return rows.stream().collect(Collectors.toMap(row -> row.get(2), row -> row.get(0)));

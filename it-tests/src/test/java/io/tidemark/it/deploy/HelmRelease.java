@@ -371,10 +371,9 @@ final class HelmRelease {
 
   static @Nullable JsonObject job(List<JsonObject> objects, String namePart) {
     return objects.stream()
-        .filter(
-            object ->
-                string(object, "kind").equals("Job")
-                    && string(object, "metadata.name").contains(namePart))
+        .filter(object ->
+            string(object, "kind").equals("Job")
+                && string(object, "metadata.name").contains(namePart))
         .findFirst()
         .orElse(null);
   }

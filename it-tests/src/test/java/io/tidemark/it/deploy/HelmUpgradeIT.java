@@ -144,9 +144,9 @@ final class HelmUpgradeIT {
             .withArgs("create", "--filename=-")
             .withInput(
                 """
-        {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data-db-tidemark-2},
-         spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
-        """));
+                {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data-db-tidemark-2},
+                 spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
+                """));
     assertRejected(
         "data-db-tidemark-2 exists",
         upgrade("replicas=3,import.path=a,import.volume.persistentVolumeClaim.claimName=b"));

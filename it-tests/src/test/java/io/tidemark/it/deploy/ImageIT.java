@@ -130,15 +130,14 @@ final class ImageIT {
       network.start(name, container.command(service));
       containers.put(name, container);
     }
-    containers.forEach(
-        (name, container) -> {
-          ExternalCommand check = container.command(string(services, name + ".healthcheck.test.1"));
-          Await.until(
-              name + " to be healthy",
-              Commands.TIMEOUT,
-              () -> check.run(Commands.TIMEOUT).exitCode() == 0);
-          assertEquals("OK\n", run(container.command("etcdctl", "put", name, "")));
-        });
+    containers.forEach((name, container) -> {
+      ExternalCommand check = container.command(string(services, name + ".healthcheck.test.1"));
+      Await.until(
+          name + " to be healthy",
+          Commands.TIMEOUT,
+          () -> check.run(Commands.TIMEOUT).exitCode() == 0);
+      assertEquals("OK\n", run(container.command("etcdctl", "put", name, "")));
+    });
     for (Container container : containers.values()) {
       assertEquals("n1\n\nn2\n\nn3\n\n", run(container.command("etcdctl", "get", "n", "--prefix")));
     }

@@ -157,27 +157,27 @@ final class KubeadmIT {
 
   private String config(KubeadmNode node, String tag, String clusterSettings) {
     return """
-        apiVersion: kubeadm.k8s.io/v1beta4
-        kind: InitConfiguration
-        bootstrapTokens: [{token: %s}]
-        certificateKey: %s
-        localAPIEndpoint: {advertiseAddress: %s}
-        nodeRegistration: {criSocket: "unix:///run/none.sock"}
-        ---
-        apiVersion: kubelet.config.k8s.io/v1beta1
-        kind: KubeletConfiguration
-        healthzPort: 0
-        ---
-        apiVersion: kubeadm.k8s.io/v1beta4
-        kind: ClusterConfiguration
-        kubernetesVersion: %s
-        controlPlaneEndpoint: %3$s:6443
-        etcd:
-          local:
-            imageRepository: registry.example/tidemark
-            imageTag: %s
-        %s
-        """
+    apiVersion: kubeadm.k8s.io/v1beta4
+    kind: InitConfiguration
+    bootstrapTokens: [{token: %s}]
+    certificateKey: %s
+    localAPIEndpoint: {advertiseAddress: %s}
+    nodeRegistration: {criSocket: "unix:///run/none.sock"}
+    ---
+    apiVersion: kubelet.config.k8s.io/v1beta1
+    kind: KubeletConfiguration
+    healthzPort: 0
+    ---
+    apiVersion: kubeadm.k8s.io/v1beta4
+    kind: ClusterConfiguration
+    kubernetesVersion: %s
+    controlPlaneEndpoint: %3$s:6443
+    etcd:
+      local:
+        imageRepository: registry.example/tidemark
+        imageTag: %s
+    %s
+    """
         .formatted(TOKEN, CERTIFICATE_KEY, node.host.address(), version, tag, clusterSettings);
   }
 

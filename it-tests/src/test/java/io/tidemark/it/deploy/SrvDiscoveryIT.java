@@ -64,13 +64,12 @@ final class SrvDiscoveryIT {
   @Test
   void membersBootstrapFromTheRecords() {
     List<Running> members = new ArrayList<>();
-    containers.forEach(
-        (name, container) ->
-            members.add(
-                network.start(
-                    name,
-                    container.command(
-                        "etcd", "--discovery-srv=example.test", "--discovery-srv-name=a"))));
+    containers.forEach((name, container) ->
+        members.add(
+            network.start(
+                name,
+                container.command(
+                    "etcd", "--discovery-srv=example.test", "--discovery-srv-name=a"))));
     for (Running member : members) {
       member
           .output()
@@ -107,16 +106,12 @@ final class SrvDiscoveryIT {
             "delete those records",
             List.of("--discovery-srv=refused.invalid"),
             "error querying DNS SRV records")
-        .forEach(
-            (flags, error) -> {
-              Result result =
-                  first()
-                      .command("etcd")
-                      .withArgs(flags.toArray(String[]::new))
-                      .run(Commands.TIMEOUT);
-              assertTrue(result.exitCode() == 1 && result.err().contains(error), result::describe);
-              assertFalse(Files.exists(directory.resolve("n1/member")));
-            });
+        .forEach((flags, error) -> {
+          Result result =
+              first().command("etcd").withArgs(flags.toArray(String[]::new)).run(Commands.TIMEOUT);
+          assertTrue(result.exitCode() == 1 && result.err().contains(error), result::describe);
+          assertFalse(Files.exists(directory.resolve("n1/member")));
+        });
   }
 
   /** The name "tls" has the records of a member with an https peer URL, and no others. */

@@ -89,9 +89,8 @@ final class SystemdMachine implements AutoCloseable {
     return boot.process()
         .descendants()
         .filter(process -> process.info().command().orElse("").endsWith("/systemd"))
-        .filter(
-            process ->
-                process.parent().flatMap(p -> p.info().command()).orElse("").endsWith("nspawn"))
+        .filter(process ->
+            process.parent().flatMap(p -> p.info().command()).orElse("").endsWith("nspawn"))
         .findFirst();
   }
 

@@ -113,11 +113,10 @@ final class VirtualNetwork implements AutoCloseable {
   /** Prints the end of the output of every process, which the test report keeps, and kills them. */
   @Override
   public void close() {
-    processes.forEach(
-        (running, name) -> {
-          running.close();
-          System.out.println("---- " + name + " ----\n" + running.output().tail());
-        });
+    processes.forEach((running, name) -> {
+      running.close();
+      System.out.println("---- " + name + " ----\n" + running.output().tail());
+    });
     processes.keySet().forEach(running -> running.process().onExit().join());
   }
 

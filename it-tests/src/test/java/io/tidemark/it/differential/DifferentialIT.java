@@ -152,10 +152,8 @@ class DifferentialIT {
     System.out.println(expected.size() + " revisions compared");
     for (WatchProbe watch : watches) {
       Map<Long, List<Event>> actual = byRevision(watch);
-      expected.forEach(
-          (revision, events) ->
-              assertEquals(
-                  events, actual.get(revision), "revision " + revision + ", seed " + seed));
+      expected.forEach((revision, events) ->
+          assertEquals(events, actual.get(revision), "revision " + revision + ", seed " + seed));
       assertEquals(watches.get(0).events(0), watch.events(0), "seed " + seed);
     }
   }

@@ -230,12 +230,10 @@ final class DifferentialRun {
         .append(state.currentRevision())
         .append('\n');
     new TreeMap<>(fieldCoverage.byField())
-        .forEach(
-            (field, count) ->
-                report.append("  field   ").append(count).append(' ').append(field).append('\n'));
-    errorCounts.forEach(
-        (error, count) ->
-            report.append("  error   ").append(count).append(' ').append(error).append('\n'));
+        .forEach((field, count) ->
+            report.append("  field   ").append(count).append(' ').append(field).append('\n'));
+    errorCounts.forEach((error, count) ->
+        report.append("  error   ").append(count).append(' ').append(error).append('\n'));
     for (KnownDifference knownDifference : KnownDifference.values()) {
       report
           .append("  allowed ")

@@ -115,10 +115,9 @@ final class RandomTxnRequests {
   /** Returns whether any branch, at any depth, deletes all keys from some key onward. */
   static boolean hasOpenEndedDelete(TxnRequest txn) {
     return Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
-        .anyMatch(
-            op ->
-                op.getRequestDeleteRange().getRangeEnd().equals(GeneratorState.OPEN_END)
-                    || (op.hasRequestTxn() && hasOpenEndedDelete(op.getRequestTxn())));
+        .anyMatch(op ->
+            op.getRequestDeleteRange().getRangeEnd().equals(GeneratorState.OPEN_END)
+                || (op.hasRequestTxn() && hasOpenEndedDelete(op.getRequestTxn())));
   }
 
   /**

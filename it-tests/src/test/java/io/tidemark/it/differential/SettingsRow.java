@@ -112,10 +112,9 @@ record SettingsRow(String section, Outcome outcome, String expected, String sett
             String.join("|", placeholders.keySet().stream().map(Pattern::quote).toList()));
     List<String> replaced =
         Stream.of(expected, settings)
-            .map(
-                text ->
-                    keys.matcher(text)
-                        .replaceAll(key -> Matcher.quoteReplacement(placeholders.get(key.group()))))
+            .map(text ->
+                keys.matcher(text)
+                    .replaceAll(key -> Matcher.quoteReplacement(placeholders.get(key.group()))))
             .toList();
     return new SettingsRow(section, outcome, replaced.get(0), replaced.get(1));
   }

@@ -85,21 +85,20 @@ final class ToolsDifferentialIT {
     Map<String, List<String>> commands = ToolHelp.flagsByCommand();
     List<ToolCase> cases = ToolCase.readAll(formats);
     Set<String> missing = new TreeSet<>();
-    commands.forEach(
-        (command, flags) -> {
-          List<String> path = List.of(command.split(" ", -1));
-          List<String> required = new ArrayList<>(flags);
-          required.add(path.get(0));
-          if (commands.keySet().stream().noneMatch(other -> other.startsWith(command + " "))) {
-            required.addAll(formats);
-          }
-          for (ToolCase toolCase : cases) {
-            if (Collections.indexOfSubList(toolCase.words(), path) == 0) {
-              toolCase.words().forEach(word -> required.removeAll(List.of(word.split("=", 2))));
-            }
-          }
-          required.forEach(word -> missing.add(command + ": " + word));
-        });
+    commands.forEach((command, flags) -> {
+      List<String> path = List.of(command.split(" ", -1));
+      List<String> required = new ArrayList<>(flags);
+      required.add(path.get(0));
+      if (commands.keySet().stream().noneMatch(other -> other.startsWith(command + " "))) {
+        required.addAll(formats);
+      }
+      for (ToolCase toolCase : cases) {
+        if (Collections.indexOfSubList(toolCase.words(), path) == 0) {
+          toolCase.words().forEach(word -> required.removeAll(List.of(word.split("=", 2))));
+        }
+      }
+      required.forEach(word -> missing.add(command + ": " + word));
+    });
     assertEquals(Set.of(), missing);
     assertEquals(List.of("fields", "json", "protobuf", "simple", "table"), formats);
   }

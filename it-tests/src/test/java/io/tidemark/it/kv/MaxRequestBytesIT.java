@@ -32,11 +32,10 @@ class MaxRequestBytesIT {
     ProcessCluster cluster =
         clustersExtension.register(
             ClusterSpec.of(2)
-                .start(
-                    spec ->
-                        spec.name().equals("m0")
-                            ? spec.withFlags(raised)
-                            : spec.withEnvironment(heap)));
+                .start(spec ->
+                    spec.name().equals("m0")
+                        ? spec.withFlags(raised)
+                        : spec.withEnvironment(heap)));
     ByteString value = ByteString.copyFrom(new byte[MAX_FLAG_VALUE - 100]);
     PutRequest put =
         PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).setValue(value).build();

@@ -74,12 +74,11 @@ class OverloadIT {
   void aBurstOnManyConnectionsSucceeds() {
     assertEquals(
         ALL_OK,
-        concurrently(
-            i -> {
-              try (MemberClient client = MemberClient.connect(port())) {
-                return outcome(client.withTimeout(TIMEOUT).put(put("many/" + i)));
-              }
-            }));
+        concurrently(i -> {
+          try (MemberClient client = MemberClient.connect(port())) {
+            return outcome(client.withTimeout(TIMEOUT).put(put("many/" + i)));
+          }
+        }));
   }
 
   @Test
@@ -95,12 +94,11 @@ class OverloadIT {
             .build();
     assertEquals(
         ALL_OK,
-        concurrently(
-            i ->
-                http.sendAsync(request, HttpResponse.BodyHandlers.ofString())
-                    .thenApply(response -> response.statusCode() == 200 ? "OK" : response.body())
-                    .exceptionally(Throwable::toString)
-                    .join()));
+        concurrently(i ->
+            http.sendAsync(request, HttpResponse.BodyHandlers.ofString())
+                .thenApply(response -> response.statusCode() == 200 ? "OK" : response.body())
+                .exceptionally(Throwable::toString)
+                .join()));
   }
 
   @Test

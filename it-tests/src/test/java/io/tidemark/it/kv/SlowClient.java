@@ -109,9 +109,8 @@ final class SlowClient implements AutoCloseable {
             .build();
     connection = channel::shutdownNow;
     Metadata metadata = new Metadata();
-    headers.forEach(
-        (name, value) ->
-            metadata.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value));
+    headers.forEach((name, value) ->
+        metadata.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value));
     BlockingQueue<Callable<R>> received = new LinkedBlockingQueue<>();
     ClientCall<Q, R> call = channel.newCall(method, CallOptions.DEFAULT);
     call.start(

@@ -213,11 +213,10 @@ final class SlowClientIT {
       Row row, SlowClient client, Consumer<Runnable> onWatching, BooleanSupplier writesHaveEnded) {
     SlowWorkload.Run run =
         new SlowWorkload.Run(client, store, historyRevision, onWatching, writesHaveEnded);
-    return threads.submit(
-        () -> {
-          row.workload.script.run(run);
-          return true;
-        });
+    return threads.submit(() -> {
+      row.workload.script.run(run);
+      return true;
+    });
   }
 
   /** Waits until the member has done nothing for longer than it caches anything. */

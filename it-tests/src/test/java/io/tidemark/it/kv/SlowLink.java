@@ -48,16 +48,15 @@ final class SlowLink implements AutoCloseable {
     listener.setReceiveBufferSize(BUFFER_BYTES);
     listener.bind(new InetSocketAddress("127.0.0.1", 0));
     member.setReceiveBufferSize(BUFFER_BYTES);
-    start(
-        () -> {
-          // A client that reconnects is refused, so a lost connection cannot go unnoticed.
-          try (Socket client = listener.accept()) {
-            listener.close();
-            member.connect(new InetSocketAddress("127.0.0.1", memberPort));
-            start(() -> relay(client, member));
-            return relay(member, client);
-          }
-        });
+    start(() -> {
+      // A client that reconnects is refused, so a lost connection cannot go unnoticed.
+      try (Socket client = listener.accept()) {
+        listener.close();
+        member.connect(new InetSocketAddress("127.0.0.1", memberPort));
+        start(() -> relay(client, member));
+        return relay(member, client);
+      }
+    });
   }
 
   int port() {

@@ -93,10 +93,9 @@ final class WatchScaleIT {
     List<ManagedChannel> channels = new ArrayList<>();
     try (ProcessCluster cluster =
         ClusterSpec.of(1)
-            .start(
-                member ->
-                    member.withEnvironment(
-                        Map.of("TIDEMARK_JVM_FLAGS", "-Xmx16g -XX:MaxDirectMemorySize=2g")))) {
+            .start(member ->
+                member.withEnvironment(
+                    Map.of("TIDEMARK_JVM_FLAGS", "-Xmx16g -XX:MaxDirectMemorySize=2g")))) {
       InetSocketAddress address =
           new InetSocketAddress("127.0.0.1", cluster.member(0).spec().clientPort());
       for (int i = 0; i < CONNECTIONS; i++) {

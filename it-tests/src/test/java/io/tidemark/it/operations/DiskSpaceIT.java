@@ -242,9 +242,8 @@ class DiskSpaceIT {
   }
 
   private void assertHasEveryAcknowledgedWrite(MemberClient client) {
-    acknowledged.forEach(
-        (key, value) ->
-            assertTrue(value.equals(client.get(key).orThrow().getKvs(0).getValue()), key));
+    acknowledged.forEach((key, value) ->
+        assertTrue(value.equals(client.get(key).orThrow().getKvs(0).getValue()), key));
   }
 
   private PutRequest request(String key, int bytes) {

@@ -156,12 +156,11 @@ class HealthProbesIT {
     expected.keySet().removeAll(Set.of(absent));
     Map<String, String> allowed = documentedMetrics(optionalStatuses);
     allowed.putAll(documentedMetrics(Set.of("lazy")));
-    allowed.forEach(
-        (name, shape) -> {
-          if (scraped.containsKey(name)) {
-            expected.put(name, shape);
-          }
-        });
+    allowed.forEach((name, shape) -> {
+      if (scraped.containsKey(name)) {
+        expected.put(name, shape);
+      }
+    });
     assertEquals(expected, scraped);
   }
 

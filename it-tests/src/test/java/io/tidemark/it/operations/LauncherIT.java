@@ -250,9 +250,8 @@ class LauncherIT {
             tidemark().env(variable), 192,
             tidemark("--memory-bytes", Long.toString(1024 * MIB)).env(variable), 512,
             tidemark("-memory-bytes=" + (1L << 40), "--store-memory-bytes=" + 256 * MIB), 16_384);
-    heapMib.forEach(
-        (launcher, mib) ->
-            assertEquals(mib * MIB, Long.parseLong(jvmFlags(launcher, "").get("MaxHeapSize"))));
+    heapMib.forEach((launcher, mib) ->
+        assertEquals(mib * MIB, Long.parseLong(jvmFlags(launcher, "").get("MaxHeapSize"))));
   }
 
   private static Cgroup newCgroup() {
@@ -400,10 +399,9 @@ class LauncherIT {
         try (ZipFile jar = new ZipFile(file.toFile())) {
           jar.stream()
               .map(ZipEntry::getName)
-              .filter(
-                  name ->
-                      name.matches(
-                          "(?i).*io.tidemark(.*failpoint|.*simulator|/tools/|.*/fixtures/).*[^/]"))
+              .filter(name ->
+                  name.matches(
+                      "(?i).*io.tidemark(.*failpoint|.*simulator|/tools/|.*/fixtures/).*[^/]"))
               .forEach(entries::add);
         }
       }

@@ -108,10 +108,9 @@ final class MembershipChangeTimings {
 
   private static boolean startedDuring(KvOperation kvOperation, List<Change> selected) {
     return selected.stream()
-        .anyMatch(
-            c ->
-                kvOperation.startNanos() - c.startNanos() >= 0
-                    && kvOperation.startNanos() - c.doneNanos() <= 0);
+        .anyMatch(c ->
+            kvOperation.startNanos() - c.startNanos() >= 0
+                && kvOperation.startNanos() - c.doneNanos() <= 0);
   }
 
   private static long quantile(List<Long> sorted, double fraction) {

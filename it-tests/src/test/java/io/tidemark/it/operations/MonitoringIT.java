@@ -146,10 +146,10 @@ class MonitoringIT {
 
   private static String configuration(ProcessCluster cluster) {
     return """
-        global: {scrape_interval: 1s, evaluation_interval: 1s}
-        rule_files: ['%s']
-        scrape_configs: [{job_name: %s, static_configs: [{targets: ['%s', '%s', '%s']}]}]
-        """
+    global: {scrape_interval: 1s, evaluation_interval: 1s}
+    rule_files: ['%s']
+    scrape_configs: [{job_name: %s, static_configs: [{targets: ['%s', '%s', '%s']}]}]
+    """
         .formatted(
             FILES.resolve("alerts.yaml"),
             JOB,
@@ -190,13 +190,10 @@ class MonitoringIT {
   /** Returns the rules that are pending, firing, failing, or not evaluated since {@code time}. */
   private static List<String> rulesNotInactiveSince(Instant time, PrometheusServer prometheus) {
     return prometheus.rules().stream()
-        .filter(
-            rule ->
-                !text(rule, "state").equals("inactive")
-                    || !text(rule, "health").equals("ok")
-                    || OffsetDateTime.parse(text(rule, "lastEvaluation"))
-                        .toInstant()
-                        .isBefore(time))
+        .filter(rule ->
+            !text(rule, "state").equals("inactive")
+                || !text(rule, "health").equals("ok")
+                || OffsetDateTime.parse(text(rule, "lastEvaluation")).toInstant().isBefore(time))
         .map(rule -> text(rule, "name"))
         .toList();
   }

@@ -249,9 +249,8 @@ class RecoveryRemediesIT {
     ProcessCluster cluster =
         clusters.register(
             ClusterSpec.of(3)
-                .start(
-                    spec ->
-                        spec.withEnvironment(Map.of("GOFAIL_HTTP", "127.0.0.1:" + port.next()))));
+                .start(spec ->
+                    spec.withEnvironment(Map.of("GOFAIL_HTTP", "127.0.0.1:" + port.next()))));
     int leader = cluster.awaitLeader();
     shell(
         cluster,

@@ -61,12 +61,10 @@ final class LimitReference {
     return Markdown.row(
         name,
         BUDGETS.stream()
-            .map(
-                budget ->
-                    limit.apply(
-                        new Heap(
-                            budget < 768 << 20 ? budget * 3 / 8 : budget / 2,
-                            ThreadCounts.current())))
+            .map(budget ->
+                limit.apply(
+                    new Heap(
+                        budget < 768 << 20 ? budget * 3 / 8 : budget / 2, ThreadCounts.current())))
             .collect(Collectors.joining(" | ")));
   }
 }

@@ -32,11 +32,10 @@ final class Markdown {
   static String text(String plain) {
     return CODE_OR_SPECIAL
         .matcher(plain.strip().replaceAll("\\s+", " "))
-        .replaceAll(
-            match -> {
-              String code = match.group(1) != null ? match.group(1) : match.group(2);
-              return Matcher.quoteReplacement(code != null ? code(code) : escape(match.group()));
-            });
+        .replaceAll(match -> {
+          String code = match.group(1) != null ? match.group(1) : match.group(2);
+          return Matcher.quoteReplacement(code != null ? code(code) : escape(match.group()));
+        });
   }
 
   private static String escape(String character) {

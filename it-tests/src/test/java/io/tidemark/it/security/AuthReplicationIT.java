@@ -232,27 +232,26 @@ class AuthReplicationIT {
       MemberClient anonymous = cluster.client(i);
       int number = i;
       writers.add(
-          CompletableFuture.runAsync(
-              () -> {
-                MemberClient alice = anonymous;
-                for (int n = 0; !stopped.get(); n++) {
-                  CallResult<?> callResult =
-                      n % 2 == 0
-                          ? anonymous.put("k" + number, "a" + n)
-                          : alice.put("k" + number, "u" + n);
-                  if (callResult.isSuccess()) {
-                    acknowledged.incrementAndGet();
-                  } else if (errorStatus(callResult).getCode() == Status.Code.UNAVAILABLE) {
-                    unknown.incrementAndGet();
-                  } else {
-                    rejected.incrementAndGet();
-                  }
-                  if (n % 8 == 0) {
-                    MemberClient again = loginOrNull(anonymous, "alice");
-                    alice = again == null ? alice : again;
-                  }
-                }
-              }));
+          CompletableFuture.runAsync(() -> {
+            MemberClient alice = anonymous;
+            for (int n = 0; !stopped.get(); n++) {
+              CallResult<?> callResult =
+                  n % 2 == 0
+                      ? anonymous.put("k" + number, "a" + n)
+                      : alice.put("k" + number, "u" + n);
+              if (callResult.isSuccess()) {
+                acknowledged.incrementAndGet();
+              } else if (errorStatus(callResult).getCode() == Status.Code.UNAVAILABLE) {
+                unknown.incrementAndGet();
+              } else {
+                rejected.incrementAndGet();
+              }
+              if (n % 8 == 0) {
+                MemberClient again = loginOrNull(anonymous, "alice");
+                alice = again == null ? alice : again;
+              }
+            }
+          }));
     }
     for (int round = 0; round < 15; round++) {
       int before = acknowledged.get();

@@ -74,10 +74,9 @@ class TlsClientsIT {
     ProcessCluster cluster =
         CLUSTERS.register(
             ClustersExtension.embedded(clusterSpec)
-                .start(
-                    spec ->
-                        spec.withFlags(
-                            "--listen-client-urls=" + spec.clientUrl() + ",https://" + endpoint)));
+                .start(spec ->
+                    spec.withFlags(
+                        "--listen-client-urls=" + spec.clientUrl() + ",https://" + endpoint)));
     MemberClient client = cluster.client(0);
     AuthFixtures.addUser(client, "root", "root");
     AuthFixtures.addRole(client, "as", "a", "b");
@@ -169,10 +168,9 @@ class TlsClientsIT {
             .user(bytes(user))
             .password(bytes(user))
             .retryMaxAttempts(1)
-            .sslContext(
-                tls ->
-                    tls.trustManager(ca.certificate().toFile())
-                        .keyManager(identity.certificate().toFile(), identity.key().toFile()));
+            .sslContext(tls ->
+                tls.trustManager(ca.certificate().toFile())
+                    .keyManager(identity.certificate().toFile(), identity.key().toFile()));
     return builder.build();
   }
 

@@ -42,9 +42,8 @@ public final class PrometheusScraper {
         .out()
         .lines()
         .map(line -> line.split(" ", -1))
-        .forEach(
-            columns ->
-                families.put(columns[0], signature(columns[1], columns[2].replace(",", ", "))));
+        .forEach(columns ->
+            families.put(columns[0], signature(columns[1], columns[2].replace(",", ", "))));
     return families;
   }
 

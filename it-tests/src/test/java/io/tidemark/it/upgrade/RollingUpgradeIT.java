@@ -203,15 +203,10 @@ class RollingUpgradeIT {
     RangeRequest.Builder request =
         RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("large"));
     for (MemberClient client : cluster.clients()) {
-      largeValues.forEach(
-          (revision, value) ->
-              assertEquals(
-                  ByteString.copyFromUtf8(value),
-                  client
-                      .range(request.setRevision(revision).build())
-                      .orThrow()
-                      .getKvs(0)
-                      .getValue()));
+      largeValues.forEach((revision, value) ->
+          assertEquals(
+              ByteString.copyFromUtf8(value),
+              client.range(request.setRevision(revision).build()).orThrow().getKvs(0).getValue()));
     }
   }
 

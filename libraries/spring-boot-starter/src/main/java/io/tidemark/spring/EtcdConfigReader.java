@@ -103,16 +103,15 @@ final class EtcdConfigReader implements AutoCloseable {
               .txn()
               .Then(reads)
               .commit()
-              .whenComplete(
-                  (response, error) -> {
-                    if (error == null) {
-                      first.complete(response);
-                    } else if (isPermanent(statusOf(error))) {
-                      first.completeExceptionally(error);
-                    } else {
-                      lastError.set(error);
-                    }
-                  });
+              .whenComplete((response, error) -> {
+                if (error == null) {
+                  first.complete(response);
+                } else if (isPermanent(statusOf(error))) {
+                  first.completeExceptionally(error);
+                } else {
+                  lastError.set(error);
+                }
+              });
       long interval = Math.min(attempt * HEDGING_DELAY_NANOS, timeoutNanos / 5);
       try {
         return first.get(Math.min(interval, deadline - System.nanoTime()), NANOSECONDS);

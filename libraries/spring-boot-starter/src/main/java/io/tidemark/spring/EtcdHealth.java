@@ -112,13 +112,12 @@ final class EtcdHealth {
         .getKVClient()
         .get(KEY)
         .thenApply(read -> new Result("UP", Map.of("revision", read.getHeader().getRevision())))
-        .exceptionally(
-            e -> {
-              String error = NestedExceptionUtils.getMostSpecificCause(e).toString();
-              return error.contains("etcdserver: permission denied")
-                  ? new Result("UP", Map.of())
-                  : down(error);
-            });
+        .exceptionally(e -> {
+          String error = NestedExceptionUtils.getMostSpecificCause(e).toString();
+          return error.contains("etcdserver: permission denied")
+              ? new Result("UP", Map.of())
+              : down(error);
+        });
   }
 
   private static Result down(String error) {

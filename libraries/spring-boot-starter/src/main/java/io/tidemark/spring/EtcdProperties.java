@@ -76,15 +76,14 @@ public record EtcdProperties(
           "set both etcd.tls.cert-file and etcd.tls.key-file, or neither");
     }
     try {
-      return builder.sslContext(
-          ssl -> {
-            if (tls.caFile() != null) {
-              ssl.trustManager(tls.caFile());
-            }
-            if (tls.certFile() != null) {
-              ssl.keyManager(tls.certFile(), tls.keyFile());
-            }
-          });
+      return builder.sslContext(ssl -> {
+        if (tls.caFile() != null) {
+          ssl.trustManager(tls.caFile());
+        }
+        if (tls.certFile() != null) {
+          ssl.keyManager(tls.certFile(), tls.keyFile());
+        }
+      });
     } catch (SSLException | IllegalArgumentException e) {
       throw new IllegalArgumentException(
           "cannot use the files of etcd.tls; they must be in PEM format, and the key in PKCS #8: "

@@ -103,12 +103,11 @@ class SeveralImportsTest {
       write(client, 1);
       AtomicBoolean done = new AtomicBoolean();
       CompletableFuture<Void> writer =
-          CompletableFuture.runAsync(
-              () -> {
-                for (int value = 2; !done.get(); value++) {
-                  write(client, value);
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            for (int value = 2; !done.get(); value++) {
+              write(client, value);
+            }
+          });
       try (var context = run(cluster, "--spring.config.location=" + directory + "/")) {
         Pool pool = context.getBean(Pool.class);
         assertEquals(pool.name, "" + pool.maxSize);

@@ -235,15 +235,14 @@ class StarterTest {
   void healthWorksWithSeveralClientsOfTheApplication() {
     try (var context =
         new SpringApplicationBuilder(TestApplication.class)
-            .initializers(
-                (GenericApplicationContext beans) -> {
-                  for (String name : List.of("first", "second")) {
-                    beans.registerBean(
-                        name,
-                        Client.class,
-                        () -> Client.builder().endpoints(extension.clientEndpoints()).build());
-                  }
-                })
+            .initializers((GenericApplicationContext beans) -> {
+              for (String name : List.of("first", "second")) {
+                beans.registerBean(
+                    name,
+                    Client.class,
+                    () -> Client.builder().endpoints(extension.clientEndpoints()).build());
+              }
+            })
             .run()) {
       assertEquals(Status.UP, health(context).getStatus());
     }

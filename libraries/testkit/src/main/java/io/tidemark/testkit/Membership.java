@@ -102,12 +102,11 @@ final class Membership {
     } else {
       urls =
           refresh().stream()
-              .flatMap(
-                  entry -> {
-                    String name =
-                        describes(entry, member) ? member.name() : Long.toHexString(entry.getID());
-                    return entry.getPeerURLsList().stream().map(url -> name + "=" + url);
-                  });
+              .flatMap(entry -> {
+                String name =
+                    describes(entry, member) ? member.name() : Long.toHexString(entry.getID());
+                return entry.getPeerURLsList().stream().map(url -> name + "=" + url);
+              });
     }
     return urls.collect(Collectors.joining(","));
   }
@@ -125,12 +124,10 @@ final class Membership {
         list.isEmpty()
             ? current().stream().filter(this::isListed).map(reachable::test).toList()
             : list.stream()
-                .filter(
-                    entry ->
-                        !entry.getIsLearner() && (excluded == null || !describes(entry, excluded)))
-                .map(
-                    entry ->
-                        members.stream().anyMatch(reachable.and(other -> describes(entry, other))))
+                .filter(entry ->
+                    !entry.getIsLearner() && (excluded == null || !describes(entry, excluded)))
+                .map(entry ->
+                    members.stream().anyMatch(reachable.and(other -> describes(entry, other))))
                 .toList();
     return member.isRunning() && Collections.frequency(voters, true) > voters.size() / 2;
   }
@@ -138,9 +135,8 @@ final class Membership {
   /** Returns a serving voter that has a quorum, with and without the given member. */
   Optional<TidemarkMember> proposer(@Nullable TidemarkMember leaving) {
     return members.stream()
-        .filter(
-            member ->
-                !member.equals(leaving) && hasQuorum(member) && hasQuorumWithout(member, leaving))
+        .filter(member ->
+            !member.equals(leaving) && hasQuorum(member) && hasQuorumWithout(member, leaving))
         .filter(member -> entryOf(member).filter(entry -> !entry.getIsLearner()).isPresent())
         .findFirst();
   }
@@ -195,13 +191,12 @@ final class Membership {
     if (isListed(member)) {
       requireQuorum("remove " + member, member);
       entryOf(member)
-          .ifPresent(
-              entry ->
-                  commit(
-                      "remove " + member,
-                      new MemberChange.Remove(entry.getID(), false),
-                      member,
-                      () -> !isListed(member)));
+          .ifPresent(entry ->
+              commit(
+                  "remove " + member,
+                  new MemberChange.Remove(entry.getID(), false),
+                  member,
+                  () -> !isListed(member)));
     }
   }
 

@@ -55,9 +55,8 @@ final class SuiteCluster implements ExtensionContext.Store.CloseableResource, Au
 
   private static boolean hasInitialMembers(TidemarkCluster cluster) {
     return cluster.membership.all().stream()
-        .allMatch(
-            member ->
-                member.isInitial() ? cluster.membership.isListed(member) : member.isRemoved());
+        .allMatch(member ->
+            member.isInitial() ? cluster.membership.isListed(member) : member.isRemoved());
   }
 
   synchronized void release() {

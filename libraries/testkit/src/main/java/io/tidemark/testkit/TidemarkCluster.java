@@ -336,10 +336,9 @@ public final class TidemarkCluster implements AutoCloseable {
                 candidates.stream()
                     .filter(TidemarkMember::isLeader)
                     .max(Comparator.comparingLong(TidemarkMember::term)))
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "no leader among " + candidates + " within " + LEADER_TIMEOUT));
+        .orElseThrow(() ->
+            new IllegalStateException(
+                "no leader among " + candidates + " within " + LEADER_TIMEOUT));
   }
 
   /**

@@ -100,11 +100,9 @@ class TidemarkClusterTest {
           Client.builder()
               .endpoints(cluster.clientEndpoints())
               .authority("localhost")
-              .sslContext(
-                  tls ->
-                      tls.trustManager(files.caFile().toFile())
-                          .keyManager(
-                              files.clientCertFile().toFile(), files.clientKeyFile().toFile()))
+              .sslContext(tls ->
+                  tls.trustManager(files.caFile().toFile())
+                      .keyManager(files.clientCertFile().toFile(), files.clientKeyFile().toFile()))
               .build()) {
         client
             .getKVClient()

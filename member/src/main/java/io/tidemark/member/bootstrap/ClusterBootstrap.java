@@ -65,9 +65,8 @@ public final class ClusterBootstrap implements AutoCloseable {
     // The ID of an empty directory counts only as long as it is to receive the same backup.
     this.metadata =
         MetadataFile.read(directory)
-            .filter(
-                stored ->
-                    stored.hasMember() || stored.directory().origin() == flags.directory().origin())
+            .filter(stored ->
+                stored.hasMember() || stored.directory().origin() == flags.directory().origin())
             .orElse(MemberMetadata.empty(flags.directory()));
     this.client = new InitialClusterClient(flags, addressMapper);
   }

@@ -22,16 +22,15 @@ record FenceRules(DirectoryIdentity directory, LongPredicate isRemoved) {
    */
   Optional<PeerView> findFence(List<PeerView> views, boolean upToDate) {
     return views.stream()
-        .filter(
-            view -> {
-              long voter =
-                  view.directory()
-                      .ancestors()
-                      .getOrDefault(directory.timeline(), DirectoryIdentity.NO_VOTER);
-              return voter != DirectoryIdentity.NO_VOTER
-                  && !isRemoved.test(voter)
-                  && (upToDate || views.stream().noneMatch(other -> mayHaveRemoved(other, voter)));
-            })
+        .filter(view -> {
+          long voter =
+              view.directory()
+                  .ancestors()
+                  .getOrDefault(directory.timeline(), DirectoryIdentity.NO_VOTER);
+          return voter != DirectoryIdentity.NO_VOTER
+              && !isRemoved.test(voter)
+              && (upToDate || views.stream().noneMatch(other -> mayHaveRemoved(other, voter)));
+        })
         .findFirst();
   }
 

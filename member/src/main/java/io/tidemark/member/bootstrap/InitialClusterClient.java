@@ -66,14 +66,13 @@ final class InitialClusterClient implements AutoCloseable {
       throws IOException {
     Map<PeerInfo, DescribeClusterResponse> responses =
         callAll(targets, channel -> DiscoveryRpc.describe(channel, request, timeout.toNanos()));
-    responses.forEach(
-        (peer, response) -> {
-          if (!PeerView.isFrom(peer, response)) {
-            failures.put(
-                peer.peerUrls().get(0),
-                "leads to the member with peer URLs " + response.getPeerUrlsList());
-          }
-        });
+    responses.forEach((peer, response) -> {
+      if (!PeerView.isFrom(peer, response)) {
+        failures.put(
+            peer.peerUrls().get(0),
+            "leads to the member with peer URLs " + response.getPeerUrlsList());
+      }
+    });
     return responses;
   }
 

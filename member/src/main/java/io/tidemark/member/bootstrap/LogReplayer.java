@@ -62,11 +62,10 @@ final class LogReplayer implements OfflineLog.EntryVisitor {
 
   private boolean removesSurvivor(ByteString entry) {
     return EntryCodec.decode(entry).commands().stream()
-        .anyMatch(
-            command ->
-                command instanceof Command.ChangeMembers members
-                    && members.change() instanceof MemberChange.Remove remove
-                    && remove.id() == survivor);
+        .anyMatch(command ->
+            command instanceof Command.ChangeMembers members
+                && members.change() instanceof MemberChange.Remove remove
+                && remove.id() == survivor);
   }
 
   @Override

@@ -26,12 +26,11 @@ record PeerView(PeerInfo peer, DirectoryIdentity directory, DescribeClusterRespo
    */
   static List<PeerView> of(Map<PeerInfo, DescribeClusterResponse> responses) {
     List<PeerView> views = new ArrayList<>();
-    responses.forEach(
-        (peer, response) -> {
-          if (isFrom(peer, response) && response.hasDirectory()) {
-            views.add(new PeerView(peer, response));
-          }
-        });
+    responses.forEach((peer, response) -> {
+      if (isFrom(peer, response) && response.hasDirectory()) {
+        views.add(new PeerView(peer, response));
+      }
+    });
     return views;
   }
 

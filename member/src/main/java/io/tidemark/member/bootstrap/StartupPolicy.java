@@ -225,12 +225,11 @@ record StartupPolicy(
         .map(PeerView::response)
         .filter(response -> response.getFeatureLevel() > 0) // 0 until it has opened its store
         .max(Comparator.comparing(DescribeClusterResponse::getFeatureLevel))
-        .flatMap(
-            newest ->
-                MemberMetadata.checkLevel(
-                    "join cluster " + Long.toHexString(newest.getClusterId()),
-                    newest.getFeatureLevel(),
-                    newest.getFeatureLevelRelease()))
+        .flatMap(newest ->
+            MemberMetadata.checkLevel(
+                "join cluster " + Long.toHexString(newest.getClusterId()),
+                newest.getFeatureLevel(),
+                newest.getFeatureLevelRelease()))
         .map(StartupDecision::refuse);
   }
 

@@ -120,11 +120,10 @@ record TimelineRules(long clusterId, long memberId, DirectoryIdentity directory)
   private boolean isOutvoted(List<PeerView> views, int size) {
     long elsewhere =
         views.stream()
-            .filter(
-                view ->
-                    view.directory().hasTimeline()
-                        ? isOnOtherTimeline(view)
-                        : !directory.initialDirectories().containsKey(view.peer().id()))
+            .filter(view ->
+                view.directory().hasTimeline()
+                    ? isOnOtherTimeline(view)
+                    : !directory.initialDirectories().containsKey(view.peer().id()))
             .count();
     return 2 * (size - elsewhere) <= size;
   }
@@ -214,10 +213,9 @@ record TimelineRules(long clusterId, long memberId, DirectoryIdentity directory)
   Optional<String> checkMajority(List<PeerView> views, int size) {
     return findOtherMajority(views, size)
         .filter(other -> directory.hasTimeline())
-        .map(
-            other ->
-                mismatch(
-                    "the other members belong", other.response().getClusterId(), other.timeline()));
+        .map(other ->
+            mismatch(
+                "the other members belong", other.response().getClusterId(), other.timeline()));
   }
 
   /** Returns a peer on the other timeline that has a majority, if there is one. */

@@ -158,12 +158,11 @@ public record DirectoryIdentity(
 
   private static List<DataDirectory.Entry> toEntries(Map<Long, Long> map) {
     return map.entrySet().stream()
-        .map(
-            entry ->
-                DataDirectory.Entry.newBuilder()
-                    .setMemberId(entry.getKey())
-                    .setDirectoryId(entry.getValue())
-                    .build())
+        .map(entry ->
+            DataDirectory.Entry.newBuilder()
+                .setMemberId(entry.getKey())
+                .setDirectoryId(entry.getValue())
+                .build())
         .toList();
   }
 }

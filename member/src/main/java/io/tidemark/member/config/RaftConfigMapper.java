@@ -60,10 +60,9 @@ public final class RaftConfigMapper {
     }
     String token = config.bootstrap().token();
     List<PeerInfo> initialMembers = new ArrayList<>();
-    cluster.forEach(
-        (name, urls) ->
-            initialMembers.add(
-                new PeerInfo(MemberIds.memberId(urls, token, OptionalLong.empty()), name, urls)));
+    cluster.forEach((name, urls) ->
+        initialMembers.add(
+            new PeerInfo(MemberIds.memberId(urls, token, OptionalLong.empty()), name, urls)));
     PeerInfo self =
         initialMembers.stream()
             .filter(member -> member.name().equals(config.name()))

@@ -70,20 +70,19 @@ public final class LeaseRequestBatcher
     if (response.getTtlMillisCount() != leases.size()) {
       throw new CompletionException(new NotLeaderException());
     }
-    completionExecutor.execute(
-        () -> {
-          for (int i = 0; i < leases.size(); i++) {
-            PendingLease lease = leases.get(i);
-            long millis = response.getTtlMillis(i);
-            lease.readIndex = Math.min(lease.readIndex, response.getReadIndex());
-            // Another member may have applied a grant before the leader did.
-            if (millis > 0 || (millis == 0 && response.getAppliedIndex() >= lease.readIndex)) {
-              lease.complete(new LeaseResult.Ttl(millis));
-            } else {
-              postpone(lease);
-            }
-          }
-        });
+    completionExecutor.execute(() -> {
+      for (int i = 0; i < leases.size(); i++) {
+        PendingLease lease = leases.get(i);
+        long millis = response.getTtlMillis(i);
+        lease.readIndex = Math.min(lease.readIndex, response.getReadIndex());
+        // Another member may have applied a grant before the leader did.
+        if (millis > 0 || (millis == 0 && response.getAppliedIndex() >= lease.readIndex)) {
+          lease.complete(new LeaseResult.Ttl(millis));
+        } else {
+          postpone(lease);
+        }
+      }
+    });
   }
 
   @Override

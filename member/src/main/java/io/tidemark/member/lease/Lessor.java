@@ -135,11 +135,10 @@ public final class Lessor {
       return CompletableFuture.completedFuture(LeaseRenewResponse.getDefaultInstance());
     }
     return CompletableFuture.supplyAsync(this::currentLeadership, executor)
-        .thenCompose(
-            leader ->
-                leader == null
-                    ? CompletableFuture.failedFuture(new NotLeaderException())
-                    : leader.serve(request))
+        .thenCompose(leader ->
+            leader == null
+                ? CompletableFuture.failedFuture(new NotLeaderException())
+                : leader.serve(request))
         .exceptionally(notLeader -> LeaseRenewResponse.getDefaultInstance())
         .whenComplete((response, failure) -> pendingLeases.release(permits));
   }
@@ -155,13 +154,12 @@ public final class Lessor {
 
   /** Handles the leases that an entry has granted and ended. Called on the apply thread. */
   void onApplied(LeaseChanges changes, long index) {
-    executor.execute(
-        () -> {
-          Leadership leader = leadership;
-          if (leader != null) {
-            leader.onApplied(changes, index);
-          }
-        });
+    executor.execute(() -> {
+      Leadership leader = leadership;
+      if (leader != null) {
+        leader.onApplied(changes, index);
+      }
+    });
   }
 
   /** Schedules a check for a change of leadership on the lease thread. */

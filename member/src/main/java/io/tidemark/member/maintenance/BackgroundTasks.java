@@ -276,11 +276,10 @@ public final class BackgroundTasks implements AutoCloseable {
         active =
             active.thenCombine(
                 rpc.describe(RatisNode.peerId(peer), request, RPC_TIMEOUT_NANOS)
-                    .handle(
-                        (response, failure) ->
-                            failure == null
-                                && response.getDirectory().getTimeline().equals(timeline())
-                                && (response.getMemberActive() || response.getMemberId() == id)),
+                    .handle((response, failure) ->
+                        failure == null
+                            && response.getDirectory().getTimeline().equals(timeline())
+                            && (response.getMemberActive() || response.getMemberId() == id)),
                 Boolean::logicalOr);
       }
       return active;

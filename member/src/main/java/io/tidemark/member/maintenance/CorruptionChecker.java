@@ -103,11 +103,10 @@ final class CorruptionChecker {
     checkInProgress = true;
     Futures.logFailure(
         HashCheckRound.run(request, members, context, context::isLeader)
-            .thenAccept(
-                hashes -> {
-                  checkInProgress = false;
-                  evaluate(request, members.size(), hashes);
-                }));
+            .thenAccept(hashes -> {
+              checkInProgress = false;
+              evaluate(request, members.size(), hashes);
+            }));
   }
 
   private void evaluate(PeerHashKvRequest request, int members, Map<Long, Integer> hashes) {
@@ -163,15 +162,13 @@ final class CorruptionChecker {
    */
   static CompletableFuture<List<Long>> findMismatches(HashCheckContext context) {
     return HashCheckRound.run(context.currentRequest(), context.memberIds(), context, () -> true)
-        .thenApply(
-            hashes ->
-                hashes.entrySet().stream()
-                    .filter(
-                        other ->
-                            hashes.containsKey(context.localMemberId())
-                                && !other.getValue().equals(hashes.get(context.localMemberId())))
-                    .map(Map.Entry::getKey)
-                    .toList());
+        .thenApply(hashes ->
+            hashes.entrySet().stream()
+                .filter(other ->
+                    hashes.containsKey(context.localMemberId())
+                        && !other.getValue().equals(hashes.get(context.localMemberId())))
+                .map(Map.Entry::getKey)
+                .toList());
   }
 
   private static List<String> hex(Map<Long, Integer> hashes) {

@@ -156,19 +156,18 @@ public final class JoinCoordinator {
         id == self || (group.isConnected(id) && group.isRecentlyActive(id))
             ? CompletableFuture.completedFuture(true)
             : cluster.isActive(id);
-    return running.thenCompose(
-        active ->
-            active
-                ? status(
-                    member
-                        + " is running with this peer URL, or was a moment ago; if that persists, check --initial-advertise-peer-urls")
-                : ifReached(
-                    peerUrl,
-                    request,
-                    () ->
-                        change(
-                            new MemberChange.Remove(id, true),
-                            "remove " + member + ", which lost its data")));
+    return running.thenCompose(active ->
+        active
+            ? status(
+                member
+                    + " is running with this peer URL, or was a moment ago; if that persists, check --initial-advertise-peer-urls")
+            : ifReached(
+                peerUrl,
+                request,
+                () ->
+                    change(
+                        new MemberChange.Remove(id, true),
+                        "remove " + member + ", which lost its data")));
   }
 
   /**
@@ -182,14 +181,13 @@ public final class JoinCoordinator {
     }
     return CompletableFuture.completedFuture(peerUrl)
         .thenCompose(cluster::joiningIdAt)
-        .thenCompose(
-            id ->
-                id == request.getMemberId()
-                    ? step.get()
-                    : status(
-                        "the leader does not reach this process at "
-                            + peerUrl
-                            + "; check --initial-advertise-peer-urls and what it resolves to"))
+        .thenCompose(id ->
+            id == request.getMemberId()
+                ? step.get()
+                : status(
+                    "the leader does not reach this process at "
+                        + peerUrl
+                        + "; check --initial-advertise-peer-urls and what it resolves to"))
         .whenComplete((status, failure) -> changing.set(false));
   }
 
@@ -209,18 +207,16 @@ public final class JoinCoordinator {
   private CompletableFuture<String> change(MemberChange change, String description) {
     return cluster
         .propose(change)
-        .thenCompose(
-            error -> {
-              if (error.isPresent()) {
-                return status(
-                    "the leader cannot yet " + description + ": " + error.get().message());
-              }
-              LOG.atInfo()
-                  .addKeyValue("local-member-id", Long.toHexString(self))
-                  .addKeyValue("change", description)
-                  .log("autopilot changed the membership");
-              return status("the cluster has agreed to " + description);
-            });
+        .thenCompose(error -> {
+          if (error.isPresent()) {
+            return status("the leader cannot yet " + description + ": " + error.get().message());
+          }
+          LOG.atInfo()
+              .addKeyValue("local-member-id", Long.toHexString(self))
+              .addKeyValue("change", description)
+              .log("autopilot changed the membership");
+          return status("the cluster has agreed to " + description);
+        });
   }
 
   private static CompletableFuture<String> status(String text) {

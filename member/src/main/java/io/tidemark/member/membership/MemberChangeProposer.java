@@ -222,11 +222,10 @@ public final class MemberChangeProposer implements Proposals {
    */
   public CompletableFuture<ChangeMembersResponse> onRequest(ChangeMembersRequest request) {
     return awaitApplied(node.commitIndex(), config.requestTimeout().toNanos())
-        .thenCompose(
-            applied ->
-                applied && group.isLeaderReady()
-                    ? validateAndAppend(request)
-                    : CompletableFuture.completedFuture(NOT_APPENDED));
+        .thenCompose(applied ->
+            applied && group.isLeaderReady()
+                ? validateAndAppend(request)
+                : CompletableFuture.completedFuture(NOT_APPENDED));
   }
 
   private CompletableFuture<ChangeMembersResponse> validateAndAppend(ChangeMembersRequest request) {
@@ -242,11 +241,10 @@ public final class MemberChangeProposer implements Proposals {
         authorize(command)
             .or(() -> validate(table, change))
             // The entry holds the command in Base64, next to the ID of every member.
-            .or(
-                () ->
-                    entry.size() > RaftLimits.MAX_ENTRY_BYTES / 2
-                        ? Optional.of(EtcdError.REQUEST_TOO_LARGE)
-                        : Optional.empty());
+            .or(() ->
+                entry.size() > RaftLimits.MAX_ENTRY_BYTES / 2
+                    ? Optional.of(EtcdError.REQUEST_TOO_LARGE)
+                    : Optional.empty());
     if (error.isPresent()) {
       // An earlier attempt that is still in the log would make a rejection untrue.
       return CompletableFuture.completedFuture(

@@ -21,9 +21,8 @@ record MembershipLogger(long clusterId, long self) {
 
   /** Logs the members recovered from the store at startup. */
   void logRecovered(List<Member> table) {
-    table.forEach(
-        member ->
-            logEvent("recovered-remote-peer", member).log("recovered/added member from store"));
+    table.forEach(member ->
+        logEvent("recovered-remote-peer", member).log("recovered/added member from store"));
   }
 
   /** Logs the voters that an election needs because of a change that is not applied. */

@@ -306,9 +306,8 @@ public final class MembershipManager implements ClusterAdmin {
       if (id != config.memberId()) {
         CompletableFuture<?> passed =
             rpc.describe(RatisNode.peerId(id), barrier, config.electionTimeout().toNanos() / 4)
-                .handle(
-                    (response, failure) ->
-                        failure == null ? slowVoters.remove(id) : slowVoters.add(id));
+                .handle((response, failure) ->
+                    failure == null ? slowVoters.remove(id) : slowVoters.add(id));
         if (!slowVoters.contains(id)) {
           awaited.add(passed);
         }

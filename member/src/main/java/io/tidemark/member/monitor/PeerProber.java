@@ -80,12 +80,11 @@ public final class PeerProber {
     List<PeerInfo> all = membership.peers();
     List<PeerInfo> peers = all.stream().filter(peer -> peer.id() != config.memberId()).toList();
     List<Long> ids = peers.stream().map(PeerInfo::id).toList();
-    probes.forEach(
-        (id, probe) -> {
-          if (!ids.contains(id)) {
-            probe.peer.setActive(false);
-          }
-        });
+    probes.forEach((id, probe) -> {
+      if (!ids.contains(id)) {
+        probe.peer.setActive(false);
+      }
+    });
     probes.keySet().retainAll(ids);
     updateMemory();
     peers.forEach(peer -> probes.computeIfAbsent(peer.id(), Probe::new).send(request(peer, all)));

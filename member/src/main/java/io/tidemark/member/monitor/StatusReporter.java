@@ -382,11 +382,10 @@ public final class StatusReporter {
     }
     long startNanos = System.nanoTime();
     return rpc.memberStats(RatisNode.peerId(member.getID()), request, RPC_TIMEOUT_NANOS)
-        .handle(
-            (stats, failure) ->
-                failure != null || stats.getMemberId() != member.getID()
-                    ? view.build()
-                    : view.setStatus(stats).setRoundTripMicros(microsSince(startNanos)).build());
+        .handle((stats, failure) ->
+            failure != null || stats.getMemberId() != member.getID()
+                ? view.build()
+                : view.setStatus(stats).setRoundTripMicros(microsSince(startNanos)).build());
   }
 
   private static long microsSince(long nanos) {

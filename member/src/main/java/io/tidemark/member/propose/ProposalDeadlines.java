@@ -56,9 +56,8 @@ final class ProposalDeadlines {
   List<PendingProposal> expired(long nowNanos) {
     proposals.forEach(this::extend);
     return proposals.stream()
-        .filter(
-            next ->
-                next.deadlineNanos - nowNanos <= 0 || (next.batch == null && next.scope.isClosed()))
+        .filter(next ->
+            next.deadlineNanos - nowNanos <= 0 || (next.batch == null && next.scope.isClosed()))
         .toList();
   }
 

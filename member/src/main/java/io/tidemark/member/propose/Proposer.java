@@ -331,19 +331,18 @@ public final class Proposer implements Proposals {
     for (ProposalBatch batch : all) {
       storedResults
           .apply(new BatchId(memberId, incarnation, batch.sequence))
-          .ifPresent(
-              results -> {
-                lock.lock();
-                try {
-                  queue.requeue(batch.takeOverBudget(results));
-                  finishBatch(batch);
-                } finally {
-                  lock.unlock();
-                }
-                long now = System.nanoTime();
-                completer.complete(
-                    batch, results, new ProposalTimestamps(batch.sentNanos, now, now), () -> {});
-              });
+          .ifPresent(results -> {
+            lock.lock();
+            try {
+              queue.requeue(batch.takeOverBudget(results));
+              finishBatch(batch);
+            } finally {
+              lock.unlock();
+            }
+            long now = System.nanoTime();
+            completer.complete(
+                batch, results, new ProposalTimestamps(batch.sentNanos, now, now), () -> {});
+          });
     }
   }
 

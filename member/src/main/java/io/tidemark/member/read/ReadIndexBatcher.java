@@ -102,15 +102,14 @@ public final class ReadIndexBatcher
     long startNanos = nanoClock.getAsLong();
     return source
         .get()
-        .whenComplete(
-            (index, failure) -> {
-              if (nanoClock.getAsLong() - startNanos > RETRY_TIMEOUT_NANOS) {
-                slow.increment();
-              }
-              if (failure == null) {
-                passWhenApplied(reads, index);
-              }
-            });
+        .whenComplete((index, failure) -> {
+          if (nanoClock.getAsLong() - startNanos > RETRY_TIMEOUT_NANOS) {
+            slow.increment();
+          }
+          if (failure == null) {
+            passWhenApplied(reads, index);
+          }
+        });
   }
 
   private void passWhenApplied(List<Waiter<ReadBarrierResult>> reads, long index) {

@@ -95,9 +95,8 @@ final class FenceTest {
       TestCluster.force(cluster.initialMemberConfig(0));
       cluster
           .metadata(0)
-          .update(
-              forced ->
-                  forced.withIdentity(cluster.initialMemberConfig(0)).withForceRequired(true));
+          .update(forced ->
+              forced.withIdentity(cluster.initialMemberConfig(0)).withForceRequired(true));
       force(cluster, 0);
       force(cluster, 0);
       assertEquals(3, cluster.putSync(0, "k", "new"));

@@ -187,9 +187,8 @@ final class MetadataFileTest {
     MetadataFile file = create(before);
     Files.createDirectory(directory.resolve("metadata.new")); // fails every write
 
-    file.update(
-        stored ->
-            stored.withMembers(5, List.of(A.toBuilder().addClientURLs("http://a:1").build())));
+    file.update(stored ->
+        stored.withMembers(5, List.of(A.toBuilder().addClientURLs("http://a:1").build())));
     assertThrows(IOException.class, () -> file.update(stored -> stored.withFenced(true)));
     assertEquals(before, file.get());
     assertEquals(before, reread());

@@ -215,22 +215,21 @@ class LeaseModelTest {
       responses.clear();
       leases
           .entrySet()
-          .removeIf(
-              entry -> {
-                ExpectedLease expected = entry.getValue();
-                String what = name + ": lease " + entry.getKey() + " at " + harness.millis();
-                if (harness.leaseExists(entry.getKey())) {
-                  assertTrue(
-                      expected.millisWithLeader <= expected.ttl + expected.allowance,
-                      () -> what + " has not expired");
-                  return false;
-                }
-                assertTrue(
-                    harness.millis() >= expected.validUntil,
-                    () -> what + " expired early; valid until " + expected.validUntil);
-                expired++;
-                return true;
-              });
+          .removeIf(entry -> {
+            ExpectedLease expected = entry.getValue();
+            String what = name + ": lease " + entry.getKey() + " at " + harness.millis();
+            if (harness.leaseExists(entry.getKey())) {
+              assertTrue(
+                  expected.millisWithLeader <= expected.ttl + expected.allowance,
+                  () -> what + " has not expired");
+              return false;
+            }
+            assertTrue(
+                harness.millis() >= expected.validUntil,
+                () -> what + " expired early; valid until " + expected.validUntil);
+            expired++;
+            return true;
+          });
     }
 
     private void checkResponse(Response response) {

@@ -112,11 +112,10 @@ public final class ClusterMembershipTest {
   private static Optional<EtcdError> proposeAfter(
       RaftMember leader, MemberChange committed, MemberChange next) {
     AtomicBoolean applying = new AtomicBoolean();
-    Failpoint.BEFORE_APPLY_ENTRY.enableOnce(
-        () -> {
-          applying.set(true);
-          sleepUninterruptibly(Duration.ofMillis(300));
-        });
+    Failpoint.BEFORE_APPLY_ENTRY.enableOnce(() -> {
+      applying.set(true);
+      sleepUninterruptibly(Duration.ofMillis(300));
+    });
     try {
       var unused = propose(leader, committed);
       TestCluster.await("the change to be committed", applying::get);
@@ -146,10 +145,9 @@ public final class ClusterMembershipTest {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       cluster.putSync(0, "k", "1");
       PeerInfo added = cluster.allocateMember(B);
-      Failpoint.BEFORE_APPLY_ENTRY.enableOnce(
-          () -> {
-            throw new IllegalStateException("simulated crash");
-          });
+      Failpoint.BEFORE_APPLY_ENTRY.enableOnce(() -> {
+        throw new IllegalStateException("simulated crash");
+      });
       var unused = propose(cluster.member(0), add(added, false));
       TestCluster.await("the crash", () -> !cluster.fatalErrors.isEmpty());
       cluster.abort(0);

@@ -374,11 +374,10 @@ class ProposerTest {
     SentEntry first = fakeLeader.next();
     CompletableFuture<ProposalResult> other = proposer.propose(put("other"));
     SentEntry second = fakeLeader.next();
-    proposer.onRestored(
-        id ->
-            id.equals(first.commandBatch.id())
-                ? Optional.of(List.of(SentEntry.DONE))
-                : Optional.empty());
+    proposer.onRestored(id ->
+        id.equals(first.commandBatch.id())
+            ? Optional.of(List.of(SentEntry.DONE))
+            : Optional.empty());
     assertDone(held);
     assertFalse(other.isDone());
     proposer.onRestored(id -> Optional.of(List.of()));

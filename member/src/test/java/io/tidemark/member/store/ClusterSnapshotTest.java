@@ -186,10 +186,9 @@ public class ClusterSnapshotTest {
               .member(follower)
               .reads()
               .readBarrier()
-              .thenApply(
-                  result ->
-                      result instanceof ReadBarrierResult.Passed
-                          && cluster.member(follower).store().revision() < written);
+              .thenApply(result ->
+                  result instanceof ReadBarrierResult.Passed
+                      && cluster.member(follower).store().revision() < written);
       resume.countDown();
       assertFalse(
           stale.get(60, TimeUnit.SECONDS), "a stale read passed during the snapshot install");

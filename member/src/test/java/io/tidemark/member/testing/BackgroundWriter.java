@@ -79,13 +79,12 @@ public final class BackgroundWriter implements AutoCloseable {
       permits.acquireUninterruptibly();
       cluster
           .put(members.get(0), "steady" + n % 1_000, value)
-          .thenAccept(
-              result -> {
-                if (result instanceof ProposalResult.Applied) {
-                  applied.incrementAndGet();
-                }
-                permits.release();
-              });
+          .thenAccept(result -> {
+            if (result instanceof ProposalResult.Applied) {
+              applied.incrementAndGet();
+            }
+            permits.release();
+          });
     }
   }
 

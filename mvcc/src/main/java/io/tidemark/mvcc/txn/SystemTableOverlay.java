@@ -77,15 +77,12 @@ public final class SystemTableOverlay {
   }
 
   public void writeTo(TxnBatchWriter rows) {
-    changed.forEach(
-        (table, writes) ->
-            writes.forEach(
-                (key, value) -> {
-                  byte[] tableKey = KeyCodec.tableKey(table, key);
-                  value.ifPresentOrElse(
-                      present -> rows.tablePut(tableKey, present),
-                      () -> rows.tableDelete(tableKey));
-                }));
+    changed.forEach((table, writes) ->
+        writes.forEach((key, value) -> {
+          byte[] tableKey = KeyCodec.tableKey(table, key);
+          value.ifPresentOrElse(
+              present -> rows.tablePut(tableKey, present), () -> rows.tableDelete(tableKey));
+        }));
   }
 
   private NavigableMap<ByteString, Optional<ByteString>> rows(SystemTable table) {

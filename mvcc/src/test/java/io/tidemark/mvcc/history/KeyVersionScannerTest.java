@@ -122,11 +122,10 @@ class KeyVersionScannerTest {
 
   private static List<String> describeVersions(ReadView view, String key, long before) {
     return versions(view, key, before).stream()
-        .map(
-            version ->
-                version.revision()
-                    + " "
-                    + (version.kv() == null ? "deleted" : version.kv().getValue().toStringUtf8()))
+        .map(version ->
+            version.revision()
+                + " "
+                + (version.kv() == null ? "deleted" : version.kv().getValue().toStringUtf8()))
         .toList();
   }
 

@@ -80,30 +80,28 @@ public final class PeerClient implements AutoCloseable {
     SendTracer tracer = new SendTracer();
     ForwardRequest request = ForwardRequest.newBuilder().setEntry(entry).build();
     return callLeader(peerId, methods.forward, request, timeoutNanos, tracer)
-        .handle(
-            (response, failure) -> {
-              if (failure != null) {
-                return tracer.wasNeverSent() || isUnimplemented(failure)
-                    ? SubmitResult.REJECTED
-                    : SubmitResult.UNKNOWN;
-              }
-              return SubmitResult.fromProto(response);
-            });
+        .handle((response, failure) -> {
+          if (failure != null) {
+            return tracer.wasNeverSent() || isUnimplemented(failure)
+                ? SubmitResult.REJECTED
+                : SubmitResult.UNKNOWN;
+          }
+          return SubmitResult.fromProto(response);
+        });
   }
 
   /** Sends a ReadIndex request. The future fails if the peer is not the leader. */
   public CompletableFuture<Long> readIndex(
       String peerId, ReadIndexRequest request, long timeoutNanos) {
     return callLeader(peerId, methods.readIndex, request, timeoutNanos, new SendTracer())
-        .thenApply(
-            response -> {
-              if (!response.hasIndex()) {
-                throw Status.FAILED_PRECONDITION
-                    .withDescription(peerId + " is not the leader")
-                    .asRuntimeException();
-              }
-              return response.getIndex();
-            });
+        .thenApply(response -> {
+          if (!response.hasIndex()) {
+            throw Status.FAILED_PRECONDITION
+                .withDescription(peerId + " is not the leader")
+                .asRuntimeException();
+          }
+          return response.getIndex();
+        });
   }
 
   /** Calls one of the {@link PeerServices#leaderMethods}, over a reverse stream if there is one. */
@@ -136,10 +134,9 @@ public final class PeerClient implements AutoCloseable {
     } catch (ExecutionException e) {
       // Netty reports a missing Unix domain socket as a missing file.
       return Throwables.getCausalChain(e).stream()
-          .anyMatch(
-              cause ->
-                  (cause instanceof ConnectException && !(cause instanceof ConnectTimeoutException))
-                      || cause instanceof FileNotFoundException);
+          .anyMatch(cause ->
+              (cause instanceof ConnectException && !(cause instanceof ConnectTimeoutException))
+                  || cause instanceof FileNotFoundException);
     } finally {
       channel.shutdownNow();
     }
@@ -175,12 +172,11 @@ public final class PeerClient implements AutoCloseable {
 
   /** Closes the channels to the peers whose IDs match. */
   public void removePeers(Predicate<String> ids) {
-    channels.forEach(
-        (id, channel) -> {
-          if (ids.test(id) && channels.remove(id, channel)) {
-            channel.shutdownNow();
-          }
-        });
+    channels.forEach((id, channel) -> {
+      if (ids.test(id) && channels.remove(id, channel)) {
+        channel.shutdownNow();
+      }
+    });
   }
 
   /** Closes all channels. Later requests fail. */
@@ -274,14 +270,13 @@ public final class PeerClient implements AutoCloseable {
       String peerId, Message request, CompletableFuture<R> response) {
     PeerMetrics.Peer peer = metrics.peer(peerId);
     peer.recordSent(request.getSerializedSize());
-    return response.whenComplete(
-        (result, failure) -> {
-          if (failure == null) {
-            peer.recordReceived(result.getSerializedSize());
-          } else {
-            peer.recordSendFailure();
-          }
-        });
+    return response.whenComplete((result, failure) -> {
+      if (failure == null) {
+        peer.recordReceived(result.getSerializedSize());
+      } else {
+        peer.recordSendFailure();
+      }
+    });
   }
 
   private static boolean isUnimplemented(Throwable failure) {

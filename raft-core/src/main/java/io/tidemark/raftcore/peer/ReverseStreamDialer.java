@@ -59,12 +59,11 @@ public final class ReverseStreamDialer {
    */
   public void maintain(Collection<String> peerIds, boolean leader) {
     pingDue = !pingDue;
-    streams.forEach(
-        (key, stream) -> {
-          if (!peerIds.contains(key.peerId())) {
-            stream.cancel();
-          }
-        });
+    streams.forEach((key, stream) -> {
+      if (!peerIds.contains(key.peerId())) {
+        stream.cancel();
+      }
+    });
     streams.values().removeIf(stream -> stream.closed);
     for (String peerId : peerIds) {
       ManagedChannel channel = peerClient.channel(peerId);

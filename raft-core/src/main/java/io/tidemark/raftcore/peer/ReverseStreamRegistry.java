@@ -75,10 +75,9 @@ public final class ReverseStreamRegistry {
       MethodDescriptor<?, ?> method = handler.descriptor();
       service.addMethod(
           methods.reverse(method),
-          ServerCalls.asyncBidiStreamingCall(
-              out ->
-                  new Stream(
-                      method.getFullMethodName(), (ServerCallStreamObserver<ReverseRequest>) out)));
+          ServerCalls.asyncBidiStreamingCall(out ->
+              new Stream(
+                  method.getFullMethodName(), (ServerCallStreamObserver<ReverseRequest>) out)));
     }
     return service.build();
   }

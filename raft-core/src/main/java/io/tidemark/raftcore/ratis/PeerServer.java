@@ -119,12 +119,11 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
     Server unstarted = withEventLoop(ratisBuilder).build();
     ratisService =
         unstarted.getServices().stream()
-            .filter(
-                service ->
-                    service
-                        .getServiceDescriptor()
-                        .getName()
-                        .equals(RaftServerProtocolServiceGrpc.SERVICE_NAME))
+            .filter(service ->
+                service
+                    .getServiceDescriptor()
+                    .getName()
+                    .equals(RaftServerProtocolServiceGrpc.SERVICE_NAME))
             .findFirst()
             .orElseThrow();
     unstarted.shutdown();

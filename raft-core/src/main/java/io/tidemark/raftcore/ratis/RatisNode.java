@@ -299,12 +299,11 @@ public final class RatisNode {
     var unused = threads.call(() -> CacheEvictionFix.install(division));
     Runnable insertChannel =
         SegmentChannel.installer(division.getRaftLog(), config.fsync(), log::recordWrite);
-    stateMachine.beforeEachFlush(
-        () -> {
-          insertChannel.run();
-          flushTracker.onFlushStarted();
-          appliedPositionFile.advance(store.applied());
-        });
+    stateMachine.beforeEachFlush(() -> {
+      insertChannel.run();
+      flushTracker.onFlushStarted();
+      appliedPositionFile.advance(store.applied());
+    });
     control.restoreTermOfLastEntry();
     peerServer.start();
     elections.start();

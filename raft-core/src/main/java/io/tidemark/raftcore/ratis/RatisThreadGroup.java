@@ -40,11 +40,10 @@ final class RatisThreadGroup extends ThreadGroup {
   /** Starts a server through {@link #call}. */
   void start(RaftServer server) throws IOException {
     var unused =
-        call(
-            () -> {
-              server.start();
-              return server;
-            });
+        call(() -> {
+          server.start();
+          return server;
+        });
   }
 
   @Override

@@ -98,10 +98,9 @@ public final class SnapshotPins {
   long purgeableIndex(long upTo, long latestSnapshotIndex, long logBytes) {
     byFollower
         .values()
-        .removeIf(
-            pin ->
-                pin.progress().matchIndex() >= latestSnapshotIndex
-                    || logBytes > MAX_PINNED_LOG_BYTES + pin.bytes());
+        .removeIf(pin ->
+            pin.progress().matchIndex() >= latestSnapshotIndex
+                || logBytes > MAX_PINNED_LOG_BYTES + pin.bytes());
     return byFollower.values().stream()
         .filter(pin -> pin.progress().pinsLog() && pin.isFollowerActive())
         .mapToLong(Pin::purgeableIndex)
@@ -115,15 +114,14 @@ public final class SnapshotPins {
 
   /** Drops all pins, because the log has outgrown its share of the volume. */
   void releaseAll() {
-    byFollower.forEach(
-        (follower, pin) -> {
-          if (pin.isFollowerActive()) {
-            LOG.atWarn()
-                .addKeyValue("remote-peer-id", follower)
-                .log(
-                    "no longer keeping the Raft log for a member that is catching up, because it takes an eighth of the volume; the member needs another snapshot, and catches up only with fewer writes, a faster link or a larger volume here");
-          }
-        });
+    byFollower.forEach((follower, pin) -> {
+      if (pin.isFollowerActive()) {
+        LOG.atWarn()
+            .addKeyValue("remote-peer-id", follower)
+            .log(
+                "no longer keeping the Raft log for a member that is catching up, because it takes an eighth of the volume; the member needs another snapshot, and catches up only with fewer writes, a faster link or a larger volume here");
+      }
+    });
     byFollower.clear();
   }
 

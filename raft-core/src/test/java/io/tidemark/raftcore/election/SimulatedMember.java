@@ -330,11 +330,9 @@ final class SimulatedMember {
     }
     long active =
         leading.voters().stream()
-            .filter(
-                voter ->
-                    voter == id
-                        || cluster.now - respondedAt.getOrDefault(voter, graceEnd)
-                            < TIMEOUT * 3 / 2)
+            .filter(voter ->
+                voter == id
+                    || cluster.now - respondedAt.getOrDefault(voter, graceEnd) < TIMEOUT * 3 / 2)
             .count();
     if (active <= leading.voters().size() / 2 && !persisting) {
       cluster.trace(this, "has lost its quorum", "");
@@ -361,23 +359,22 @@ final class SimulatedMember {
   private void onAppend(
       long sender, long leaderTerm, List<Entry> entries, int leaderCommit, int snapshot) {
     election().onLeaderContact(leaderTerm, term, cluster.now);
-    locked(
-        () -> {
-          if (leaderTerm > term && cluster.happens(cluster.crashRate)) {
-            crash(); // the write of the term has failed
-            return;
-          }
-          int matched = 0;
-          if (leaderTerm >= term) {
-            enterTerm(leaderTerm);
-            leader = sender;
-            matched = lags || loadingSnapshot ? 0 : append(entries, snapshot);
-            setCommit(Math.min(leaderCommit, matched));
-          }
-          long ownTerm = term;
-          int index = matched;
-          cluster.send(this, sender, to -> to.onAppended(id, leaderTerm, ownTerm, index));
-        });
+    locked(() -> {
+      if (leaderTerm > term && cluster.happens(cluster.crashRate)) {
+        crash(); // the write of the term has failed
+        return;
+      }
+      int matched = 0;
+      if (leaderTerm >= term) {
+        enterTerm(leaderTerm);
+        leader = sender;
+        matched = lags || loadingSnapshot ? 0 : append(entries, snapshot);
+        setCommit(Math.min(leaderCommit, matched));
+      }
+      long ownTerm = term;
+      int index = matched;
+      cluster.send(this, sender, to -> to.onAppended(id, leaderTerm, ownTerm, index));
+    });
   }
 
   /** Returns how many entries are now the leader's. */
@@ -410,15 +407,14 @@ final class SimulatedMember {
   }
 
   private void onAppended(long follower, long leaderTerm, long followerTerm, int index) {
-    locked(
-        () -> {
-          enterTerm(followerTerm);
-          if (isLeader() && leaderTerm == term) {
-            respondedAt.put(follower, cluster.now);
-            match.merge(follower, index, Math::max);
-            advanceCommit();
-          }
-        });
+    locked(() -> {
+      enterTerm(followerTerm);
+      if (isLeader() && leaderTerm == term) {
+        respondedAt.put(follower, cluster.now);
+        match.merge(follower, index, Math::max);
+        advanceCommit();
+      }
+    });
   }
 
   private void advanceCommit() {

@@ -58,10 +58,9 @@ final class RatisStateMachineAdapterTest {
         FakeRaftPeer leader = new FakeRaftPeer(cluster, 1, 1, 0)) {
       cluster.start(0);
       assertEquals(1, leader.appendProposals("a", "b").getMatchIndex());
-      Failpoint.BEFORE_APPLY_ENTRY.enableOnce(
-          () -> {
-            throw new IllegalStateException("injected");
-          });
+      Failpoint.BEFORE_APPLY_ENTRY.enableOnce(() -> {
+        throw new IllegalStateException("injected");
+      });
 
       // Not through a heartbeat, whose response would race with the shutdown.
       RaftServer.Division division = RatisInternals.division(cluster.node(0));

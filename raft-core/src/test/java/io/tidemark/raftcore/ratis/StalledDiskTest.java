@@ -69,14 +69,13 @@ final class StalledDiskTest {
 
       ByteString entry = ByteString.copyFromUtf8("x".repeat(entryBytes));
       CompletableFuture<SubmitResult> firstResult =
-          CompletableFuture.supplyAsync(
-              () -> {
-                CompletableFuture<SubmitResult> result;
-                do {
-                  result = node.submit(entry);
-                } while (!result.isDone());
-                return result.join();
-              });
+          CompletableFuture.supplyAsync(() -> {
+            CompletableFuture<SubmitResult> result;
+            do {
+              result = node.submit(entry);
+            } while (!result.isDone());
+            return result.join();
+          });
       assertEquals(SubmitResult.REJECTED, firstResult.get(20, TimeUnit.SECONDS));
     }
   }

@@ -54,12 +54,11 @@ class SnapshotSenderTest {
   void timesOutWithAFullWindow(int acked, int totalSent) {
     assertEquals(
         "chunk " + acked + " was not acknowledged in time",
-        failure(
-            chunk -> {
-              if (chunk < acked) {
-                reply(InstallSnapshotResult.SUCCESS);
-              }
-            }));
+        failure(chunk -> {
+          if (chunk < acked) {
+            reply(InstallSnapshotResult.SUCCESS);
+          }
+        }));
     assertEquals(totalSent, sent.size());
   }
 
@@ -70,12 +69,11 @@ class SnapshotSenderTest {
         "chunk "
             + rejected
             + " was not acknowledged: java.io.IOException: the follower responded with NOT_LEADER",
-        failure(
-            chunk ->
-                reply(
-                    chunk == rejected
-                        ? InstallSnapshotResult.NOT_LEADER
-                        : InstallSnapshotResult.SUCCESS)));
+        failure(chunk ->
+            reply(
+                chunk == rejected
+                    ? InstallSnapshotResult.NOT_LEADER
+                    : InstallSnapshotResult.SUCCESS)));
   }
 
   @Test

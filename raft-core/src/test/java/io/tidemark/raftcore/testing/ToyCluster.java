@@ -172,12 +172,11 @@ public final class ToyCluster extends LocalCluster {
   }
 
   private void awaitFsyncs(String name, int count) {
-    fsyncDelays.forEach(
-        (peerId, delay) -> {
-          if (name.contains(peerId)) {
-            sleepUninterruptibly(delay.multipliedBy(count));
-          }
-        });
+    fsyncDelays.forEach((peerId, delay) -> {
+      if (name.contains(peerId)) {
+        sleepUninterruptibly(delay.multipliedBy(count));
+      }
+    });
   }
 
   /** Ends the delays of {@link #delayFsyncs}. */

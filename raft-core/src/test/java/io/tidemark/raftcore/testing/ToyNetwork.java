@@ -85,24 +85,22 @@ public final class ToyNetwork implements AutoCloseable {
 
   /** Ends a node's connections without telling its peers, as a timeout during an outage does. */
   public void abandonConnections(int node) {
-    update(
-        () -> {
-          for (Relay relay : List.copyOf(relays)) {
-            if (relay.from == node) {
-              relays.remove(relay);
-              relay.source.close();
-            }
-          }
-        });
+    update(() -> {
+      for (Relay relay : List.copyOf(relays)) {
+        if (relay.from == node) {
+          relays.remove(relay);
+          relay.source.close();
+        }
+      }
+    });
   }
 
   /** Stops relaying on the open connections for good. New connections work. */
   public void stallConnections() {
-    update(
-        () -> {
-          relays.forEach(relay -> relay.source.config().setAutoRead(false));
-          relays.clear();
-        });
+    update(() -> {
+      relays.forEach(relay -> relay.source.config().setAutoRead(false));
+      relays.clear();
+    });
   }
 
   private void update(Runnable change) {
@@ -141,15 +139,14 @@ public final class ToyNetwork implements AutoCloseable {
             .option(ChannelOption.AUTO_READ, false)
             .handler(new ChannelInboundHandlerAdapter())
             .connect(target.host(), target.port());
-    dialed.addListener(
-        done -> {
-          if (done.isSuccess()) {
-            new Relay(from, to, accepted, dialed.channel()).start();
-            new Relay(to, from, dialed.channel(), accepted).start();
-          } else {
-            accepted.close();
-          }
-        });
+    dialed.addListener(done -> {
+      if (done.isSuccess()) {
+        new Relay(from, to, accepted, dialed.channel()).start();
+        new Relay(to, from, dialed.channel(), accepted).start();
+      } else {
+        accepted.close();
+      }
+    });
   }
 
   @Override
@@ -184,13 +181,12 @@ public final class ToyNetwork implements AutoCloseable {
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object bytes) {
-      deliver(
-          () -> {
-            sink.writeAndFlush(bytes);
-            if (!sink.isActive()) {
-              source.close(); // as by a RST
-            }
-          });
+      deliver(() -> {
+        sink.writeAndFlush(bytes);
+        if (!sink.isActive()) {
+          source.close(); // as by a RST
+        }
+      });
     }
 
     /** Keeps the order even when the delay changes. */

@@ -72,11 +72,10 @@ final class AuditLine {
   /** Returns a line that has the current time and the given fields. */
   static byte[] of(JsonText.Content fields) {
     String text =
-        JsonText.object(
-            json -> {
-              json.name("time").value(TIME_FORMAT.format(Instant.now()));
-              fields.writeTo(json);
-            });
+        JsonText.object(json -> {
+          json.name("time").value(TIME_FORMAT.format(Instant.now()));
+          fields.writeTo(json);
+        });
     return (text + "\n").getBytes(StandardCharsets.US_ASCII);
   }
 

@@ -114,25 +114,22 @@ public final class AuditLog implements CallAuditor {
             : List.of(json -> AuditLine.writeRequest(json, withoutUnknownLogin(call.request())));
     for (JsonText.Content part : parts) {
       byte[] line =
-          AuditLine.of(
-              json -> {
-                AuditLine.writeText(json, "user", user);
-                AuditLine.writeText(
-                    json, "certificate", CallAttributes.commonName(call.attributes()).orElse(""));
-                json.name("address")
-                    .value(inet == null ? "unix" : NetUtil.toSocketAddressString(inet));
-                json.name("operation")
-                    .value(call.method().substring(call.method().lastIndexOf('.') + 1));
-                part.writeTo(json);
-                json.name("result").value(result);
-                if (!status.isOk()) {
-                  // Other descriptions may quote the request.
-                  json.name("error")
-                      .value(error == null ? status.getCode().name() : error.message());
-                } else if (!read && response != null) {
-                  AuditLine.writeResponse(json, call.request(), response);
-                }
-              });
+          AuditLine.of(json -> {
+            AuditLine.writeText(json, "user", user);
+            AuditLine.writeText(
+                json, "certificate", CallAttributes.commonName(call.attributes()).orElse(""));
+            json.name("address").value(inet == null ? "unix" : NetUtil.toSocketAddressString(inet));
+            json.name("operation")
+                .value(call.method().substring(call.method().lastIndexOf('.') + 1));
+            part.writeTo(json);
+            json.name("result").value(result);
+            if (!status.isOk()) {
+              // Other descriptions may quote the request.
+              json.name("error").value(error == null ? status.getCode().name() : error.message());
+            } else if (!read && response != null) {
+              AuditLine.writeResponse(json, call.request(), response);
+            }
+          });
       writer.addWithinShare(user.isEmpty() ? host : "user:" + user, line);
     }
   }

@@ -159,15 +159,14 @@ final class TxnKeys {
       partChars = 0;
     }
     String element =
-        JsonText.object(
-            json -> {
-              json.name("op").value(op);
-              AuditLine.writeText(json, "branch", branch);
-              AuditLine.writeRange(json, key, rangeEnd);
-              if (kind == Kind.CHANGE && !unknown) {
-                json.name("changed").value(true);
-              }
-            });
+        JsonText.object(json -> {
+          json.name("op").value(op);
+          AuditLine.writeText(json, "branch", branch);
+          AuditLine.writeRange(json, key, rangeEnd);
+          if (kind == Kind.CHANGE && !unknown) {
+            json.name("changed").value(true);
+          }
+        });
     parts.get(parts.size() - 1).add(element);
     partChars += element.length() + 1;
   }

@@ -120,18 +120,16 @@ public final class ClientConnection extends ChannelDuplexHandler {
 
     var unused =
         ssl.handshakeFuture()
-            .addListener(
-                finished -> {
-                  memory.charge(-TLS_BYTES);
-                  try {
-                    for (Certificate certificate :
-                        ssl.engine().getSession().getPeerCertificates()) {
-                      memory.charge(4L * certificate.getEncoded().length);
-                    }
-                  } catch (SSLPeerUnverifiedException noCertificate) {
-                    // The session holds nothing more.
-                  }
-                });
+            .addListener(finished -> {
+              memory.charge(-TLS_BYTES);
+              try {
+                for (Certificate certificate : ssl.engine().getSession().getPeerCertificates()) {
+                  memory.charge(4L * certificate.getEncoded().length);
+                }
+              } catch (SSLPeerUnverifiedException noCertificate) {
+                // The session holds nothing more.
+              }
+            });
   }
 
   /** Stops or resumes reading the socket. */

@@ -93,13 +93,12 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
     var unused =
         connection
             .closeFuture()
-            .addListener(
-                closed -> {
-                  overflowPermits.release();
-                  if (!connection.attr(SERVED).get()) {
-                    quota.recordRejection(remote);
-                  }
-                });
+            .addListener(closed -> {
+              overflowPermits.release();
+              if (!connection.attr(SERVED).get()) {
+                quota.recordRejection(remote);
+              }
+            });
     ctx.fireChannelRead(connection); // registers the channel with an event loop
     closeAfter(connection, REQUEST_TIMEOUT_SECONDS, false);
     closeAfter(connection, RESPONSE_TIMEOUT_SECONDS, true);
@@ -119,11 +118,10 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
     listener.config().setAutoRead(false);
     oldest
         .eventLoop()
-        .execute(
-            () -> {
-              close(oldest, false);
-              listener.config().setAutoRead(true);
-            });
+        .execute(() -> {
+          close(oldest, false);
+          listener.config().setAutoRead(true);
+        });
   }
 
   private static void close(Channel connection, boolean evenIfServed) {

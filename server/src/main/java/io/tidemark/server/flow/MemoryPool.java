@@ -166,9 +166,8 @@ public final class MemoryPool {
             .collect(groupingBy(ConnectionMemory::client, summingLong(c -> c.admittedBytes.get())));
     return Comparator.comparing(
             ConnectionMemory::client,
-            Comparator.comparingLong(
-                client ->
-                    rank(region, client.get(region.usage), admitted.getOrDefault(client, 0L))))
+            Comparator.comparingLong(client ->
+                rank(region, client.get(region.usage), admitted.getOrDefault(client, 0L))))
         .thenComparingLong(c -> rank(region, c.bytes(region), c.admittedBytes.get()))
         .thenComparingLong(c -> -c.sequence);
   }

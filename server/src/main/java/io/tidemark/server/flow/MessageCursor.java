@@ -205,13 +205,12 @@ public final class MessageCursor {
    * @param sendStatus runs on the event loop afterwards
    */
   public void refuse(Runnable sendStatus) {
-    memory.execute(
-        () -> {
-          if (source != null) { // a message without one may be the response to any write
-            writer.refuse();
-          }
-          sendStatus.run();
-        });
+    memory.execute(() -> {
+      if (source != null) { // a message without one may be the response to any write
+        writer.refuse();
+      }
+      sendStatus.run();
+    });
   }
 
   /** Stops sending, and releases everything. */

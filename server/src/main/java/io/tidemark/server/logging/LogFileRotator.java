@@ -135,13 +135,12 @@ public final class LogFileRotator {
   private List<RotatedFile> listNewestFirst() throws IOException {
     List<RotatedFile> all = new ArrayList<>();
     try (Stream<Path> files = Files.list(activeFile.resolveSibling(""))) {
-      files.forEach(
-          file -> {
-            Instant time = parseTimestamp(file.getFileName().toString());
-            if (time != null) {
-              all.add(new RotatedFile(file, time));
-            }
-          });
+      files.forEach(file -> {
+        Instant time = parseTimestamp(file.getFileName().toString());
+        if (time != null) {
+          all.add(new RotatedFile(file, time));
+        }
+      });
     }
     all.sort(Comparator.comparing(RotatedFile::timestamp).reversed());
     return all;

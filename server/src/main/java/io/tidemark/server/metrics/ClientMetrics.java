@@ -45,15 +45,9 @@ public final class ClientMetrics {
           (metric, usage) -> scrape.add(metric, (double) group.get(usage), LABEL, name));
       scrape.add(
           "tidemark_client_queue_seconds_total", group.get(Usage.QUEUE_NANOS) / 1e9, LABEL, name);
-      WATCHER_STATES.forEach(
-          (state, usage) ->
-              scrape.add(
-                  "tidemark_client_watchers",
-                  (double) group.get(usage),
-                  LABEL,
-                  name,
-                  "state",
-                  state));
+      WATCHER_STATES.forEach((state, usage) ->
+          scrape.add(
+              "tidemark_client_watchers", (double) group.get(usage), LABEL, name, "state", state));
     }
   }
 }

@@ -108,14 +108,13 @@ public final class Scrape {
   public void addAll(MetricRegistry registry) {
     registry
         .getMetrics()
-        .forEach(
-            (name, metric) -> {
-              if (name.startsWith("ratis.")) {
-                addRatisMetric(name, metric);
-              } else {
-                addMetric(name, metric, Labels.EMPTY);
-              }
-            });
+        .forEach((name, metric) -> {
+          if (name.startsWith("ratis.")) {
+            addRatisMetric(name, metric);
+          } else {
+            addMetric(name, metric, Labels.EMPTY);
+          }
+        });
   }
 
   /** Adds the families of the library's own collectors. */

@@ -97,19 +97,17 @@ final class PointReadBatcher {
                     read -> read.responder.flow(), LinkedHashMap::new, Collectors.toList()));
     Map<Priority, List<PointRead>> shared = new EnumMap<>(Priority.class);
     boolean mayShare = byFlow.size() > 1 && queuedSharedTasks.get() < MAX_QUEUED_SHARED_TASKS;
-    byFlow.forEach(
-        (flow, own) -> {
-          if (!mayShare || own.size() > MAX_SHARED_READS_PER_FLOW) {
-            submitBatch(eventLoop, flow, own, () -> {});
-          } else {
-            shared.computeIfAbsent(flow.priority(), absent -> new ArrayList<>()).addAll(own);
-          }
-        });
-    shared.forEach(
-        (priority, few) -> {
-          queuedSharedTasks.incrementAndGet();
-          submitBatch(eventLoop, Flow.shared(priority), few, queuedSharedTasks::decrementAndGet);
-        });
+    byFlow.forEach((flow, own) -> {
+      if (!mayShare || own.size() > MAX_SHARED_READS_PER_FLOW) {
+        submitBatch(eventLoop, flow, own, () -> {});
+      } else {
+        shared.computeIfAbsent(flow.priority(), absent -> new ArrayList<>()).addAll(own);
+      }
+    });
+    shared.forEach((priority, few) -> {
+      queuedSharedTasks.incrementAndGet();
+      submitBatch(eventLoop, Flow.shared(priority), few, queuedSharedTasks::decrementAndGet);
+    });
   }
 
   /** Queues one task for the reads, and calls {@code onDequeued} when it starts or is split. */

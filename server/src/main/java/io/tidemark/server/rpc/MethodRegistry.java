@@ -133,20 +133,19 @@ public final class MethodRegistry {
     return addRaw(
         method,
         method.getType(),
-        gated(
-            (call, headers) -> {
-              EtcdError rejection = interceptors.filter().check(name, headers, null);
-              try {
-                if (rejection == null) {
-                  classify(headers, call.getAttributes()).client().add(Usage.REQUESTS, 1);
-                  return handler.startCall(call, headers);
-                }
-                call.close(RpcStatus.of(rejection), new Metadata());
-              } catch (InvalidMessageException e) {
-                call.close(e.status(), new Metadata());
-              }
-              return new ServerCall.Listener<>() {};
-            }));
+        gated((call, headers) -> {
+          EtcdError rejection = interceptors.filter().check(name, headers, null);
+          try {
+            if (rejection == null) {
+              classify(headers, call.getAttributes()).client().add(Usage.REQUESTS, 1);
+              return handler.startCall(call, headers);
+            }
+            call.close(RpcStatus.of(rejection), new Metadata());
+          } catch (InvalidMessageException e) {
+            call.close(e.status(), new Metadata());
+          }
+          return new ServerCall.Listener<>() {};
+        }));
   }
 
   /** Returns the default instance of the messages of a generated protobuf marshaller. */
@@ -356,13 +355,12 @@ public final class MethodRegistry {
       Runnable charged =
           responder
               .scope()
-              .bind(
-                  () -> {
-                    growth.set(bytes);
-                    if (!memory.isClosed()) {
-                      action.run();
-                    }
-                  });
+              .bind(() -> {
+                growth.set(bytes);
+                if (!memory.isClosed()) {
+                  action.run();
+                }
+              });
       growth.release();
       // A client that does not read its response must not keep other requests waiting.
       Executor eventLoop = CallAttributes.eventLoop(responder.attributes());

@@ -165,12 +165,11 @@ public final class ReadinessGate implements ServerInterceptor {
                     }
                   },
                   CallAttributes.eventLoop(call.getAttributes()))
-              .exceptionally(
-                  failure -> {
-                    LOG.error("request failed with an internal error", failure);
-                    call.close(Status.fromThrowable(failure), new Metadata());
-                    return null;
-                  });
+              .exceptionally(failure -> {
+                LOG.error("request failed with an internal error", failure);
+                call.close(Status.fromThrowable(failure), new Metadata());
+                return null;
+              });
     }
 
     private void start(ServerCall.Listener<ReqT> listener) {

@@ -393,11 +393,10 @@ public final class Responder extends CallStageTimer {
         scope
             .bind(stage)
             .thenAccept(next)
-            .exceptionally(
-                failure -> {
-                  failInternal(Futures.unwrap(failure));
-                  return null;
-                });
+            .exceptionally(failure -> {
+              failInternal(Futures.unwrap(failure));
+              return null;
+            });
   }
 
   /** Returns whether the call has completed, been cancelled or exceeded its deadline. */

@@ -431,9 +431,8 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<FullHttpRe
     Map<String, String> headers = new HashMap<>();
     request
         .headers()
-        .forEach(
-            header ->
-                headers.putIfAbsent(header.getKey().toLowerCase(Locale.ROOT), header.getValue()));
+        .forEach(header ->
+            headers.putIfAbsent(header.getKey().toLowerCase(Locale.ROOT), header.getValue()));
     return new ServerHttpRequest(
         request.method().name(),
         path,

@@ -104,15 +104,14 @@ final class HttpRequestLimiter extends ChannelDuplexHandler {
 
   /** Returns a factory whose headers are charged while the codec collects them. */
   HttpHeadersFactory charging(DefaultHttpHeadersFactory factory) {
-    return factory.withNameValidator(
-        name -> {
-          factory.getNameValidator().validateName(name);
-          int before = CallKind.fieldOverheadBytes(headerFields++);
-          codecBytes.add(rejected ? 0 : CallKind.fieldOverheadBytes(headerFields) - before);
-          if (connection.memory().isClosed()) {
-            throw new TooLongHttpHeaderException();
-          }
-        });
+    return factory.withNameValidator(name -> {
+      factory.getNameValidator().validateName(name);
+      int before = CallKind.fieldOverheadBytes(headerFields++);
+      codecBytes.add(rejected ? 0 : CallKind.fieldOverheadBytes(headerFields) - before);
+      if (connection.memory().isClosed()) {
+        throw new TooLongHttpHeaderException();
+      }
+    });
   }
 
   ConnectionMemory memory() {

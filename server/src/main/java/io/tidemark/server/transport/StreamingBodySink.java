@@ -69,11 +69,10 @@ final class StreamingBodySink implements StreamingBody.Sink {
     if (!flushScheduled) {
       flushScheduled = true;
       ctx.executor()
-          .execute(
-              () -> {
-                flushScheduled = false;
-                ctx.flush();
-              });
+          .execute(() -> {
+            flushScheduled = false;
+            ctx.flush();
+          });
     }
   }
 

@@ -163,11 +163,10 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     pendingPing = null;
     pongInFlight = true;
     ctx.writeAndFlush(new PongWebSocketFrame(StreamingBodySink.wrap(ping)))
-        .addListener(
-            written -> {
-              pongInFlight = false;
-              sendPong();
-            });
+        .addListener(written -> {
+          pongInFlight = false;
+          sendPong();
+        });
   }
 
   @Override

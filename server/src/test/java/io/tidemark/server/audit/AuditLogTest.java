@@ -271,10 +271,8 @@ final class AuditLogTest {
         List.of(),
         EmptyRpcs.methods()
             .map(MethodDescriptor::getFullMethodName)
-            .filter(
-                name ->
-                    !log.contains(
-                        "'operation':'" + name.substring(name.lastIndexOf('.') + 1) + "'"))
+            .filter(name ->
+                !log.contains("'operation':'" + name.substring(name.lastIndexOf('.') + 1) + "'"))
             .toList());
     assertTrue(
         log.contains(

@@ -126,22 +126,20 @@ public final class PrometheusTextParser {
   /** Checks that bucket counts are cumulative and that the last bucket equals the total count. */
   private void checkHistograms() {
     Map<String, Double> before = new TreeMap<>();
-    samples.forEach(
-        (sample, value) -> {
-          int bound = sample.indexOf("le=\"");
-          if (sample.contains("_bucket{") && bound >= 0) {
-            String series = sample.substring(0, bound);
-            check(before.getOrDefault(series, 0.0) <= value, sample);
-            before.put(series, value);
-          }
-        });
-    before.forEach(
-        (series, all) -> {
-          String labels = series.substring(series.indexOf('{') + 1);
-          String count = series.substring(0, series.indexOf("_bucket{")) + "_count";
-          String inner = labels.isEmpty() ? "" : "{" + labels.replaceFirst(",$", "") + "}";
-          check(value(count + inner) == all, series);
-        });
+    samples.forEach((sample, value) -> {
+      int bound = sample.indexOf("le=\"");
+      if (sample.contains("_bucket{") && bound >= 0) {
+        String series = sample.substring(0, bound);
+        check(before.getOrDefault(series, 0.0) <= value, sample);
+        before.put(series, value);
+      }
+    });
+    before.forEach((series, all) -> {
+      String labels = series.substring(series.indexOf('{') + 1);
+      String count = series.substring(0, series.indexOf("_bucket{")) + "_count";
+      String inner = labels.isEmpty() ? "" : "{" + labels.replaceFirst(",$", "") + "}";
+      check(value(count + inner) == all, series);
+    });
   }
 
   private static void check(boolean condition, String line) {

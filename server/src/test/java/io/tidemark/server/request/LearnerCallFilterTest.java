@@ -104,10 +104,9 @@ final class LearnerCallFilterTest {
   @TestFactory
   Stream<DynamicTest> everyMethodIsServedOrRejected() {
     return EmptyRpcs.methods()
-        .map(
-            method ->
-                DynamicTest.dynamicTest(
-                    method.getFullMethodName(), () -> assertServedOrRejected(method)));
+        .map(method ->
+            DynamicTest.dynamicTest(
+                method.getFullMethodName(), () -> assertServedOrRejected(method)));
   }
 
   private static void assertServedOrRejected(MethodDescriptor<?, ?> method) throws Exception {

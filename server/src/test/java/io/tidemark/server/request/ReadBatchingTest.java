@@ -139,14 +139,13 @@ final class ReadBatchingTest {
     services.methodRegistry.add(
         KVGrpc.getRangeMethod(),
         (request, responder) ->
-            arrivals.add(
-                () ->
-                    readHandler.readKey(
-                        linearizable,
-                        executor,
-                        RequiredPermission.NONE,
-                        responder,
-                        view -> read.apply(request))));
+            arrivals.add(() ->
+                readHandler.readKey(
+                    linearizable,
+                    executor,
+                    RequiredPermission.NONE,
+                    responder,
+                    view -> read.apply(request))));
     return arrivals;
   }
 }

@@ -533,9 +533,8 @@ class ConsoleServiceTest {
       page.getChildrenList().forEach(child -> request.setAfter(child.getKey()));
     } while (page.getMore());
     List<String> expected = new ArrayList<>();
-    usage.forEach(
-        (child, sums) ->
-            expected.add(child + (child.endsWith("/") ? " holds " + sums[0] : " = 1 B")));
+    usage.forEach((child, sums) ->
+        expected.add(child + (child.endsWith("/") ? " holds " + sums[0] : " = 1 B")));
     assertEquals(expected, listed);
   }
 

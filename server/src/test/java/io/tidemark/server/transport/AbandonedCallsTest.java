@@ -40,12 +40,11 @@ final class AbandonedCallsTest {
 
   static Stream<Arguments> cases() {
     return Stream.of(Cause.values())
-        .flatMap(
-            cause ->
-                Stream.of(
-                    Arguments.of(cause, Wire.PLAIN, false),
-                    Arguments.of(cause, Wire.PLAIN, true),
-                    Arguments.of(cause, Wire.TLS, true)));
+        .flatMap(cause ->
+            Stream.of(
+                Arguments.of(cause, Wire.PLAIN, false),
+                Arguments.of(cause, Wire.PLAIN, true),
+                Arguments.of(cause, Wire.TLS, true)));
   }
 
   @ParameterizedTest

@@ -104,21 +104,19 @@ final class Http2BackpressureTest {
     for (int i = 0; i < connections * callsEach; i++) {
       calls.add(call(channels.get(i % connections), TestTransportServer.NEVER, request));
     }
-    Conditions.await(
-        () ->
-            pool.isUnderPressure()
-                || pool.waitingRequests() > 0
-                || (long) server.pendingReplies.size() * size >= 4_000_000);
+    Conditions.await(() ->
+        pool.isUnderPressure()
+            || pool.waitingRequests() > 0
+            || (long) server.pendingReplies.size() * size >= 4_000_000);
     connect();
     for (Future<BytesValue> call : calls) {
-      Conditions.await(
-          () -> {
-            Responder responder = server.pendingReplies.poll();
-            if (responder != null) {
-              responder.sendAndClose(bytes(2));
-            }
-            return call.isDone();
-          });
+      Conditions.await(() -> {
+        Responder responder = server.pendingReplies.poll();
+        if (responder != null) {
+          responder.sendAndClose(bytes(2));
+        }
+        return call.isDone();
+      });
       assertEquals(bytes(2), call.get());
     }
   }

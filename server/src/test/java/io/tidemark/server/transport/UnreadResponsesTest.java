@@ -85,11 +85,10 @@ final class UnreadResponsesTest {
     WeakReference<byte[]> request = requests.take();
     Conditions.await(() -> pool.cacheEvictions() == 1);
     assertTrue(pool.usedBytes() - idleBytes < LARGE_BYTES / 10);
-    Conditions.await(
-        () -> {
-          System.gc();
-          return request.get() == null;
-        });
+    Conditions.await(() -> {
+      System.gc();
+      return request.get() == null;
+    });
 
     long revision = services.store.revision();
     var compacted =

@@ -121,12 +121,11 @@ record AlarmGuard(ActiveAlarms activeAlarms) implements Command.Visitor<Optional
 
   private static boolean containsPut(List<RequestOp> operations) {
     return operations.stream()
-        .anyMatch(
-            operation ->
-                switch (operation.getRequestCase()) {
-                  case REQUEST_PUT -> true;
-                  case REQUEST_TXN -> containsPut(operation.getRequestTxn());
-                  case REQUEST_RANGE, REQUEST_DELETE_RANGE, REQUEST_NOT_SET -> false;
-                });
+        .anyMatch(operation ->
+            switch (operation.getRequestCase()) {
+              case REQUEST_PUT -> true;
+              case REQUEST_TXN -> containsPut(operation.getRequestTxn());
+              case REQUEST_RANGE, REQUEST_DELETE_RANGE, REQUEST_NOT_SET -> false;
+            });
   }
 }

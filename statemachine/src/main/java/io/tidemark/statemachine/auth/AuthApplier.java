@@ -263,10 +263,9 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     }
     List<Permission> permissions = new ArrayList<>(role.getKeyPermissionList());
     boolean removed =
-        permissions.removeIf(
-            permission ->
-                permission.getKey().equals(request.getKey())
-                    && permission.getRangeEnd().equals(request.getRangeEnd()));
+        permissions.removeIf(permission ->
+            permission.getKey().equals(request.getKey())
+                && permission.getRangeEnd().equals(request.getRangeEnd()));
     if (!removed) {
       return Optional.of(EtcdError.PERMISSION_NOT_GRANTED);
     }

@@ -213,11 +213,10 @@ public final class PermissionChecker {
 
   private @Nullable EtcdError checkKeys(Consumer<Predicate<ByteString>> scan, boolean writing) {
     AtomicReference<@Nullable EtcdError> error = new AtomicReference<>();
-    scan.accept(
-        key -> {
-          error.set(checkKeyRange(key, ByteString.EMPTY, writing));
-          return error.get() == null;
-        });
+    scan.accept(key -> {
+      error.set(checkKeyRange(key, ByteString.EMPTY, writing));
+      return error.get() == null;
+    });
     return error.get();
   }
 

@@ -104,10 +104,9 @@ final class CommandReader {
     List<LeaseCheckpoints.Checkpoint> checkpoints =
         request.getCheckpointsList().stream()
             .map(CommandReader::known)
-            .map(
-                each ->
-                    new LeaseCheckpoints.Checkpoint(
-                        each.getId(), each.getGrantIndex(), each.getMillis()))
+            .map(each ->
+                new LeaseCheckpoints.Checkpoint(
+                    each.getId(), each.getGrantIndex(), each.getMillis()))
             .toList();
     return new Command.CheckpointLeases(new LeaseCheckpoints(request.getTerm(), checkpoints));
   }

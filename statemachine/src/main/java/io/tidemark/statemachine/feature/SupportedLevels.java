@@ -64,18 +64,17 @@ public record SupportedLevels(List<FeatureLevel> levels) {
    */
   public FeatureLevel require(int number, String release) {
     return find(number, release)
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "the cluster is at feature level %d (Tidemark %s), but this build supports only levels %d (Tidemark %s) to %d (Tidemark %s); start this member with Tidemark %s or a later release that supports level %d"
-                        .formatted(
-                            number,
-                            release,
-                            min().number(),
-                            min().release(),
-                            max().number(),
-                            max().release(),
-                            release,
-                            number)));
+        .orElseThrow(() ->
+            new IllegalStateException(
+                "the cluster is at feature level %d (Tidemark %s), but this build supports only levels %d (Tidemark %s) to %d (Tidemark %s); start this member with Tidemark %s or a later release that supports level %d"
+                    .formatted(
+                        number,
+                        release,
+                        min().number(),
+                        min().release(),
+                        max().number(),
+                        max().release(),
+                        release,
+                        number)));
   }
 }

@@ -124,16 +124,15 @@ final class CompareEvaluator {
     while (!pending.isEmpty() && UNSIGNED.compare(pending.element().getKey(), kv.getKey()) <= 0) {
       open.add(pending.remove());
     }
-    open.removeIf(
-        compare -> {
-          onCompared.accept(kv);
-          if (!rangeOf(compare).contains(kv.getKey())) {
-            return true;
-          }
-          boolean matches = matches(compare, kv);
-          rangeResults.put(compare, matches);
-          return !matches;
-        });
+    open.removeIf(compare -> {
+      onCompared.accept(kv);
+      if (!rangeOf(compare).contains(kv.getKey())) {
+        return true;
+      }
+      boolean matches = matches(compare, kv);
+      rangeResults.put(compare, matches);
+      return !matches;
+    });
     return !open.isEmpty();
   }
 

@@ -129,9 +129,8 @@ public final class LeaseTable {
    * thread.
    */
   void publish(Map<Long, Optional<Lease>> changes, int sizeChange) {
-    changes.forEach(
-        (id, lease) ->
-            lease.ifPresentOrElse(present -> cache(id, present), () -> leases.remove(id)));
+    changes.forEach((id, lease) ->
+        lease.ifPresentOrElse(present -> cache(id, present), () -> leases.remove(id)));
     resize(sizeChange);
   }
 

@@ -50,10 +50,8 @@ public final class CommandArbitraries {
   private static Arbitrary<Command> grants() {
     return Combinators.combine(
             Arbitraries.of(7L, 8L, -9L, 0L), Arbitraries.of(1L, 2L, 9_000_000_001L))
-        .as(
-            (id, ttl) ->
-                new Command.LeaseGrant(
-                    LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build()));
+        .as((id, ttl) ->
+            new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build()));
   }
 
   private static Arbitrary<Command> revokes() {
@@ -117,41 +115,38 @@ public final class CommandArbitraries {
   static Arbitrary<PutRequest> puts() {
     return Combinators.combine(
             keys(), values(), trueOneIn(6), trueOneIn(6), trueOneIn(2), trueOneIn(3), leases())
-        .as(
-            (key, value, ignoreValue, ignoreLease, previous, leased, lease) ->
-                PutRequest.newBuilder()
-                    .setKey(key)
-                    .setValue(ignoreValue ? ByteString.EMPTY : value)
-                    .setIgnoreValue(ignoreValue)
-                    .setIgnoreLease(ignoreLease)
-                    .setPrevKv(previous)
-                    .setLease(leased ? lease : 0)
-                    .build());
+        .as((key, value, ignoreValue, ignoreLease, previous, leased, lease) ->
+            PutRequest.newBuilder()
+                .setKey(key)
+                .setValue(ignoreValue ? ByteString.EMPTY : value)
+                .setIgnoreValue(ignoreValue)
+                .setIgnoreLease(ignoreLease)
+                .setPrevKv(previous)
+                .setLease(leased ? lease : 0)
+                .build());
   }
 
   static Arbitrary<DeleteRangeRequest> deletes() {
     return Combinators.combine(keys(), ends(), trueOneIn(2))
-        .as(
-            (key, end, previous) ->
-                DeleteRangeRequest.newBuilder()
-                    .setKey(key)
-                    .setRangeEnd(end)
-                    .setPrevKv(previous)
-                    .build());
+        .as((key, end, previous) ->
+            DeleteRangeRequest.newBuilder()
+                .setKey(key)
+                .setRangeEnd(end)
+                .setPrevKv(previous)
+                .build());
   }
 
   /** Generates ranges with all options. */
   public static Arbitrary<RangeRequest> ranges() {
     Arbitrary<RangeRequest> plain =
         Combinators.combine(keys(), ends(), revisions(), Arbitraries.longs().between(-1, 4))
-            .as(
-                (key, end, revision, limit) ->
-                    RangeRequest.newBuilder()
-                        .setKey(key)
-                        .setRangeEnd(end)
-                        .setRevision(revision)
-                        .setLimit(limit)
-                        .build());
+            .as((key, end, revision, limit) ->
+                RangeRequest.newBuilder()
+                    .setKey(key)
+                    .setRangeEnd(end)
+                    .setRevision(revision)
+                    .setLimit(limit)
+                    .build());
     Arbitrary<SortOrder> orders =
         Arbitraries.of(SortOrder.NONE, SortOrder.ASCEND, SortOrder.DESCEND);
     Arbitrary<SortTarget> targets =
@@ -163,17 +158,16 @@ public final class CommandArbitraries {
             SortTarget.VALUE);
     return Combinators.combine(
             plain, orders, targets, trueOneIn(4), trueOneIn(6), bounds(), bounds(), bounds())
-        .as(
-            (range, order, target, keysOnly, countOnly, minMod, maxMod, maxCreate) ->
-                range.toBuilder()
-                    .setSortOrder(order)
-                    .setSortTarget(target)
-                    .setKeysOnly(keysOnly)
-                    .setCountOnly(countOnly)
-                    .setMinModRevision(minMod)
-                    .setMaxModRevision(maxMod)
-                    .setMaxCreateRevision(maxCreate)
-                    .build());
+        .as((range, order, target, keysOnly, countOnly, minMod, maxMod, maxCreate) ->
+            range.toBuilder()
+                .setSortOrder(order)
+                .setSortTarget(target)
+                .setKeysOnly(keysOnly)
+                .setCountOnly(countOnly)
+                .setMinModRevision(minMod)
+                .setMaxModRevision(maxMod)
+                .setMaxCreateRevision(maxCreate)
+                .build());
   }
 
   private static Arbitrary<Long> bounds() {
@@ -197,16 +191,15 @@ public final class CommandArbitraries {
             CompareResult.NOT_EQUAL);
     return Combinators.combine(
             keys(), ends(), targets, results, Arbitraries.longs().between(0, 4), values())
-        .as(
-            (key, end, target, result, number, value) ->
-                operand(
-                    Compare.newBuilder()
-                        .setKey(key)
-                        .setRangeEnd(end)
-                        .setTarget(target)
-                        .setResult(result),
-                    number,
-                    value));
+        .as((key, end, target, result, number, value) ->
+            operand(
+                Compare.newBuilder()
+                    .setKey(key)
+                    .setRangeEnd(end)
+                    .setTarget(target)
+                    .setResult(result),
+                number,
+                value));
   }
 
   private static Compare operand(Compare.Builder compare, long number, ByteString value) {

@@ -329,12 +329,11 @@ public final class RevertCommand extends CliCommand implements Runnable {
       if (dryRun) {
         return;
       }
-      plan.forEach(
-          (change, number) -> {
-            if (isPossible(connection, change) && writer.add(change)) {
-              plan.markDone(number);
-            }
-          });
+      plan.forEach((change, number) -> {
+        if (isPossible(connection, change) && writer.add(change)) {
+          plan.markDone(number);
+        }
+      });
       writer.flush();
     } catch (StatusRuntimeException e) {
       boolean isDenied = e.getStatus().getCode() == Status.Code.PERMISSION_DENIED;

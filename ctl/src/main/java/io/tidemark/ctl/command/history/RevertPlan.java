@@ -90,14 +90,13 @@ record RevertPlan(Path file, long from, long target, long timeMillis) {
       out.writeLong(target);
       out.writeLong(timeMillis);
       out.writeLong(0);
-      changes.accept(
-          change -> {
-            try {
-              change.toEvent().writeDelimitedTo(out);
-            } catch (IOException e) {
-              throw new UncheckedIOException(e);
-            }
-          });
+      changes.accept(change -> {
+        try {
+          change.toEvent().writeDelimitedTo(out);
+        } catch (IOException e) {
+          throw new UncheckedIOException(e);
+        }
+      });
       out.flush();
       stream.getFD().sync();
       Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);

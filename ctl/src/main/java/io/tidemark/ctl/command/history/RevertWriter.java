@@ -119,10 +119,9 @@ final class RevertWriter {
     TxnResponse response;
     try {
       response =
-          call(
-              kv ->
-                  (changes.size() == 1 ? kv : kv.withMaxInboundMessageSize(MAX_RESPONSE_BYTES))
-                      .txn(request));
+          call(kv ->
+              (changes.size() == 1 ? kv : kv.withMaxInboundMessageSize(MAX_RESPONSE_BYTES))
+                  .txn(request));
     } catch (StatusRuntimeException e) {
       handleFailure(changes, e, true);
       return;

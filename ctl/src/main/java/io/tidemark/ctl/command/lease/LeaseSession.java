@@ -145,11 +145,8 @@ final class LeaseSession implements AutoCloseable {
     }
     try {
       var unused =
-          connection.callWithTokenRefresh(
-              () ->
-                  connection
-                      .lease()
-                      .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
+          connection.callWithTokenRefresh(() ->
+              connection.lease().leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
     } catch (StatusRuntimeException ignored) {
       // A failed revoke is harmless: without keep-alives, the lease expires on its own.
     }

@@ -127,20 +127,19 @@ public final class BackupCommand {
     }
 
     private static String toJson(List<List<String>> rows) {
-      return JsonText.of(
-          json -> {
-            json.beginArray();
-            for (List<String> row : rows) {
-              json.beginObject().name("timeline").value(row.get(0));
-              json.name("from_revision").jsonValue(row.get(1)).name("from_time").value(row.get(2));
-              json.name("to_revision")
-                  .jsonValue(row.get(3))
-                  .name("to_time")
-                  .value(row.get(4))
-                  .endObject();
-            }
-            json.endArray();
-          });
+      return JsonText.of(json -> {
+        json.beginArray();
+        for (List<String> row : rows) {
+          json.beginObject().name("timeline").value(row.get(0));
+          json.name("from_revision").jsonValue(row.get(1)).name("from_time").value(row.get(2));
+          json.name("to_revision")
+              .jsonValue(row.get(3))
+              .name("to_time")
+              .value(row.get(4))
+              .endObject();
+        }
+        json.endArray();
+      });
     }
   }
 

@@ -14,10 +14,9 @@ record TopClient(String member, ClientUsage usage) {
   /** Returns the clients that the members report, most active first. */
   static List<TopClient> of(MembersResponse response) {
     return response.getMembersList().stream()
-        .flatMap(
-            view ->
-                view.getStatus().getClientsList().stream()
-                    .map(usage -> new TopClient(view.getMember().getName(), usage)))
+        .flatMap(view ->
+            view.getStatus().getClientsList().stream()
+                .map(usage -> new TopClient(view.getMember().getName(), usage)))
         .sorted(Comparator.comparingDouble(client -> -client.usage().getActivity()))
         .toList();
   }

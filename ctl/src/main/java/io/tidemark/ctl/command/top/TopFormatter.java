@@ -118,18 +118,17 @@ final class TopFormatter {
 
   /** Returns one JSON object; unknown values are null. */
   static String toJson(List<TopRow> rows, List<TopClient> clients) {
-    return JsonText.of(
-        json -> {
-          json.beginObject().name("members").beginArray();
-          for (TopRow row : rows) {
-            write(json, row);
-          }
-          json.endArray().name("clients").beginArray();
-          for (TopClient client : clients) {
-            writeClient(json, client);
-          }
-          json.endArray().endObject();
-        });
+    return JsonText.of(json -> {
+      json.beginObject().name("members").beginArray();
+      for (TopRow row : rows) {
+        write(json, row);
+      }
+      json.endArray().name("clients").beginArray();
+      for (TopClient client : clients) {
+        writeClient(json, client);
+      }
+      json.endArray().endObject();
+    });
   }
 
   private static void writeClient(JsonWriter json, TopClient client) throws IOException {

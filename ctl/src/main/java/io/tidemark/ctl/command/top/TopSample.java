@@ -30,16 +30,15 @@ record TopSample(
     Map<String, Double> metrics = new HashMap<>();
     text.lines()
         .filter(line -> !line.startsWith("#"))
-        .forEach(
-            line -> {
-              int value = line.lastIndexOf(' ');
-              int labels = line.indexOf('{');
-              int end = labels < 0 ? value : labels;
-              if (end > 0) {
-                metrics.merge(
-                    line.substring(0, end), parseNumber(line.substring(value + 1)), Double::sum);
-              }
-            });
+        .forEach(line -> {
+          int value = line.lastIndexOf(' ');
+          int labels = line.indexOf('{');
+          int end = labels < 0 ? value : labels;
+          if (end > 0) {
+            metrics.merge(
+                line.substring(0, end), parseNumber(line.substring(value + 1)), Double::sum);
+          }
+        });
     return metrics;
   }
 

@@ -160,40 +160,38 @@ public record ChaosResult(RunRecording recording, List<Violation> violations) {
     json.put(
         "faults",
         recording.faults().stream()
-            .map(
-                f ->
-                    new TreeMap<>(
-                        Map.of(
-                            "kind",
-                            f.scheduled().kind().flagName(),
-                            "members",
-                            f.members(),
-                            "evidence",
-                            f.evidence(),
-                            "failoverMillis",
-                            f.failoverMillis(),
-                            "recoveryMillis",
-                            f.recoveryMillis(),
-                            "writeOutageMillis",
-                            outageNanos(f, writes) / 1_000_000)))
+            .map(f ->
+                new TreeMap<>(
+                    Map.of(
+                        "kind",
+                        f.scheduled().kind().flagName(),
+                        "members",
+                        f.members(),
+                        "evidence",
+                        f.evidence(),
+                        "failoverMillis",
+                        f.failoverMillis(),
+                        "recoveryMillis",
+                        f.recoveryMillis(),
+                        "writeOutageMillis",
+                        outageNanos(f, writes) / 1_000_000)))
             .toList());
     json.put(
         "violations",
         violations.stream()
-            .map(
-                v ->
-                    new TreeMap<>(
-                        Map.of(
-                            "kind",
-                            v.kind(),
-                            "detail",
-                            v.detail(),
-                            "key",
-                            v.key(),
-                            "revision",
-                            v.revision(),
-                            "excerpt",
-                            ViolationExcerpt.of(recording, v))))
+            .map(v ->
+                new TreeMap<>(
+                    Map.of(
+                        "kind",
+                        v.kind(),
+                        "detail",
+                        v.detail(),
+                        "key",
+                        v.key(),
+                        "revision",
+                        v.revision(),
+                        "excerpt",
+                        ViolationExcerpt.of(recording, v))))
             .toList());
     Files.writeString(
         directory.resolve("result.json"),

@@ -39,21 +39,19 @@ final class ViolationExcerpt {
     runRecording.operations().stream()
         .filter(kvOperation -> isRelated(kvOperation, violation))
         .sorted(
-            Comparator.comparingLong(
-                o ->
-                    Math.abs(o.result().success().orElseThrow().revision() - violation.revision())))
+            Comparator.comparingLong(o ->
+                Math.abs(o.result().success().orElseThrow().revision() - violation.revision())))
         .limit(12)
-        .forEach(
-            kvOperation ->
-                add(
-                    kvOperation.startNanos(),
-                    String.format(
-                        Locale.ROOT,
-                        "%s %s -> %s (took %.1f ms)",
-                        kvOperation.client(),
-                        kvOperation.request(),
-                        oneLine(kvOperation.result()),
-                        (kvOperation.endNanos() - kvOperation.startNanos()) / 1e6)));
+        .forEach(kvOperation ->
+            add(
+                kvOperation.startNanos(),
+                String.format(
+                    Locale.ROOT,
+                    "%s %s -> %s (took %.1f ms)",
+                    kvOperation.client(),
+                    kvOperation.request(),
+                    oneLine(kvOperation.result()),
+                    (kvOperation.endNanos() - kvOperation.startNanos()) / 1e6)));
     for (WatchRecording watchRecording : runRecording.watchRecordings()) {
       if (watchRecording.purpose() == WatchRecording.Purpose.EVENT_LOG
           && violation.revision() > 0) {
@@ -78,21 +76,19 @@ final class ViolationExcerpt {
   private void collect(WatchRecording watchRecording) {
     for (WatchRecording.TimedResponse timedResponse : watchRecording.timedResponses()) {
       timedResponse.response().getEventsList().stream()
-          .filter(
-              event ->
-                  Math.abs(event.getKv().getModRevision() - violation.revision()) < REVISION_WINDOW
-                      && (violation.key().isEmpty()
-                          || violation.key().equals(event.getKv().getKey().toStringUtf8())))
-          .forEach(
-              event ->
-                  add(
-                      timedResponse.nanos(),
-                      "m"
-                          + watchRecording.member()
-                          + " delivered "
-                          + event.getType()
-                          + " "
-                          + oneLine(event.getKv())));
+          .filter(event ->
+              Math.abs(event.getKv().getModRevision() - violation.revision()) < REVISION_WINDOW
+                  && (violation.key().isEmpty()
+                      || violation.key().equals(event.getKv().getKey().toStringUtf8())))
+          .forEach(event ->
+              add(
+                  timedResponse.nanos(),
+                  "m"
+                      + watchRecording.member()
+                      + " delivered "
+                      + event.getType()
+                      + " "
+                      + oneLine(event.getKv())));
     }
   }
 

@@ -138,9 +138,8 @@ final class UnsyncedEntries {
       return false;
     }
     if (Files.isDirectory(source, NOFOLLOW_LINKS)) {
-      directories.replaceAll(
-          (inode, path) ->
-              path.startsWith(source) ? target.resolve(source.relativize(path)) : path);
+      directories.replaceAll((inode, path) ->
+          path.startsWith(source) ? target.resolve(source.relativize(path)) : path);
     }
     try {
       Files.move(source, target, StandardCopyOption.ATOMIC_MOVE);

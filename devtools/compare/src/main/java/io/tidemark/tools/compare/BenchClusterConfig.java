@@ -33,17 +33,16 @@ record BenchClusterConfig(int members, List<String> flags) {
             .mapToObj(i -> "m" + i + "=http://127.0.0.1:" + (firstPeerPort + i))
             .collect(Collectors.joining(","));
     return IntStream.range(0, members)
-        .mapToObj(
-            i ->
-                new MemberSpec(
-                    "m" + i,
-                    firstPort + i,
-                    firstPeerPort + i,
-                    "http",
-                    directory,
-                    initialCluster,
-                    flags,
-                    Map.of()))
+        .mapToObj(i ->
+            new MemberSpec(
+                "m" + i,
+                firstPort + i,
+                firstPeerPort + i,
+                "http",
+                directory,
+                initialCluster,
+                flags,
+                Map.of()))
         .toList();
   }
 }

@@ -20,15 +20,14 @@ public final class CompareMain {
         .setOverwrittenOptionsAllowed(true)
         .registerConverter(Duration.class, CompareMain::parseDuration)
         .setCaseInsensitiveEnumValuesAllowed(true)
-        .setExecutionExceptionHandler(
-            (failure, commandLine, parsed) -> {
-              if (!(failure instanceof BenchException || failure instanceof IOException)) {
-                throw failure;
-              }
-              Object cause = failure instanceof IOException ? failure : failure.getMessage();
-              commandLine.getErr().println("compare: " + cause);
-              return 1;
-            });
+        .setExecutionExceptionHandler((failure, commandLine, parsed) -> {
+          if (!(failure instanceof BenchException || failure instanceof IOException)) {
+            throw failure;
+          }
+          Object cause = failure instanceof IOException ? failure : failure.getMessage();
+          commandLine.getErr().println("compare: " + cause);
+          return 1;
+        });
   }
 
   private static Duration parseDuration(String value) {

@@ -55,28 +55,26 @@ final class DelayProxy implements AutoCloseable {
     BlockingQueue<Chunk> delayed = new LinkedBlockingQueue<>();
     Semaphore room = new Semaphore(MAX_DELAYED_BYTES);
     byte[] buffer = new byte[READ_BYTES];
-    repeat(
-        () -> {
-          int length = read(from, buffer);
-          room.acquire(length);
-          ByteBuffer bytes = ByteBuffer.wrap(Arrays.copyOf(buffer, length));
-          delayed.add(new Chunk(bytes, System.nanoTime() + delayNanos));
-          return length > 0;
-        });
-    repeat(
-        () -> {
-          Chunk chunk = delayed.take();
-          while (chunk.dueNanos() - System.nanoTime() > 0) {
-            LockSupport.parkNanos(chunk.dueNanos() - System.nanoTime());
-          }
-          if (!chunk.bytes().hasRemaining()) {
-            to.close();
-            return false;
-          }
-          to.getOutputStream().write(chunk.bytes().array());
-          room.release(chunk.bytes().remaining());
-          return true;
-        });
+    repeat(() -> {
+      int length = read(from, buffer);
+      room.acquire(length);
+      ByteBuffer bytes = ByteBuffer.wrap(Arrays.copyOf(buffer, length));
+      delayed.add(new Chunk(bytes, System.nanoTime() + delayNanos));
+      return length > 0;
+    });
+    repeat(() -> {
+      Chunk chunk = delayed.take();
+      while (chunk.dueNanos() - System.nanoTime() > 0) {
+        LockSupport.parkNanos(chunk.dueNanos() - System.nanoTime());
+      }
+      if (!chunk.bytes().hasRemaining()) {
+        to.close();
+        return false;
+      }
+      to.getOutputStream().write(chunk.bytes().array());
+      room.release(chunk.bytes().remaining());
+      return true;
+    });
   }
 
   /** Returns the number of bytes read, which is 0 once the connection has ended in any way. */
@@ -91,11 +89,10 @@ final class DelayProxy implements AutoCloseable {
   /** Repeats a step on a thread of its own, until it throws or returns false. */
   private void repeat(Callable<Boolean> step) {
     var unused =
-        threads.submit(
-            () -> {
-              while (step.call()) {}
-              return null;
-            });
+        threads.submit(() -> {
+          while (step.call()) {}
+          return null;
+        });
   }
 
   /** Stops listening. Open connections end when the processes at their ends do. */

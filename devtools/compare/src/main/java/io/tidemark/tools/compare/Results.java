@@ -69,13 +69,12 @@ final class Results {
   /** Returns all tables, with the medians, and the median and the range of the pairs' ratios. */
   String toMarkdown() {
     Map<String, StringBuilder> tables = new LinkedHashMap<>();
-    rows.forEach(
-        (measure, row) ->
-            tables
-                .computeIfAbsent(measure.table(), Results::newTable)
-                .append(row.medians(measure.title()))
-                .append(row.ratios())
-                .append('\n'));
+    rows.forEach((measure, row) ->
+        tables
+            .computeIfAbsent(measure.table(), Results::newTable)
+            .append(row.medians(measure.title()))
+            .append(row.ratios())
+            .append('\n'));
     return String.join("\n", tables.values());
   }
 

@@ -38,9 +38,8 @@ record SystemUnderTest(String name, String program) {
           .filter(line -> line.startsWith(label))
           .map(line -> productName() + " " + line.substring(label.length()))
           .findFirst()
-          .orElseThrow(
-              () ->
-                  new BenchException(program + " --version printed unexpected output: " + output));
+          .orElseThrow(() ->
+              new BenchException(program + " --version printed unexpected output: " + output));
     } catch (IOException e) {
       throw new BenchException("failed to run " + program + ": " + e.getMessage(), e);
     }

@@ -34,9 +34,8 @@ final class FailpointRegistry {
   List<String> setAll(String assignments) {
     List<String> unknown = new ArrayList<>();
     parse(assignments)
-        .forEach(
-            (name, terms) ->
-                find(name).ifPresentOrElse(point -> point.set(terms), () -> unknown.add(name)));
+        .forEach((name, terms) ->
+            find(name).ifPresentOrElse(point -> point.set(terms), () -> unknown.add(name)));
     return unknown;
   }
 

@@ -141,13 +141,12 @@ final class FuzzClient implements AutoCloseable {
     }
     var unused =
         http.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString())
-            .handle(
-                (response, failure) -> {
-                  complete(
-                      seed,
-                      response == null ? Status.UNAVAILABLE.withCause(failure) : status(response));
-                  return response;
-                });
+            .handle((response, failure) -> {
+              complete(
+                  seed,
+                  response == null ? Status.UNAVAILABLE.withCause(failure) : status(response));
+              return response;
+            });
   }
 
   /**

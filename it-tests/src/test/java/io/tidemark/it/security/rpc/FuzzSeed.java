@@ -136,10 +136,8 @@ record FuzzSeed(
     List.of(PermissionMatrix.ENABLE, PermissionMatrix.DISABLE, PermissionMatrix.LOGIN)
         .forEach(row -> calls.add(of(row.method(), row.requiredAccess(), row.request(), paths)));
     complexRequests()
-        .forEach(
-            seedRequest ->
-                calls.add(
-                    of(seedRequest.method(), RequiredAccess.KEYS, seedRequest.request(), paths)));
+        .forEach(seedRequest ->
+            calls.add(of(seedRequest.method(), RequiredAccess.KEYS, seedRequest.request(), paths)));
     return calls;
   }
 

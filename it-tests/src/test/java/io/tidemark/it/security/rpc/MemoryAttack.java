@@ -65,10 +65,9 @@ record MemoryAttack(HostileRequest request, Protocol protocol, Ending ending) {
       }
     }
     all.removeIf(attack -> !attack.isGrpc() && seed.path() == null);
-    all.removeIf(
-        attack ->
-            attack.request.shape().equals(HostileRequest.FRAGMENTS)
-                && attack.protocol != Protocol.WEBSOCKET);
+    all.removeIf(attack ->
+        attack.request.shape().equals(HostileRequest.FRAGMENTS)
+            && attack.protocol != Protocol.WEBSOCKET);
     return all;
   }
 

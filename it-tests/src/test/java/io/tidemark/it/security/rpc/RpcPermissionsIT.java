@@ -136,13 +136,12 @@ final class RpcPermissionsIT {
     cluster.awaitLeader();
     cluster
         .clientEndpoints()
-        .forEach(
-            uri ->
-                channels.add(
-                    NettyChannelBuilder.forAddress(uri.getHost(), uri.getPort())
-                        .usePlaintext()
-                        .maxInboundMessageSize(Integer.MAX_VALUE)
-                        .build()));
+        .forEach(uri ->
+            channels.add(
+                NettyChannelBuilder.forAddress(uri.getHost(), uri.getPort())
+                    .usePlaintext()
+                    .maxInboundMessageSize(Integer.MAX_VALUE)
+                    .build()));
     return cluster;
   }
 

@@ -51,16 +51,11 @@ final class FakePeer implements AutoCloseable {
    * HTTPS_PROXY}.
    */
   static Listener proxy(IntFunction<FakePeer> peerByPort) throws IOException {
-    return new Listener(
-        socket -> {
-          String target = readHead(socket.getInputStream()).split(" ", -1)[1];
-          socket
-              .getOutputStream()
-              .write("HTTP/1.1 200 OK\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-          peerByPort
-              .apply(Integer.parseInt(target.substring(target.indexOf(':') + 1)))
-              .serve(socket);
-        });
+    return new Listener(socket -> {
+      String target = readHead(socket.getInputStream()).split(" ", -1)[1];
+      socket.getOutputStream().write("HTTP/1.1 200 OK\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+      peerByPort.apply(Integer.parseInt(target.substring(target.indexOf(':') + 1))).serve(socket);
+    });
   }
 
   private static String readHead(InputStream in) throws IOException {

@@ -30,16 +30,15 @@ final class ShardedMap extends AbstractMap<ByteSequence, KeyValue> {
   ShardedMap with(Map<ByteSequence, Optional<KeyValue>> changes) {
     List<Map<ByteSequence, KeyValue>> next = new ArrayList<>(shards);
     BitSet copied = new BitSet();
-    changes.forEach(
-        (key, value) -> {
-          int index = shardOf(key);
-          if (!copied.get(index)) {
-            copied.set(index);
-            next.set(index, new HashMap<>(shards.get(index)));
-          }
-          Map<ByteSequence, KeyValue> shard = next.get(index);
-          value.ifPresentOrElse(kv -> shard.put(key, kv), () -> shard.remove(key));
-        });
+    changes.forEach((key, value) -> {
+      int index = shardOf(key);
+      if (!copied.get(index)) {
+        copied.set(index);
+        next.set(index, new HashMap<>(shards.get(index)));
+      }
+      Map<ByteSequence, KeyValue> shard = next.get(index);
+      value.ifPresentOrElse(kv -> shard.put(key, kv), () -> shard.remove(key));
+    });
     return new ShardedMap(next);
   }
 

@@ -143,10 +143,9 @@ abstract class AbstractListWatchCacheTest {
   @Test
   void callsListenersOnItsOwnThreadAndKeepsSnapshotsImmutable() {
     ListWatchCache cache = start(builder());
-    cache.addListener(
-        keys -> {
-          throw new IllegalStateException("thrown by the test");
-        });
+    cache.addListener(keys -> {
+      throw new IllegalStateException("thrown by the test");
+    });
     record(cache);
     awaitTrue("the first call", () -> changes.size() == 1);
     putAll("a");
@@ -186,11 +185,10 @@ abstract class AbstractListWatchCacheTest {
     awaitRevision(cache, put("/p/large", "first"));
     CompletableFuture<Void> blocked = new CompletableFuture<>();
     CompletableFuture<Void> released = new CompletableFuture<>();
-    cache.addListener(
-        keys -> {
-          blocked.complete(null);
-          join(released);
-        });
+    cache.addListener(keys -> {
+      blocked.complete(null);
+      join(released);
+    });
     join(blocked);
     for (int i = 1; i <= 17; i++) {
       int written = i;

@@ -50,16 +50,15 @@ final class CacheTestSupport {
   /** Returns all fields of each key, sorted, because jetcd's KeyValue does not implement equals. */
   static List<String> describe(Collection<KeyValue> kvs) {
     return kvs.stream()
-        .map(
-            kv ->
-                "%s=%s created %d modified %d version %d lease %d"
-                    .formatted(
-                        kv.getKey(),
-                        kv.getValue(),
-                        kv.getCreateRevision(),
-                        kv.getModRevision(),
-                        kv.getVersion(),
-                        kv.getLease()))
+        .map(kv ->
+            "%s=%s created %d modified %d version %d lease %d"
+                .formatted(
+                    kv.getKey(),
+                    kv.getValue(),
+                    kv.getCreateRevision(),
+                    kv.getModRevision(),
+                    kv.getVersion(),
+                    kv.getLease()))
         .sorted()
         .toList();
   }

@@ -270,12 +270,11 @@ class ListWatchCacheFaultTest {
         List.of(Client.builder(), ListWatchCache.withCoalescing(Client.builder()))) {
       ListWatchCache cache = start(connect(endpoints, client), Duration.ofSeconds(10));
       Map<ByteSequence, KeyValue> copy = new HashMap<>();
-      cache.addListener(
-          keys -> {
-            Snapshot snapshot = cache.snapshot();
-            keys.forEach(key -> copy.compute(key, (k, old) -> snapshot.entries().get(k)));
-            observations.add(new Observation(snapshot, List.copyOf(copy.values())));
-          });
+      cache.addListener(keys -> {
+        Snapshot snapshot = cache.snapshot();
+        keys.forEach(key -> copy.compute(key, (k, old) -> snapshot.entries().get(k)));
+        observations.add(new Observation(snapshot, List.copyOf(copy.values())));
+      });
       caches.add(cache);
     }
     return caches;

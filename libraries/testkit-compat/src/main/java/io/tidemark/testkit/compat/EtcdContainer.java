@@ -115,13 +115,12 @@ public class EtcdContainer implements Startable {
   /** Starts the member unless it is running, and waits until it is ready. */
   @Override
   public void start() {
-    deployment.start(
-        directory ->
-            TidemarkCluster.builder()
-                .withMemberNames(node)
-                .withSsl(ssl)
-                .withDataDirectory(directory)
-                .withMemberArgs(0, flags()));
+    deployment.start(directory ->
+        TidemarkCluster.builder()
+            .withMemberNames(node)
+            .withSsl(ssl)
+            .withDataDirectory(directory)
+            .withMemberArgs(0, flags()));
   }
 
   /** Returns whether the member is running. */

@@ -53,11 +53,10 @@ final class RelayHandler extends SimpleChannelInboundHandler<ByteBuf> {
     aborted = true;
     destination
         .eventLoop()
-        .execute(
-            () -> {
-              reset(source);
-              reset(destination);
-            });
+        .execute(() -> {
+          reset(source);
+          reset(destination);
+        });
   }
 
   @Override

@@ -234,20 +234,18 @@ public final class LeadershipTransferManager {
     }
     return transferAndLog(
             target, timeout.compareTo(electionTimeout) < 0 ? timeout : electionTimeout)
-        .handle(
-            (reply, failure) -> {
-              boolean done = failure == null && reply.isSuccess();
-              if (!done) {
-                PendingTransferFix.clearPendingTransfer(division);
-              }
-              transferring.set(false);
-              return done;
-            })
-        .thenCompose(
-            done ->
-                done
-                    ? CompletableFuture.completedFuture(LeadershipTransferResult.DONE)
-                    : pollForLeader(RaftPeerId.valueOf(target), deadline));
+        .handle((reply, failure) -> {
+          boolean done = failure == null && reply.isSuccess();
+          if (!done) {
+            PendingTransferFix.clearPendingTransfer(division);
+          }
+          transferring.set(false);
+          return done;
+        })
+        .thenCompose(done ->
+            done
+                ? CompletableFuture.completedFuture(LeadershipTransferResult.DONE)
+                : pollForLeader(RaftPeerId.valueOf(target), deadline));
   }
 
   /** Polls until the target is the leader or the deadline has passed. */
@@ -274,26 +272,24 @@ public final class LeadershipTransferManager {
         .addKeyValue("transferee-member-id", target)
         .addKeyValue("transferee-member-name", appenders.name(target))
         .log("leadership transfer starting");
-    return transfer.whenComplete(
-        (reply, failure) -> {
-          if (failure == null && reply.isSuccess()) {
-            LOG.atInfo()
-                .addKeyValue("local-member-id", self)
-                .addKeyValue("old-leader-member-id", self)
-                .addKeyValue("new-leader-member-id", target)
-                .addKeyValue("new-leader-member-name", appenders.name(target))
-                .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
-                .log("leadership transfer finished");
-          } else {
-            LOG.atWarn()
-                .addKeyValue("local-member-id", self)
-                .addKeyValue("transferee-member-id", target)
-                .addKeyValue("transferee-member-name", appenders.name(target))
-                .addKeyValue(
-                    "error", String.valueOf(failure != null ? failure : reply.getException()))
-                .log("leadership transfer failed");
-          }
-        });
+    return transfer.whenComplete((reply, failure) -> {
+      if (failure == null && reply.isSuccess()) {
+        LOG.atInfo()
+            .addKeyValue("local-member-id", self)
+            .addKeyValue("old-leader-member-id", self)
+            .addKeyValue("new-leader-member-id", target)
+            .addKeyValue("new-leader-member-name", appenders.name(target))
+            .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
+            .log("leadership transfer finished");
+      } else {
+        LOG.atWarn()
+            .addKeyValue("local-member-id", self)
+            .addKeyValue("transferee-member-id", target)
+            .addKeyValue("transferee-member-name", appenders.name(target))
+            .addKeyValue("error", String.valueOf(failure != null ? failure : reply.getException()))
+            .log("leadership transfer failed");
+      }
+    });
   }
 
   private CompletableFuture<RaftClientReply> submitTransfer(

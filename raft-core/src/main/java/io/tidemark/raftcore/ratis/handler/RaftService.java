@@ -128,14 +128,13 @@ public final class RaftService {
 
   private void executeBlocking(Runnable task) {
     blockingMessages.incrementAndGet();
-    blockingExecutor.execute(
-        () -> {
-          try {
-            task.run();
-          } finally {
-            blockingMessages.decrementAndGet();
-          }
-        });
+    blockingExecutor.execute(() -> {
+      try {
+        task.run();
+      } finally {
+        blockingMessages.decrementAndGet();
+      }
+    });
   }
 
   private final class StreamExecutor implements Executor {

@@ -66,12 +66,10 @@ public record VoteHandler(
       RaftRpcRequestProto header = request.getServerRequest();
       long sender = sender(header);
       LogPosition lastEntry = position(request.getLeaderLastEntry());
-      respond(
-          () ->
-              StartLeaderElectionReplyProto.newBuilder()
-                  .setServerReply(
-                      replyTo(header).setSuccess(elections.onTimeoutNow(sender, lastEntry)))
-                  .build());
+      respond(() ->
+          StartLeaderElectionReplyProto.newBuilder()
+              .setServerReply(replyTo(header).setSuccess(elections.onTimeoutNow(sender, lastEntry)))
+              .build());
     }
   }
 

@@ -43,18 +43,16 @@ public record LogSyncer(Path directory, DurableIndexFile durableIndex, RaftEvent
    * installed snapshot before the log that it replaces is purged.
    */
   public void onNewEnd(long lastIndex) {
-    orFail(
-        () -> {
-          try (DirectoryStream<Path> cut =
-              Files.newDirectoryStream(directory, "log_*-" + lastIndex)) {
-            for (Path segment : cut) {
-              DurableFiles.fsyncFile(segment);
-            }
-          }
-          DurableFiles.fsyncDirectory(directory);
-          DurableFiles.fsyncDirectory(directory.resolveSibling("."));
-          durableIndex.lowerTo(lastIndex);
-        });
+    orFail(() -> {
+      try (DirectoryStream<Path> cut = Files.newDirectoryStream(directory, "log_*-" + lastIndex)) {
+        for (Path segment : cut) {
+          DurableFiles.fsyncFile(segment);
+        }
+      }
+      DurableFiles.fsyncDirectory(directory);
+      DurableFiles.fsyncDirectory(directory.resolveSibling("."));
+      durableIndex.lowerTo(lastIndex);
+    });
   }
 
   private void orFail(Io io) {

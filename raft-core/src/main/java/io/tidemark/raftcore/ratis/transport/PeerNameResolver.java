@@ -154,12 +154,11 @@ final class PeerNameResolver extends NameResolver {
 
   private void lookUpAndPublish(String host) {
     Runnable record = lookUp(host);
-    syncContext.execute(
-        () -> {
-          inFlight.remove(host);
-          record.run();
-          publish(endpoints());
-        });
+    syncContext.execute(() -> {
+      inFlight.remove(host);
+      record.run();
+      publish(endpoints());
+    });
   }
 
   /** Blocks on DNS. Returns the task that records the result in the synchronization context. */

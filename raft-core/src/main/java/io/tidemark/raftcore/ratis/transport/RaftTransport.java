@@ -77,13 +77,12 @@ public final class RaftTransport implements GrpcServices {
   /** Closes the channels to the peers whose IDs match. Does not block. */
   public static void removePeers(RaftServer server, Predicate<String> ids) {
     Map<RaftPeerId, Channels> peers = ((RaftTransport) server.getServerRpc()).peers;
-    peers.forEach(
-        (peer, channels) -> {
-          if (ids.test(peer.toString()) && peers.remove(peer, channels)) {
-            channels.entries().shutdownNow();
-            channels.heartbeats().shutdownNow();
-          }
-        });
+    peers.forEach((peer, channels) -> {
+      if (ids.test(peer.toString()) && peers.remove(peer, channels)) {
+        channels.entries().shutdownNow();
+        channels.heartbeats().shutdownNow();
+      }
+    });
   }
 
   private Channels channels(RaftPeerId peer) {

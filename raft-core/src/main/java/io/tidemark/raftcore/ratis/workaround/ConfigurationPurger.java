@@ -29,15 +29,13 @@ public final class ConfigurationPurger {
     // A follower that is missing from the map would not count in the size of a majority.
     RaftConfiguration current = division.getRaftConf();
     followers(division)
-        .ifPresent(
-            followers ->
-                followers
-                    .keySet()
-                    .removeIf(
-                        id ->
-                            isRemoved.test(id.toString())
-                                && current.getPeer(id, RaftPeerRole.FOLLOWER, RaftPeerRole.LISTENER)
-                                    == null));
+        .ifPresent(followers ->
+            followers
+                .keySet()
+                .removeIf(id ->
+                    isRemoved.test(id.toString())
+                        && current.getPeer(id, RaftPeerRole.FOLLOWER, RaftPeerRole.LISTENER)
+                            == null));
   }
 
   /**

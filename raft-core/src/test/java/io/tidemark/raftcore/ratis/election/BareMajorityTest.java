@@ -75,10 +75,8 @@ final class BareMajorityTest {
           "all acknowledgements",
           () ->
               four.stream()
-                  .allMatch(
-                      node ->
-                          node == leader
-                              || group.hasReplicated(cluster.id(node), group.lastIndex())));
+                  .allMatch(node ->
+                      node == leader || group.hasReplicated(cluster.id(node), group.lastIndex())));
       int survivor = (leader + 1) % 3;
       int longest = hasLongestLog ? subject : survivor;
 

@@ -68,17 +68,15 @@ final class CrashPoint {
   private void copyAt(Failpoint failpoint, Path source, Runnable onCopied) {
     AtomicBoolean due = new AtomicBoolean(true);
     failpoints.add(failpoint);
-    failpoint.enable(
-        () -> {
-          if (Thread.currentThread().getName().contains(cluster.peerId(node))
-              && due.getAndSet(false)) {
-            synchronized (this) {
-              network.isolate(node);
-              copy(source, copyOf(source));
-              onCopied.run();
-            }
-          }
-        });
+    failpoint.enable(() -> {
+      if (Thread.currentThread().getName().contains(cluster.peerId(node)) && due.getAndSet(false)) {
+        synchronized (this) {
+          network.isolate(node);
+          copy(source, copyOf(source));
+          onCopied.run();
+        }
+      }
+    });
   }
 
   private Path copyOf(Path source) {

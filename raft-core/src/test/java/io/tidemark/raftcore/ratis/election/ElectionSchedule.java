@@ -487,11 +487,10 @@ final class ElectionSchedule {
           "a commit by " + nodes,
           () ->
               nodes.stream()
-                  .anyMatch(
-                      node ->
-                          cluster.stateMachine(node).lines().contains(line)
-                              || (cluster.node(node).isLeader()
-                                  && propose(node, line).join() == SubmitResult.APPLIED)));
+                  .anyMatch(node ->
+                      cluster.stateMachine(node).lines().contains(line)
+                          || (cluster.node(node).isLeader()
+                              && propose(node, line).join() == SubmitResult.APPLIED)));
       acknowledged.add(line);
     }
   }

@@ -41,14 +41,13 @@ final class InlineLogAppenderTest {
       Set<String> missing = ConcurrentHashMap.newKeySet();
       missing.addAll(List.of("send", "receive", "commit"));
       Thread proposer = Thread.currentThread();
-      onSend(
-          request -> {
-            if (request.getEntriesCount() > 0 && Thread.currentThread().equals(proposer)) {
-              missing.remove("send");
-            } else if (isOnEventLoop() && isCalledBy("updateCommit")) {
-              missing.remove("commit");
-            }
-          });
+      onSend(request -> {
+        if (request.getEntriesCount() > 0 && Thread.currentThread().equals(proposer)) {
+          missing.remove("send");
+        } else if (isOnEventLoop() && isCalledBy("updateCommit")) {
+          missing.remove("commit");
+        }
+      });
       CodeInjectionForTesting.put(
           RECEIVE,
           (local, remote, args) ->
@@ -76,13 +75,12 @@ final class InlineLogAppenderTest {
       var stream = (ReplicationStream) RatisInternals.field(appender, "stream");
       long next = appender.getFollower().getNextIndex();
       List<Long> callIds = new CopyOnWriteArrayList<>();
-      onSend(
-          request -> {
-            RaftRpcRequestProto header = request.getServerRequest();
-            if (request.getEntriesCount() > 0 && header.getReplyId().toStringUtf8().equals(id)) {
-              callIds.add(header.getCallId());
-            }
-          });
+      onSend(request -> {
+        RaftRpcRequestProto header = request.getServerRequest();
+        if (request.getEntriesCount() > 0 && header.getReplyId().toStringUtf8().equals(id)) {
+          callIds.add(header.getCallId());
+        }
+      });
       CodeInjectionForTesting.put(
           RECEIVE,
           (local, remote, args) ->
@@ -116,12 +114,11 @@ final class InlineLogAppenderTest {
       int leader = cluster.awaitLeader(-1);
       InlineLogAppender appender = appender(cluster, leader, 1 - leader);
       AtomicInteger failures = new AtomicInteger(10);
-      onSend(
-          request -> {
-            if (request.getEntriesCount() > 0 && failures.getAndDecrement() > 0) {
-              throw new IllegalStateException("injected appender failure");
-            }
-          });
+      onSend(request -> {
+        if (request.getEntriesCount() > 0 && failures.getAndDecrement() > 0) {
+          throw new IllegalStateException("injected appender failure");
+        }
+      });
 
       assertEquals(1, cluster.append(leader, "v"));
 

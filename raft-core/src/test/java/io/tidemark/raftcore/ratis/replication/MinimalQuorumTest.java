@@ -44,33 +44,29 @@ final class MinimalQuorumTest {
   @Test
   void commitsEntryWhoseResponseWasLost() throws Exception {
     AtomicBoolean entries = new AtomicBoolean();
-    assertWriteSurvives(
-        () -> {
-          CodeInjectionForTesting.put(
-              RECEIVE,
-              (local, remote, request) -> {
-                entries.compareAndSet(false, hasEntries(request[1]));
-                return false;
-              });
-          CodeInjectionForTesting.put(
-              RESPOND, (local, remote, request) -> failOnceIf(entries.get()));
-        });
+    assertWriteSurvives(() -> {
+      CodeInjectionForTesting.put(
+          RECEIVE,
+          (local, remote, request) -> {
+            entries.compareAndSet(false, hasEntries(request[1]));
+            return false;
+          });
+      CodeInjectionForTesting.put(RESPOND, (local, remote, request) -> failOnceIf(entries.get()));
+    });
   }
 
   @Test
   void resendsLostEntry() throws Exception {
-    assertWriteSurvives(
-        () ->
-            CodeInjectionForTesting.put(
-                RECEIVE, (local, remote, request) -> failOnceIf(hasEntries(request[1]))));
+    assertWriteSurvives(() ->
+        CodeInjectionForTesting.put(
+            RECEIVE, (local, remote, request) -> failOnceIf(hasEntries(request[1]))));
   }
 
   @Test
   void commitsThroughRestartedAppender() throws Exception {
-    assertWriteSurvives(
-        () ->
-            Failpoint.BEFORE_SEND_APPEND.enable(
-                AppendEntriesRequestProto.class, request -> failOnceIf(hasEntries(request))));
+    assertWriteSurvives(() ->
+        Failpoint.BEFORE_SEND_APPEND.enable(
+            AppendEntriesRequestProto.class, request -> failOnceIf(hasEntries(request))));
   }
 
   private boolean failOnceIf(boolean condition) {

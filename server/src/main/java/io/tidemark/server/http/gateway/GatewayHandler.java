@@ -79,12 +79,11 @@ public record GatewayHandler(MethodRegistry methodRegistry) implements HttpHandl
                   }
                 },
                 eventLoop)
-            .exceptionally(
-                failure -> {
-                  LOG.warn("HTTP request failed", failure);
-                  eventLoop.execute(socket::end);
-                  return null;
-                });
+            .exceptionally(failure -> {
+              LOG.warn("HTTP request failed", failure);
+              eventLoop.execute(socket::end);
+              return null;
+            });
   }
 
   private CompletionStage<ServerHttpResponse> call(

@@ -25,14 +25,13 @@ final class GatewayHeaders {
    */
   static Metadata toMetadata(Map<String, String> headers) {
     Metadata metadata = new Metadata();
-    headers.forEach(
-        (name, value) -> {
-          if (name.equals("authorization")) {
-            put(metadata, name, value);
-          } else if (name.startsWith(METADATA_PREFIX)) {
-            put(metadata, name.substring(METADATA_PREFIX.length()), value);
-          }
-        });
+    headers.forEach((name, value) -> {
+      if (name.equals("authorization")) {
+        put(metadata, name, value);
+      } else if (name.startsWith(METADATA_PREFIX)) {
+        put(metadata, name.substring(METADATA_PREFIX.length()), value);
+      }
+    });
     return metadata;
   }
 

@@ -19,12 +19,11 @@ final class JsonErrors {
   static ServerHttpResponse unaryError(Status status) {
     return ServerHttpResponse.json(
         httpStatus(status.getCode()),
-        JsonText.object(
-            json -> {
-              json.name("error").value(description(status));
-              json.name("code").value(status.getCode().value());
-              json.name("message").value(description(status));
-            }));
+        JsonText.object(json -> {
+          json.name("error").value(description(status));
+          json.name("code").value(status.getCode().value());
+          json.name("message").value(description(status));
+        }));
   }
 
   /** Returns the response for a streaming call that failed before its first message. */
@@ -34,14 +33,13 @@ final class JsonErrors {
 
   /** Returns the final line of a failed stream. */
   static String streamErrorLine(Status status) {
-    return JsonText.object(
-            json -> {
-              json.name("error").beginObject();
-              json.name("grpc_code").value(status.getCode().value());
-              json.name("http_code").value(httpStatus(status.getCode()));
-              json.name("code").value(status.getCode().value());
-              json.name("message").value(description(status)).endObject();
-            })
+    return JsonText.object(json -> {
+      json.name("error").beginObject();
+      json.name("grpc_code").value(status.getCode().value());
+      json.name("http_code").value(httpStatus(status.getCode()));
+      json.name("code").value(status.getCode().value());
+      json.name("message").value(description(status)).endObject();
+    })
         + "\n";
   }
 

@@ -51,15 +51,14 @@ public record DebugVarsHandler(Map<String, Object> settings, StatusReporter repo
     if (reporter.mayRequireAuthentication()) {
       return arguments;
     }
-    settings.forEach(
-        (flag, value) ->
-            arguments.add(
-                "--"
-                    + flag
-                    + "="
-                    + (value instanceof List<?> items
-                        ? items.stream().map(String::valueOf).collect(Collectors.joining(","))
-                        : value)));
+    settings.forEach((flag, value) ->
+        arguments.add(
+            "--"
+                + flag
+                + "="
+                + (value instanceof List<?> items
+                    ? items.stream().map(String::valueOf).collect(Collectors.joining(","))
+                    : value)));
     return arguments;
   }
 
@@ -86,12 +85,11 @@ public record DebugVarsHandler(Map<String, Object> settings, StatusReporter repo
     JsonObject progress = new JsonObject();
     reporter
         .matchIndexes()
-        .forEach(
-            (id, match) -> {
-              JsonObject follower = new JsonObject();
-              follower.addProperty("match", match);
-              progress.add(id, follower);
-            });
+        .forEach((id, match) -> {
+          JsonObject follower = new JsonObject();
+          follower.addProperty("match", match);
+          progress.add(id, follower);
+        });
     JsonObject json = new JsonObject();
     json.addProperty("id", Long.toHexString(status.memberId()));
     json.addProperty("term", status.term());

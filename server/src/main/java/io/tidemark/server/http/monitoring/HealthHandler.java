@@ -83,11 +83,10 @@ public final class HealthHandler {
 
   private CompletionStage<ServerHttpResponse> health(ServerHttpRequest request) {
     return checkHealth(request)
-        .thenApply(
-            response -> {
-              (response.status() == 200 ? successes : failures).inc();
-              return response;
-            });
+        .thenApply(response -> {
+          (response.status() == 200 ? successes : failures).inc();
+          return response;
+        });
   }
 
   private CompletionStage<ServerHttpResponse> checkHealth(ServerHttpRequest request) {
@@ -102,9 +101,8 @@ public final class HealthHandler {
       return CompletableFuture.completedFuture(unhealthy("RAFT NO LEADER"));
     }
     return (serializable ? healthChecks.serializableRead() : healthChecks.linearizableRead())
-        .thenApply(
-            error ->
-                error.isEmpty() ? healthResponse(true, "") : unhealthy("RANGE ERROR:" + error));
+        .thenApply(error ->
+            error.isEmpty() ? healthResponse(true, "") : unhealthy("RANGE ERROR:" + error));
   }
 
   private static ServerHttpResponse unhealthy(String reason) {
@@ -115,9 +113,8 @@ public final class HealthHandler {
   private static ServerHttpResponse healthResponse(boolean healthy, String reason) {
     return ServerHttpResponse.json(
         healthy ? 200 : 503,
-        JsonText.object(
-            json ->
-                json.name("health").value(String.valueOf(healthy)).name("reason").value(reason)));
+        JsonText.object(json ->
+            json.name("health").value(String.valueOf(healthy)).name("reason").value(reason)));
   }
 
   /** A stalled apply has no check of its own, so that the list of checks stays that of etcd. */
@@ -177,12 +174,9 @@ public final class HealthHandler {
 
   private static ServerHttpResponse report(Map<String, String> errors, boolean verbose) {
     StringBuilder lines = new StringBuilder();
-    errors.forEach(
-        (name, error) ->
-            lines.append(
-                error.isEmpty()
-                    ? "[+]" + name + " ok\n"
-                    : "[-]" + name + " failed: " + error + "\n"));
+    errors.forEach((name, error) ->
+        lines.append(
+            error.isEmpty() ? "[+]" + name + " ok\n" : "[-]" + name + " failed: " + error + "\n"));
     if (errors.values().stream().allMatch(String::isEmpty)) {
       return ServerHttpResponse.text(200, verbose ? lines + "ok\n" : "ok\n");
     }

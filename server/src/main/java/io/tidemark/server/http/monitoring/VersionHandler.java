@@ -42,16 +42,15 @@ public final class VersionHandler implements HttpHandler {
     boolean known = wasDecided || decided.getAsBoolean();
     wasDecided = known;
     String body =
-        JsonText.object(
-            json -> {
-              json.name("etcdserver").value(version.server());
-              json.name("etcdcluster").value(known ? version.cluster() : "not_decided");
-              json.name("storage").value(known ? version.cluster() : "unknown");
-              json.name("tidemark").value(TidemarkVersion.TIDEMARK);
-              json.name("featureLevel").value(featureLevel.getAsInt());
-              json.name("minFeatureLevel").value(SupportedLevels.OF_PROCESS.min().number());
-              json.name("maxFeatureLevel").value(SupportedLevels.OF_PROCESS.max().number());
-            });
+        JsonText.object(json -> {
+          json.name("etcdserver").value(version.server());
+          json.name("etcdcluster").value(known ? version.cluster() : "not_decided");
+          json.name("storage").value(known ? version.cluster() : "unknown");
+          json.name("tidemark").value(TidemarkVersion.TIDEMARK);
+          json.name("featureLevel").value(featureLevel.getAsInt());
+          json.name("minFeatureLevel").value(SupportedLevels.OF_PROCESS.min().number());
+          json.name("maxFeatureLevel").value(SupportedLevels.OF_PROCESS.max().number());
+        });
     return CompletableFuture.completedFuture(ServerHttpResponse.json(200, body));
   }
 }

@@ -104,13 +104,12 @@ public final class AuthBootstrap {
     ByteString hash = root == null ? null : root.getPassword();
     Futures.logFailure(
         CompletableFuture.supplyAsync(() -> hasher.matches(secret, hash), hasher.executorFor(hash))
-            .thenAccept(
-                matches -> {
-                  if (!matches) {
-                    LOG.warn(
-                        "authentication is already enabled and root has another password, so"
-                            + " --root-password is ignored; change it with `user passwd root`");
-                  }
-                }));
+            .thenAccept(matches -> {
+              if (!matches) {
+                LOG.warn(
+                    "authentication is already enabled and root has another password, so"
+                        + " --root-password is ignored; change it with `user passwd root`");
+              }
+            }));
   }
 }

@@ -146,15 +146,13 @@ final class SimpleTokenProvider implements TokenProvider, TokenListener {
       return;
     }
     Map<String, Queue<Candidate>> byUser = new HashMap<>();
-    sessions.forEach(
-        (token, session) ->
-            byUser
-                .computeIfAbsent(
-                    session.user,
-                    user ->
-                        new PriorityQueue<>(
-                            Comparator.comparingLong(Candidate::idleNanos).reversed()))
-                .add(new Candidate(token, now - session.lastUsedNanos)));
+    sessions.forEach((token, session) ->
+        byUser
+            .computeIfAbsent(
+                session.user,
+                user ->
+                    new PriorityQueue<>(Comparator.comparingLong(Candidate::idleNanos).reversed()))
+            .add(new Candidate(token, now - session.lastUsedNanos)));
     Queue<Queue<Candidate>> largestFirst =
         new PriorityQueue<>(Comparator.comparingInt(tokens -> -tokens.size()));
     largestFirst.addAll(byUser.values());

@@ -127,13 +127,12 @@ final class KeyWatcher implements AutoCloseable {
         long polled = streamGeneration;
         client
             .executor()
-            .execute(
-                () -> {
-                  if (polled == generation.get()) {
-                    deliver(message);
-                  }
-                  CallAttributes.execute(client.eventLoop(), this::onDelivered);
-                });
+            .execute(() -> {
+              if (polled == generation.get()) {
+                deliver(message);
+              }
+              CallAttributes.execute(client.eventLoop(), this::onDelivered);
+            });
       }
     }
   }

@@ -168,13 +168,12 @@ final class LocalKvClient {
    */
   CompletableFuture<Long> proclaim(LeaderKey leader, long lease, ByteString value) {
     return txn(WaitQueueKeys.ifOwned(leader, WaitQueueKeys.put(leader.getKey(), value, lease)))
-        .thenApply(
-            done -> {
-              if (!done.getSucceeded()) {
-                throw new CallRejectedException(NOT_LEADER);
-              }
-              return done.getHeader().getRevision();
-            });
+        .thenApply(done -> {
+          if (!done.getSucceeded()) {
+            throw new CallRejectedException(NOT_LEADER);
+          }
+          return done.getHeader().getRevision();
+        });
   }
 
   CompletableFuture<TxnResponse> txn(TxnRequest request) {
@@ -187,13 +186,12 @@ final class LocalKvClient {
     CompactionHold hold = context.store().holdCompaction();
     call.onResponded(hold::close);
     return execute(command, BackendQuota.cost(request), context.validator().validateTxn(request))
-        .thenCompose(
-            result -> {
-              onApplied.accept(result);
-              return result.complete()
-                  ? CompletableFuture.completedFuture(result.response())
-                  : CompletableFuture.supplyAsync(() -> read(command, result, hold), executor());
-            })
+        .thenCompose(result -> {
+          onApplied.accept(result);
+          return result.complete()
+              ? CompletableFuture.completedFuture(result.response())
+              : CompletableFuture.supplyAsync(() -> read(command, result, hold), executor());
+        })
         .whenComplete((response, failure) -> hold.close())
         .thenApply(LocalKvClient::txnResponse);
   }
@@ -284,12 +282,11 @@ final class LocalKvClient {
   private CompletableFuture<Void> readBarrier() {
     return call.scope()
         .bind(context.authorizer().readBarrier())
-        .thenAccept(
-            failure -> {
-              if (failure.isPresent()) {
-                throw new CallRejectedException(failure.get());
-              }
-            });
+        .thenAccept(failure -> {
+          if (failure.isPresent()) {
+            throw new CallRejectedException(failure.get());
+          }
+        });
   }
 
   /**

@@ -60,21 +60,19 @@ final class WaiterCall {
    */
   void start(
       long requestedLease, Function<Long, CompletableFuture<Void>> enqueue, Runnable onDone) {
-    responder.onDone(
-        () -> {
-          var unused = dequeue();
-          onDone.run();
-        });
+    responder.onDone(() -> {
+      var unused = dequeue();
+      onDone.run();
+    });
     var unused =
         client
             .leaseOrGrant(requestedLease)
             .thenCompose(enqueue)
-            .exceptionally(
-                failure -> {
-                  var unused2 = dequeue();
-                  CallRejectedException.report(responder, failure);
-                  return null;
-                });
+            .exceptionally(failure -> {
+              var unused2 = dequeue();
+              CallRejectedException.report(responder, failure);
+              return null;
+            });
   }
 
   /** Writes the call's key, and responds once it owns the lock. */
@@ -99,9 +97,8 @@ final class WaiterCall {
   private CompletableFuture<Void> awaitOwnership(ByteString key, TxnResponse enqueued) {
     markEnqueued(key, enqueued.getSucceeded(), enqueued.getHeader().getRevision());
     return awaitFirst(key, enqueued, "mutex: session is expired")
-        .thenAccept(
-            revision ->
-                respond(LockResponse.newBuilder().setHeader(client.header(revision)).setKey(key)));
+        .thenAccept(revision ->
+            respond(LockResponse.newBuilder().setHeader(client.header(revision)).setKey(key)));
   }
 
   /** Writes the candidate's key and value, and responds once it is the leader. */
@@ -130,12 +127,11 @@ final class WaiterCall {
     return written
         .thenAccept(modRevision -> markEnqueued(key, enqueued.getSucceeded(), modRevision))
         .thenCompose(marked -> awaitFirst(key, enqueued, LocalKvClient.NOT_LEADER))
-        .thenRun(
-            () ->
-                respond(
-                    CampaignResponse.newBuilder()
-                        .setHeader(client.header(revision))
-                        .setLeader(leader)));
+        .thenRun(() ->
+            respond(
+                CampaignResponse.newBuilder()
+                    .setHeader(client.header(revision))
+                    .setLeader(leader)));
   }
 
   private void respond(MessageLite.Builder response) {

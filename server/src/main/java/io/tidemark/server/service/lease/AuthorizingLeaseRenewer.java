@@ -47,9 +47,8 @@ record AuthorizingLeaseRenewer(
         context.authorizer().needsReadBarrier(credentials)
             ? counted(context.authorizer().readBarrier(), client, scope)
             : CompletableFuture.completedFuture(Optional.empty());
-    return ready.thenCompose(
-        failure ->
-            failure.isPresent() ? failed(failure.get()) : authorizeAndRenew(id, client, scope));
+    return ready.thenCompose(failure ->
+        failure.isPresent() ? failed(failure.get()) : authorizeAndRenew(id, client, scope));
   }
 
   private static <T> CompletableFuture<T> counted(
@@ -79,19 +78,17 @@ record AuthorizingLeaseRenewer(
         };
     try {
       return counted(CompletableFuture.supplyAsync(check, executor), client, scope)
-          .thenCompose(
-              rejection ->
-                  rejection.isPresent()
-                      ? failed(rejection.get())
-                      : counted(keepAlives.request(id), client, scope))
-          .exceptionally(
-              storeClosed -> {
-                LOG.atWarn()
-                    .addKeyValue("lease-id", Long.toHexString(id))
-                    .addKeyValue("error", storeClosed.toString())
-                    .log("failed to renew lease");
-                return new LeaseResult.Failed(EtcdError.STOPPED);
-              });
+          .thenCompose(rejection ->
+              rejection.isPresent()
+                  ? failed(rejection.get())
+                  : counted(keepAlives.request(id), client, scope))
+          .exceptionally(storeClosed -> {
+            LOG.atWarn()
+                .addKeyValue("lease-id", Long.toHexString(id))
+                .addKeyValue("error", storeClosed.toString())
+                .log("failed to renew lease");
+            return new LeaseResult.Failed(EtcdError.STOPPED);
+          });
     } catch (RejectedExecutionException stopped) {
       return failed(EtcdError.STOPPED);
     }

@@ -74,11 +74,10 @@ final class SnapshotCall {
 
   /** Runs the first step, on a backup thread. */
   void start(BucketHistogram durationSeconds) {
-    responder.onDone(
-        () -> {
-          release();
-          durationSeconds.observe((System.nanoTime() - startNanos) / 1e9);
-        });
+    responder.onDone(() -> {
+      release();
+      durationSeconds.observe((System.nanoTime() - startNanos) / 1e9);
+    });
     step(null, 0);
   }
 

@@ -90,16 +90,15 @@ final class GrpcFlowControl extends Http2FrameListenerDecorator {
       window = windows().initialWindowSize();
       http2
           .connection()
-          .forEachActiveStream(
-              stream -> {
-                InboundStream inboundStream = stream.getProperty(key);
-                if (inboundStream != null) {
-                  inboundStream.admit(0);
-                } else {
-                  windows().incrementWindowSize(stream, 0);
-                }
-                return true;
-              });
+          .forEachActiveStream(stream -> {
+            InboundStream inboundStream = stream.getProperty(key);
+            if (inboundStream != null) {
+              inboundStream.admit(0);
+            } else {
+              windows().incrementWindowSize(stream, 0);
+            }
+            return true;
+          });
     }
     super.onSettingsAckRead(ctx);
   }

@@ -122,23 +122,21 @@ final class Http2ResponseWriter implements ResponseWriter {
       onCompleted.run();
     } else if (!stream.isHeadersSent()) { // grpc-netty has queued the headers for a later task
       ctx.executor()
-          .execute(
-              () -> {
-                write(data, onCompleted, onWritten);
-                flush();
-              });
+          .execute(() -> {
+            write(data, onCompleted, onWritten);
+            flush();
+          });
     } else {
       http2
           .encoder()
           .writeData(ctx, streamId, data, 0, false, ctx.newPromise())
-          .addListener(
-              written -> {
-                bufferBytes = 0;
-                onCompleted.run();
-                if (written.isSuccess()) {
-                  onWritten.run();
-                }
-              });
+          .addListener(written -> {
+            bufferBytes = 0;
+            onCompleted.run();
+            if (written.isSuccess()) {
+              onWritten.run();
+            }
+          });
     }
   }
 

@@ -320,12 +320,11 @@ class JsonGatewayTest {
       String body = "{\"create_request\":{\"key\":\"" + base64("m" + i) + "\"}}";
       all[i] =
           HTTP.sendAsync(request("/v3/watch", body).build(), HttpResponse.BodyHandlers.ofLines())
-              .thenAccept(
-                  response -> {
-                    try (Stream<String> lines = response.body()) {
-                      assertNotNull(lines.iterator().next());
-                    }
-                  });
+              .thenAccept(response -> {
+                try (Stream<String> lines = response.body()) {
+                  assertNotNull(lines.iterator().next());
+                }
+              });
     }
     CompletableFuture.allOf(all).get(30, TimeUnit.SECONDS);
   }

@@ -57,11 +57,10 @@ final class AuthEnableLagTest {
           AuthGrpc.newBlockingStub(root).authDisable(AuthDisableRequest.newBuilder().build());
 
       CountDownLatch applying = new CountDownLatch(1);
-      Failpoint.BEFORE_APPLY_ENTRY.enableOnce(
-          () -> {
-            applying.countDown();
-            sleepUninterruptibly(Duration.ofSeconds(1));
-          });
+      Failpoint.BEFORE_APPLY_ENTRY.enableOnce(() -> {
+        applying.countDown();
+        sleepUninterruptibly(Duration.ofSeconds(1));
+      });
       var enabling =
           AuthGrpc.newFutureStub(server.channel).authEnable(AuthEnableRequest.getDefaultInstance());
       applying.await(); // until AuthEnable is in the log but not yet applied

@@ -61,15 +61,14 @@ public record MemberState(
 
   private static String memberList(MemberListResponse list) {
     return list.getMembersList().stream()
-        .map(
-            member ->
-                String.format(
-                    Locale.ROOT,
-                    "%x %s %s%s",
-                    member.getID(),
-                    member.getName(),
-                    member.getPeerURLsList(),
-                    member.getIsLearner() ? " learner" : ""))
+        .map(member ->
+            String.format(
+                Locale.ROOT,
+                "%x %s %s%s",
+                member.getID(),
+                member.getName(),
+                member.getPeerURLsList(),
+                member.getIsLearner() ? " learner" : ""))
         .sorted()
         .collect(Collectors.joining("\n"));
   }

@@ -33,26 +33,25 @@ record MergedEventLog(EventLog log, Map<Long, Long> firstSeenNanos, List<Violati
     for (WatchRecording watchRecording : watchRecordings) {
       if (watchRecording.purpose() == WatchRecording.Purpose.EVENT_LOG) {
         byRevision(watchRecording, firstSeenNanos)
-            .forEach(
-                (revision, received) -> {
-                  List<Event> before = events.putIfAbsent(revision, received);
-                  if (before != null && compactedPrevKvs.matchesWithoutPrevKv(received, before)) {
-                    events.put(revision, received); // Keep the copy that has prev_kv.
-                  } else if (before != null
-                      && !compactedPrevKvs.matchesWithoutPrevKv(before, received)) {
-                    violations.add(
-                        new Violation(
-                            Violation.Kind.MEMBERS_DIFFER,
-                            "revision "
-                                + revision
-                                + " is "
-                                + before
-                                + "; on m"
-                                + watchRecording.member()
-                                + " it is "
-                                + received));
-                  }
-                });
+            .forEach((revision, received) -> {
+              List<Event> before = events.putIfAbsent(revision, received);
+              if (before != null && compactedPrevKvs.matchesWithoutPrevKv(received, before)) {
+                events.put(revision, received); // Keep the copy that has prev_kv.
+              } else if (before != null
+                  && !compactedPrevKvs.matchesWithoutPrevKv(before, received)) {
+                violations.add(
+                    new Violation(
+                        Violation.Kind.MEMBERS_DIFFER,
+                        "revision "
+                            + revision
+                            + " is "
+                            + before
+                            + "; on m"
+                            + watchRecording.member()
+                            + " it is "
+                            + received));
+              }
+            });
       }
     }
     List<Event> all = events.values().stream().flatMap(List::stream).toList();

@@ -34,9 +34,8 @@ public final class RecordingChecker {
             log, runRecording.operations(), KEY_PREFIX, runRecording.compactions()));
     runRecording
         .watchRecordings()
-        .forEach(
-            watchRecording ->
-                violations.addAll(checkWatches(log, watchRecording, compactedPrevKvs)));
+        .forEach(watchRecording ->
+            violations.addAll(checkWatches(log, watchRecording, compactedPrevKvs)));
     violations.addAll(LockChecker.check(mergedLog, LockWorkload.NAME, runRecording.lockHolds()));
     violations.addAll(
         LeaseChecker.check(
@@ -56,10 +55,8 @@ public final class RecordingChecker {
     for (WatchCreateRequest request : watchRecording.requests()) {
       boolean created =
           watchRecording.timedResponses().stream()
-              .anyMatch(
-                  a ->
-                      a.response().getCreated()
-                          && a.response().getWatchId() == request.getWatchId());
+              .anyMatch(a ->
+                  a.response().getCreated() && a.response().getWatchId() == request.getWatchId());
       if (created) {
         violations.addAll(
             WatchChecker.check(
@@ -89,12 +86,11 @@ public final class RecordingChecker {
    */
   private static List<Violation> checkBackups(List<BackupRecord> backups) {
     return backups.stream()
-        .filter(
-            backup ->
-                backup.isComplete()
-                    ? backup.revision() < backup.floor()
-                        || (backup.ceiling() > 0 && backup.revision() > backup.ceiling())
-                    : backup.outcome().startsWith(BackupRecord.DAMAGED))
+        .filter(backup ->
+            backup.isComplete()
+                ? backup.revision() < backup.floor()
+                    || (backup.ceiling() > 0 && backup.revision() > backup.ceiling())
+                : backup.outcome().startsWith(BackupRecord.DAMAGED))
         .map(backup -> new Violation(Violation.Kind.WRONG_BACKUP, backup.toString()))
         .toList();
   }
@@ -109,13 +105,11 @@ public final class RecordingChecker {
   /** Checks that all members have the same final member list, with one entry per member. */
   private static List<Violation> checkMemberLists(List<MemberState> states) {
     return states.stream()
-        .filter(
-            state ->
-                !state.memberList().equals(states.get(0).memberList())
-                    || state.memberList().lines().count() != states.size())
-        .map(
-            state ->
-                membersDiffer("m" + state.member() + " has the member list\n" + state.memberList()))
+        .filter(state ->
+            !state.memberList().equals(states.get(0).memberList())
+                || state.memberList().lines().count() != states.size())
+        .map(state ->
+            membersDiffer("m" + state.member() + " has the member list\n" + state.memberList()))
         .toList();
   }
 

@@ -50,12 +50,11 @@ final class CompareRevisionChooser {
         modRevisions.put(current.getKey().toStringUtf8(), current.getModRevision());
       }
     }
-    modRevisions.forEach(
-        (key, modRevision) -> {
-          Observed before = byKey.getOrDefault(key, UNOBSERVED);
-          if (success.revision() > before.revision() && modRevision != before.modRevision()) {
-            byKey.put(key, new Observed(success.revision(), modRevision, before.modRevision()));
-          }
-        });
+    modRevisions.forEach((key, modRevision) -> {
+      Observed before = byKey.getOrDefault(key, UNOBSERVED);
+      if (success.revision() > before.revision() && modRevision != before.modRevision()) {
+        byKey.put(key, new Observed(success.revision(), modRevision, before.modRevision()));
+      }
+    });
   }
 }

@@ -168,17 +168,16 @@ public final class HistoryChecker {
     operations.stream()
         .filter(kvOperation -> isDelete(kvOperation.request()))
         .sorted(Comparator.comparingLong(KvOperation::startNanos))
-        .forEach(
-            kvOperation -> {
-              Optional<Success> success = kvOperation.result().success();
-              if (success.isPresent() && success.get().changed()) {
-                acknowledged.putIfAbsent(success.get().revision(), kvOperation);
-              } else if (success.isEmpty() && !kvOperation.result().isRejected()) {
-                indeterminate
-                    .computeIfAbsent(kvOperation.request().key(), key -> new ArrayDeque<>())
-                    .add(kvOperation);
-              }
-            });
+        .forEach(kvOperation -> {
+          Optional<Success> success = kvOperation.result().success();
+          if (success.isPresent() && success.get().changed()) {
+            acknowledged.putIfAbsent(success.get().revision(), kvOperation);
+          } else if (success.isEmpty() && !kvOperation.result().isRejected()) {
+            indeterminate
+                .computeIfAbsent(kvOperation.request().key(), key -> new ArrayDeque<>())
+                .add(kvOperation);
+          }
+        });
     for (Event event : log.events()) {
       if (event.getType() == Event.EventType.DELETE && isInScope(event)) {
         attributeDelete(event, acknowledged, indeterminate);
@@ -262,12 +261,11 @@ public final class HistoryChecker {
 
   private boolean comparisonsHold(KvRequest.Txn txn, long revision) {
     return txn.expectedModRevisions().entrySet().stream()
-        .allMatch(
-            expected ->
-                log.stateAt(expected.getKey(), revision)
-                    .map(KeyValue::getModRevision)
-                    .orElse(0L)
-                    .equals(expected.getValue()));
+        .allMatch(expected ->
+            log.stateAt(expected.getKey(), revision)
+                .map(KeyValue::getModRevision)
+                .orElse(0L)
+                .equals(expected.getValue()));
   }
 
   /**

@@ -66,15 +66,14 @@ public final class RecordingClient {
     public KvResult txn(KvRequest.Txn txn) {
       TxnRequest.Builder request = TxnRequest.newBuilder();
       txn.expectedModRevisions()
-          .forEach(
-              (key, modRevision) -> {
-                request
-                    .addCompareBuilder()
-                    .setKey(bytes(key))
-                    .setTarget(Compare.CompareTarget.MOD)
-                    .setModRevision(modRevision);
-                request.addFailureBuilder().getRequestRangeBuilder().setKey(bytes(key));
-              });
+          .forEach((key, modRevision) -> {
+            request
+                .addCompareBuilder()
+                .setKey(bytes(key))
+                .setTarget(Compare.CompareTarget.MOD)
+                .setModRevision(modRevision);
+            request.addFailureBuilder().getRequestRangeBuilder().setKey(bytes(key));
+          });
       txn.puts()
           .forEach(
               (key, value) -> request.addSuccessBuilder().setRequestPut(putRequest(key, value)));

@@ -49,12 +49,8 @@ public final class WatchWorkload extends Workload<WatchRecording> {
   public void watchEveryKey(List<MemberClient> members, int keys) {
     List<WatchCreateRequest> requests =
         IntStream.range(0, keys)
-            .mapToObj(
-                key ->
-                    WatchCreateRequest.newBuilder()
-                        .setWatchId(key + 1L)
-                        .setKey(keyName(key))
-                        .build())
+            .mapToObj(key ->
+                WatchCreateRequest.newBuilder().setWatchId(key + 1L).setKey(keyName(key)).build())
             .toList();
     start(
         "it-key-watcher-",

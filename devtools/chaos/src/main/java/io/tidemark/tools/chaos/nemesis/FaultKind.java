@@ -121,12 +121,11 @@ public enum FaultKind {
     return all.stream()
         .filter(kind -> kind.flagName().equals(text))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "unknown fault kind '"
-                        + text
-                        + "'; valid kinds are "
-                        + Arrays.toString(all.stream().map(FaultKind::flagName).toArray())));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "unknown fault kind '"
+                    + text
+                    + "'; valid kinds are "
+                    + Arrays.toString(all.stream().map(FaultKind::flagName).toArray())));
   }
 }

@@ -107,11 +107,10 @@ final class NetworkFault implements Fault {
         links ->
             cluster
                 .allBut(target)
-                .forEach(
-                    other -> {
-                      links.delay(target, other, () -> outgoingDelay);
-                      links.delay(other, target, () -> incomingDelay);
-                    }));
+                .forEach(other -> {
+                  links.delay(target, other, () -> outgoingDelay);
+                  links.delay(other, target, () -> incomingDelay);
+                }));
   }
 
   /**

@@ -57,7 +57,8 @@ class RecordingCheckerTest {
         - 1 backups and 2 membership changes matched the cluster's state;
         - all 2 members ended with the same keys, leases and member list.
 
-        PASSED: every check held, and the cluster recovered from every fault (seed 7).""",
+        PASSED: every check held, and the cluster recovered from every fault (seed 7).\
+        """,
         ChaosResult.of(RecordingFixtures.VALID).summary());
   }
 
