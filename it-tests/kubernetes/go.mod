@@ -2,12 +2,12 @@
 // GOFLAGS=-mod=mod. `go mod tidy` would remove the requirements, because no file here imports the tests.
 module tidemark/kubernetes
 
-go 1.26.0
+go 1.27.0
 
 require (
-	go.etcd.io/etcd/client/v3 v3.7.4
-	k8s.io/apiextensions-apiserver v0.37.2
-	k8s.io/apiserver v0.37.2
+	go.etcd.io/etcd/client/v3 v3.7.5
+	k8s.io/apiextensions-apiserver v0.38.0
+	k8s.io/apiserver v0.38.0
 )
 
 // Kubernetes' storage tests embed etcd. The launcher starts a member process instead.

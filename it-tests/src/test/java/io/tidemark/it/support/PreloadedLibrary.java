@@ -22,7 +22,7 @@ public final class PreloadedLibrary {
     }
     Path library = directory.resolve(name + ".so");
     ExternalCommand.Result result =
-        ExternalCommand.of("gcc", "-shared", "-fPIC", "-o", library.toString())
+        ExternalCommand.of("gcc", "-std=gnu23", "-shared", "-fPIC", "-o", library.toString())
             .withArgs(source.toString(), "-ldl")
             .run(Duration.ofSeconds(60));
     assertEquals(0, result.exitCode(), result::describe);

@@ -39,7 +39,7 @@ static void record(const char *rule, const char *operation) {
 
 static int fails(const char *name, const char *path) {
   const char *directory = getenv("DISKFULL_DIR"), *rule = getenv("DISKFULL_RULE");
-  if (directory == NULL || strncmp(path, directory, strlen(directory)) != 0) return 0;
+  if (directory == nullptr || strncmp(path, directory, strlen(directory)) != 0) return 0;
   int file = syscall(SYS_openat, AT_FDCWD, rule, O_RDONLY);
   if (file < 0) return 0;
   char text[256] = "", pattern[256], operation[PATH_MAX + 16];
@@ -66,7 +66,7 @@ static int path_of(int fd, char path[PATH_MAX]) {
 
 /* Returns whether a path is the open log segment, and the name of the file for its dropped pages. */
 static int is_segment(const char *path, char dropped[PATH_MAX]) {
-  return strstr(path, "/log_inprogress_") != NULL &&
+  return strstr(path, "/log_inprogress_") != nullptr &&
          snprintf(dropped, PATH_MAX, "%s.dropped", getenv("DISKFULL_RULE")) > 0;
 }
 
@@ -100,7 +100,7 @@ static int fsync_fails(int fd) {
 ssize_t write(int fd, const void *bytes, size_t length) {
   if (write_fails(fd, -1)) return -1;
   ssize_t written = syscall(SYS_write, fd, bytes, length);
-  if (fd == STDERR_FILENO && memmem(bytes, length, "fatal error", 11) != NULL) sleep(1);
+  if (fd == STDERR_FILENO && memmem(bytes, length, "fatal error", 11) != nullptr) sleep(1);
   return written;
 }
 

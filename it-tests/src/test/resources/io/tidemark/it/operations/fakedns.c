@@ -23,7 +23,7 @@ static const char *file_of(char *path, const char *name, const char *suffix) {
 
 static void mark(const char *path) {
   FILE *file = fopen(path, "a");
-  if (file != NULL) {
+  if (file != nullptr) {
     fputc('.', file);
     fclose(file);
   }
@@ -32,8 +32,8 @@ static void mark(const char *path) {
 int getaddrinfo(const char *name, const char *service, const struct addrinfo *hints,
                 struct addrinfo **result) {
   lookup_fn real = (lookup_fn)dlsym(RTLD_NEXT, "getaddrinfo");
-  const char *domain = name == NULL ? NULL : strrchr(name, '.');
-  if (domain == NULL || strcmp(domain, ".test") != 0) {
+  const char *domain = name == nullptr ? nullptr : strrchr(name, '.');
+  if (domain == nullptr || strcmp(domain, ".test") != 0) {
     return real(name, service, hints, result);
   }
   char path[PATH_MAX];
@@ -46,17 +46,17 @@ int getaddrinfo(const char *name, const char *service, const struct addrinfo *hi
     return EAI_AGAIN;
   }
   FILE *records = fopen(file_of(path, name, ""), "r");
-  if (records == NULL) {
+  if (records == nullptr) {
     return EAI_NONAME;
   }
   char address[64];
   struct addrinfo **tail = result;
-  *tail = NULL;
+  *tail = nullptr;
   while (fscanf(records, "%63s", address) == 1 && real(address, service, hints, tail) == 0) {
-    while (*tail != NULL) {
+    while (*tail != nullptr) {
       tail = &(*tail)->ai_next;
     }
   }
   fclose(records);
-  return *result == NULL ? EAI_NONAME : 0;
+  return *result == nullptr ? EAI_NONAME : 0;
 }

@@ -92,7 +92,7 @@ public final class PowerLossSimulator {
       Files.copy(Objects.requireNonNull(in), source, StandardCopyOption.REPLACE_EXISTING);
     }
     try {
-      return ExternalCommand.of("gcc", "-O2", "-shared", "-fPIC", "-o")
+      return ExternalCommand.of("gcc", "-std=gnu23", "-O2", "-shared", "-fPIC", "-o")
               .withArgs(directory.resolve("powerloss.so").toString())
               .withArgs(source.toString())
               .withArgs("-lpthread")

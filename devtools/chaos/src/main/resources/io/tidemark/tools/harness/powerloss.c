@@ -48,18 +48,18 @@ static const char *stall;
 static long changes_left;
 static char deleted[4096];
 
-__attribute__((constructor)) static void begin(void) {
+[[gnu::constructor]] static void begin() {
   directory = getenv("POWERLOSS_DIR");
   stall = getenv("POWERLOSS_STALL");
   const char *after = getenv("POWERLOSS_AFTER");
-  changes_left = after == NULL ? 0 : atol(after);
+  changes_left = after == nullptr ? 0 : atol(after);
 }
 
 /* Returns this process's journal; the caller holds the lock. The launcher script also creates one. */
-static int opened(void) {
+static int opened() {
   const char *name = getenv("POWERLOSS_JOURNAL");
   char path[4096];
-  if (journal >= 0 || name == NULL) {
+  if (journal >= 0 || name == nullptr) {
     return journal >= 0;
   }
   snprintf(path, sizeof path, "%s.%d", name, (int)getpid());
@@ -99,12 +99,12 @@ static int below(int fd, const char *name) {
 
 /* Whether the descriptor refers to a file below $POWERLOSS_DIR. */
 static int watched(int fd, struct stat *file) {
-  return directory != NULL && fstat(fd, file) == 0 && S_ISREG(file->st_mode) && below(fd, "");
+  return directory != nullptr && fstat(fd, file) == 0 && S_ISREG(file->st_mode) && below(fd, "");
 }
 
 /* Whether the descriptor refers to $POWERLOSS_DIR, its parent, or a directory below it. */
 static int watched_directory(int fd, struct stat *file) {
-  return directory != NULL && fstat(fd, file) == 0 && S_ISDIR(file->st_mode) &&
+  return directory != nullptr && fstat(fd, file) == 0 && S_ISDIR(file->st_mode) &&
          below(fd, strrchr(directory, '/') + 1);
 }
 
@@ -121,7 +121,7 @@ static void changing(enum kind kind, int fd, off_t offset, size_t length) {
   } else if (offset < 0) {
     offset = lseek(fd, 0, SEEK_CUR);
   }
-  char *kept = NULL;
+  char *kept = nullptr;
   uint64_t bytes = 0;
   if (offset < file.st_size) {
     uint64_t there = (uint64_t)(file.st_size - offset);
@@ -130,7 +130,7 @@ static void changing(enum kind kind, int fd, off_t offset, size_t length) {
     char link[64];
     snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
     int in = (int)syscall(SYS_openat, AT_FDCWD, link, O_RDONLY | O_CLOEXEC, 0);
-    ssize_t got = kept == NULL || in < 0 ? -1 : pread(in, kept, bytes, offset);
+    ssize_t got = kept == nullptr || in < 0 ? -1 : pread(in, kept, bytes, offset);
     if (got < 0) {
       abort(); /* the overwritten durable bytes would be missing from the journal */
     }
@@ -154,7 +154,7 @@ static int synced(int fd, long call) {
   struct stat file;
   int error = errno;
   int ours = watched(fd, &file) || watched_directory(fd, &file);
-  while (ours && stall != NULL && access(stall, F_OK) == 0) {
+  while (ours && stall != nullptr && access(stall, F_OK) == 0) {
     usleep(STALL_MICROS);
   }
   errno = error;
@@ -225,8 +225,8 @@ static int locate(int at, const char *path, struct entry *entry) {
   char parent[4096];
   struct stat file;
   const char *slash = strrchr(path, '/');
-  entry->name = slash == NULL ? path : slash + 1;
-  if (directory == NULL || *entry->name == 0) {
+  entry->name = slash == nullptr ? path : slash + 1;
+  if (directory == nullptr || *entry->name == 0) {
     return 0;
   }
   snprintf(parent, sizeof parent, "%.*s.", (int)(entry->name - path), path);
@@ -295,7 +295,7 @@ static int end_change(struct change *change, long result) {
 static void creating(struct change *change, int at, const char *path) {
   struct entry entry;
   if (locate(at, path, &entry) && !exists(at, path)) {
-    begin_change(change, CREATE, &entry, NULL);
+    begin_change(change, CREATE, &entry, nullptr);
   }
 }
 
@@ -350,11 +350,11 @@ static int deletable(int at, const char *path, int flags) {
     return 1;
   }
   DIR *entries = fdopendir((int)syscall(SYS_openat, at, path, O_RDONLY | O_CLOEXEC, 0));
-  if (entries == NULL) {
+  if (entries == nullptr) {
     return 0;
   }
   int count = 0;
-  while (readdir(entries) != NULL) {
+  while (readdir(entries) != nullptr) {
     count++;
   }
   closedir(entries);
@@ -365,7 +365,7 @@ int unlinkat(int at, const char *path, int flags) {
   struct change change = {0};
   struct entry entry;
   if (locate(at, path, &entry) && deletable(at, path, flags)) {
-    begin_change(&change, DELETE, &entry, NULL);
+    begin_change(&change, DELETE, &entry, nullptr);
     if (syscall(SYS_renameat2, at, path, AT_FDCWD, change.kept, 0) == 0) {
       return end_change(&change, 0);
     }
