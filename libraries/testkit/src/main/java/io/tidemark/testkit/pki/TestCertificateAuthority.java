@@ -1,11 +1,15 @@
 package io.tidemark.testkit.pki;
 
 import io.netty.pkitesting.CertificateBuilder;
+import io.netty.pkitesting.CertificateBuilder.KeyUsage;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.spec.ECGenParameterSpec;
 import java.time.Instant;
 import java.util.Date;
 import org.bouncycastle.asn1.x509.CRLReason;
@@ -13,14 +17,16 @@ import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNamesBuilder;
 import org.bouncycastle.cert.X509v2CRLBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v2CRLBuilder;
 import org.bouncycastle.operator.ContentSigner;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /**
- * A CA that writes its certificates to a directory as PEM files. Methods block on file I/O, and
- * throw {@link IllegalStateException} if it fails. Not thread-safe.
+ * A CA that writes its certificates to a directory as PEM files. They have the key identifiers and
+ * the CA's key usage that RFC 5280 requires, and that Python's {@code ssl} module checks. Methods
+ * block on file I/O, and throw {@link IllegalStateException} if it fails. Not thread-safe.
  */
 public final class TestCertificateAuthority {
   /** The certificate file, PKCS #8 key file and serial number of an issued certificate. */
@@ -34,7 +40,21 @@ public final class TestCertificateAuthority {
   public TestCertificateAuthority(Path directory, String commonName) {
     this.directory = directory;
     try {
-      this.ca = builder(commonName).setIsCertificateAuthority(true).buildSelfSigned();
+      KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+      generator.initialize(new ECGenParameterSpec("secp256r1"));
+      KeyPair keys = generator.generateKeyPair();
+      this.ca =
+          builder(commonName)
+              .keyPair(keys)
+              .setIsCertificateAuthority(true)
+              .setKeyUsage(true, KeyUsage.keyCertSign, KeyUsage.cRLSign)
+              .addExtensionOctetString(
+                  Extension.subjectKeyIdentifier.getId(),
+                  false,
+                  new JcaX509ExtensionUtils()
+                      .createSubjectKeyIdentifier(keys.getPublic())
+                      .getEncoded())
+              .buildSelfSigned();
       Files.createDirectories(directory);
       Files.writeString(certificate(), ca.getCertificatePEM());
     } catch (Exception failure) { // CertificateBuilder declares plain Exception
@@ -69,6 +89,12 @@ public final class TestCertificateAuthority {
           builder(commonName)
               .addExtensionOctetString(
                   Extension.subjectAlternativeName.getId(), false, names.build().getEncoded())
+              .addExtensionOctetString(
+                  Extension.authorityKeyIdentifier.getId(),
+                  false,
+                  new JcaX509ExtensionUtils()
+                      .createAuthorityKeyIdentifier(ca.getKeyPair().getPublic())
+                      .getEncoded())
               .addExtendedKeyUsageServerAuth()
               .addExtendedKeyUsageClientAuth()
               .buildIssuedBy(ca);
