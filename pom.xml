@@ -118,7 +118,7 @@
     <picocli.version>4.7.7</picocli.version>
     <!-- The version grpc-protobuf is built against; generated code and runtime must not differ. -->
     <protobuf.version>3.25.9</protobuf.version>
-    <ratis.version>3.3.0</ratis.version>
+    <ratis.version>3.3.1</ratis.version>
     <rocksdb.version>11.14.0</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml.version>2.7</snakeyaml.version>

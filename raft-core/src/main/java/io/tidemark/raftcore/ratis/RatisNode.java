@@ -294,7 +294,10 @@ public final class RatisNode {
         HardStateWriter.install(
             division, e -> events.onFatalError("persisting the term and vote", e));
     flushIndexGuard.install(division.getRaftLog());
-    StateMachineUpdaterFix.install(division);
+    StateMachineUpdaterFix updater = StateMachineUpdaterFix.install(division);
+    stateMachine.beforeUnexpectedClose(() ->
+        updater.repeatConfigurationWrite(
+            e -> events.onFatalError("saving the Raft configuration", e)));
     TransferTimerFix.install(division);
     var unused = threads.call(() -> CacheEvictionFix.install(division));
     Runnable insertChannel =
@@ -676,8 +679,7 @@ public final class RatisNode {
   private boolean closeServer() {
     expectClose();
     elections.stop();
-    boolean logClosed =
-        new RatisServerCloser(division, server, stateMachine::logWorker, peerServer::close).run();
+    boolean logClosed = new RatisServerCloser(division, server, peerServer::close).run();
 
     snapshotFsyncExecutor.shutdown();
     durableIndexFile.close();

@@ -89,8 +89,7 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
 
   private volatile Consumer<LogEntryProto> beforeConfiguration = entry -> {};
 
-  /** The thread that writes the Raft log; null until its first flush. */
-  private volatile @Nullable Thread logWorker;
+  private volatile Runnable beforeUnexpectedClose = () -> {};
 
   private volatile Runnable beforeLeaderChange = () -> {};
 
@@ -416,7 +415,6 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
    */
   @Override
   public CompletableFuture<Void> flush(long index) {
-    logWorker = Thread.currentThread();
     beforeFlush.run();
     return super.flush(index);
   }
@@ -431,12 +429,9 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
     return super.truncate(firstIndex);
   }
 
-  /**
-   * Returns the thread that writes this member's log, or null before its first flush. The thread
-   * cannot be found by name, because members in one JVM may have the same ID. Thread-safe.
-   */
-  @Nullable Thread logWorker() {
-    return logWorker;
+  /** Sets an action that may report why Ratis has closed the division. Thread-safe. */
+  void beforeUnexpectedClose(Runnable action) {
+    beforeUnexpectedClose = action;
   }
 
   /**
@@ -479,6 +474,7 @@ final class RatisStateMachineAdapter extends BaseStateMachine {
 
   private void reportIfUnexpectedClose() {
     if (!stopping) {
+      beforeUnexpectedClose.run();
       events().onGroupClosed();
     }
   }

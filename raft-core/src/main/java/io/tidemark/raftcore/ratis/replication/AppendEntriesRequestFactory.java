@@ -62,14 +62,13 @@ final class AppendEntriesRequestFactory {
 
   /**
    * Builds a request with the entries from {@code firstIndex} up to at most {@code lastIndex}, or
-   * returns null if the log does not contain them. May block on disk I/O.
+   * returns null if the log does not contain them, or the term of the entry before them. May block
+   * on disk I/O.
    */
   AppendEntriesRequestProto.@Nullable Builder newEntriesRequest(long firstIndex, long lastIndex)
       throws RaftLogIOException {
     TermIndex previous = appender.getPrevious(firstIndex);
-    if (previous == null
-        && firstIndex > 0
-        && firstIndex != appender.getFollower().getSnapshotIndex() + 1) {
+    if (previous == null && firstIndex > 0) {
       return null;
     }
     List<LogEntryProto> entries = new ArrayList<>();

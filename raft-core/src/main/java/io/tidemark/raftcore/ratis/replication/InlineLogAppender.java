@@ -32,7 +32,6 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppenderBase;
-import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.Timestamp;
@@ -214,9 +213,8 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
    */
   private boolean sendSnapshotOrEntries(ReplicationStream openStream)
       throws IOException, InterruptedException {
-    // A new member would apply a long log more slowly than the leader extends it.
     SnapshotInfo snapshot =
-        getFollower().getNextIndex() == RaftLog.LEAST_VALID_LOG_INDEX
+        lacksPreviousEntry()
             ? getServer().getStateMachine().getLatestSnapshot()
             : shouldInstallSnapshot();
     if (snapshot == null) {
@@ -231,6 +229,17 @@ public final class InlineLogAppender extends LogAppenderBase implements Heartbea
     // where the follower's log ends.
     replicationBackoff.recordFailure();
     return true;
+  }
+
+  /**
+   * Returns whether the next entries would have no previous entry to be checked against. Ratis
+   * would send them if it takes the follower to have a snapshot there, as it does by default at
+   * index 0. An empty log counts too, because a new member would apply a long log more slowly than
+   * the leader extends it.
+   */
+  private boolean lacksPreviousEntry() {
+    long next = getFollower().getNextIndex();
+    return next < getRaftLog().getNextIndex() && getPrevious(next) == null;
   }
 
   private void sendSnapshot(SnapshotInfo snapshot) throws InterruptedException {

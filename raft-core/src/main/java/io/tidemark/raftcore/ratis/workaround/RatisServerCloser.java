@@ -4,22 +4,16 @@ import io.tidemark.common.concurrent.DaemonThreads;
 import java.io.IOException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.AwaitToRun;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes a Ratis server on a separate thread, working around a deadlock and a delay.
- *
- * <ul>
- *   <li>Ratis holds the log's write lock while it waits for the cache eviction thread, which may be
- *       waiting for that lock. This class stops that thread first.
- *   <li>An idle log worker checks for shutdown only once a second. This class stops it first.
- * </ul>
+ * Closes a Ratis server on a separate thread, and avoids a deadlock: Ratis holds the log's write
+ * lock while it waits for the cache eviction thread, which may be waiting for that lock. This class
+ * stops that thread first.
  */
 public final class RatisServerCloser {
   private static final Logger LOG = LoggerFactory.getLogger(RatisServerCloser.class);
@@ -28,18 +22,12 @@ public final class RatisServerCloser {
 
   private final RaftServer.Division division;
   private final RaftServer server;
-  private final Supplier<@Nullable Thread> logWorker;
   private final Runnable afterClose;
   private final CountDownLatch logClosed = new CountDownLatch(1);
 
-  public RatisServerCloser(
-      RaftServer.Division division,
-      RaftServer server,
-      Supplier<@Nullable Thread> logWorker,
-      Runnable afterClose) {
+  public RatisServerCloser(RaftServer.Division division, RaftServer server, Runnable afterClose) {
     this.division = division;
     this.server = server;
-    this.logWorker = logWorker;
     this.afterClose = afterClose;
   }
 
@@ -65,7 +53,7 @@ public final class RatisServerCloser {
     return false;
   }
 
-  private void stopLogThreads() {
+  private void stopCacheEviction() {
     RaftLog log;
     try {
       log = division.getRaftLog();
@@ -73,11 +61,6 @@ public final class RatisServerCloser {
       return; // the log was never opened
     }
     ((AwaitToRun) RatisReflection.getField(log, "cacheEviction")).close();
-    RatisReflection.setField(RatisReflection.getField(log, "fileLogWorker"), "running", false);
-    Thread worker = logWorker.get();
-    if (worker != null && worker.getState() == Thread.State.TIMED_WAITING) {
-      worker.interrupt(); // a busy one stops by itself, after its write
-    }
   }
 
   private void close() {
@@ -85,7 +68,7 @@ public final class RatisServerCloser {
       synchronized (division) {
         // Ratis closes without this lock, under which a last vote may still be written.
       }
-      stopLogThreads();
+      stopCacheEviction();
       division.close();
     } finally {
       logClosed.countDown();

@@ -13,7 +13,7 @@ import org.apache.ratis.server.RaftServer;
  * release would probably link and run, but without the guarantees that the workarounds provide.
  */
 public final class RatisVersion {
-  private static final String RATIS = "3.3.0";
+  private static final String RATIS = "3.3.1";
 
   /** Present only next to Ratis's published jars, whose classes have the same names as ours. */
   private static final String THIRDPARTY_CLASS =

@@ -1,31 +1,70 @@
 package io.tidemark.raftcore.ratis.workaround;
 
 import com.google.common.reflect.Reflection;
+import java.io.IOException;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
+import org.apache.ratis.server.storage.RaftStorageImpl;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Protects the apply thread ({@code StateMachineUpdater}) from the installation of a snapshot,
- * which Ratis does not synchronize with it. Thread-safe.
+ * which Ratis does not synchronize with it, and finds the cause of its failed write. Thread-safe.
  */
 public final class StateMachineUpdaterFix {
-  private StateMachineUpdaterFix() {}
+  private final RaftServer.Division division;
+
+  /** The configuration entry that the apply thread has read last. Unset on other threads. */
+  @SuppressWarnings("ThreadLocalUsage") // the apply thread ends with its division
+  private final ThreadLocal<@Nullable LogEntryProto> configuration = new ThreadLocal<>();
+
+  private StateMachineUpdaterFix(RaftServer.Division division) {
+    this.division = division;
+  }
 
   /** Makes the apply thread of a started division use {@link #readEntry}. */
-  public static void install(RaftServer.Division division) {
+  public static StateMachineUpdaterFix install(RaftServer.Division division) {
+    StateMachineUpdaterFix fix = new StateMachineUpdaterFix(division);
     RaftLog log = division.getRaftLog();
     RaftLog guarded =
         Reflection.newProxy(
             RaftLog.class,
             (proxy, method, arguments) ->
                 method.getName().equals("get")
-                    ? readEntry(division, (Long) arguments[0])
+                    ? fix.nextEntry((Long) arguments[0])
                     : method.invoke(log, arguments));
     RatisReflection.setField(updater(division), "raftLog", guarded);
+    return fix;
+  }
+
+  private @Nullable LogEntryProto nextEntry(long index) throws RaftLogIOException {
+    LogEntryProto entry = readEntry(division, index);
+    if (entry != null && entry.hasConfigurationEntry()) {
+      configuration.set(entry);
+    }
+    return entry;
+  }
+
+  /**
+   * Finds out whether Ratis has closed the division because it could not save a configuration. It
+   * only logs that exception, so this method repeats the write. It does so only on the apply thread
+   * and for an entry that is still unapplied, so it never replaces a later configuration. Blocks on
+   * disk I/O.
+   */
+  public void repeatConfigurationWrite(Consumer<IOException> onFailure) {
+    LogEntryProto entry = configuration.get();
+    configuration.remove();
+    if (entry != null && entry.getIndex() > division.getInfo().getLastAppliedIndex()) {
+      try {
+        ((RaftStorageImpl) division.getRaftStorage()).writeRaftConfiguration(entry);
+      } catch (IOException e) {
+        onFailure.accept(e);
+      }
+    }
   }
 
   /**

@@ -8,6 +8,7 @@ import io.tidemark.raftcore.ratis.workaround.RatisInternals;
 import io.tidemark.raftcore.testing.ToyCluster;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests which threads replicate an entry, and that the leader ignores outdated responses. */
+/** Tests what the leader sends, on which threads, and that it ignores outdated responses. */
 @Timeout(120)
 @Tag("slow")
 final class InlineLogAppenderTest {
@@ -123,6 +124,42 @@ final class InlineLogAppenderTest {
       assertEquals(1, cluster.append(leader, "v"));
 
       assertEquals(appender, appender(cluster, leader, 1 - leader));
+    }
+  }
+
+  @Test
+  void sendsASnapshotInsteadOfEntriesWithoutAPreviousEntry() {
+    try (ToyCluster cluster =
+        new ToyCluster(directory, 3, ToyCluster.SMALL_LIMITS, ELECTION_TIMEOUT).startAll()) {
+      int leader = cluster.awaitLeader(-1);
+      int follower = (leader + 1) % 3;
+      InlineLogAppender appender = appender(cluster, leader, follower);
+      cluster.appendUntilPurged(leader, 10);
+      List<String> lines = new ArrayList<>(cluster.read(follower));
+      List<Long> unchecked = new CopyOnWriteArrayList<>();
+      onSend(request -> {
+        if (request.getEntriesCount() > 0 && !request.hasPreviousLog()) {
+          unchecked.add(request.getEntries(0).getIndex());
+        }
+      });
+
+      ToyCluster.await(
+          "an index whose previous entry the leader has purged",
+          () -> {
+            long start = appender.getRaftLog().getStartIndex();
+            if (appender.getPrevious(start) != null) { // its snapshot ends exactly there
+              lines.add(lines.size() + "x".repeat(4 << 10));
+              cluster.append(leader, lines.get(lines.size() - 1));
+              return false;
+            }
+            appender.getFollower().setSnapshotIndex(start - 1);
+            return true;
+          });
+      lines.add("last");
+      cluster.append(leader, "last");
+
+      assertEquals(lines, cluster.read(follower));
+      assertEquals(List.of(), unchecked);
     }
   }
 

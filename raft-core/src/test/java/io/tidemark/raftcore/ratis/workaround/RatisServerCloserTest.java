@@ -1,18 +1,11 @@
 package io.tidemark.raftcore.ratis.workaround;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.tidemark.raftcore.testing.ToyCluster;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -22,9 +15,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
 
-/** Tests that closing a node neither deadlocks nor waits for Ratis's timeouts. */
+/** Tests that closing a node does not deadlock. */
 @Timeout(120)
 @Tag("slow")
 final class RatisServerCloserTest {
@@ -61,37 +53,6 @@ final class RatisServerCloserTest {
 
       assertTrue(closed.get(), "the log was not closed");
       assertTrue(workerThread.isTerminated(), "the log worker has outlived its write buffer");
-    }
-  }
-
-  @Test
-  void interruptsAnIdleLogWorker() {
-    var logger =
-        (Logger)
-            LoggerFactory.getLogger(
-                "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogWorker");
-    ListAppender<ILoggingEvent> records = new ListAppender<>();
-    records.list = new CopyOnWriteArrayList<>();
-    records.start();
-    logger.addAppender(records);
-    logger.setAdditive(false);
-    logger.setLevel(Level.INFO);
-    try (ToyCluster cluster = new ToyCluster(directory, 1)) {
-      // Repeat, because the worker's poll may happen to time out just as the log closes.
-      ToyCluster.await(
-          "a shutdown that interrupts the log worker",
-          () -> {
-            cluster.startAll().stop(0);
-            return records.list.stream()
-                .map(ILoggingEvent::getMessage)
-                .anyMatch(
-                    message -> message.contains("was interrupted, exiting. There are 0 tasks"));
-          });
-      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
-    } finally {
-      logger.setLevel(null);
-      logger.setAdditive(true);
-      logger.detachAppender(records);
     }
   }
 }

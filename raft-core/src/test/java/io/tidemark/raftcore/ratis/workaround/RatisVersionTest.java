@@ -24,9 +24,9 @@ class RatisVersionTest {
 
   @ParameterizedTest
   @CsvSource({
-    "ratis-server, 3.3.1, 3.3.0",
-    "ratis-grpc, 3.3.0-SNAPSHOT, 3.3.0",
-    "ratis-proto, 3.2.2, 3.3.0"
+    "ratis-server, 3.3.2, 3.3.1",
+    "ratis-grpc, 3.3.1-SNAPSHOT, 3.3.1",
+    "ratis-proto, 3.2.2, 3.3.1"
   })
   void rejectsOneJarOfAnotherVersion(String artifact, String found, String required)
       throws IOException {
@@ -69,7 +69,7 @@ class RatisVersionTest {
   @Test
   void rejectsAnUnknownVersion() {
     assertEquals(
-        "cannot determine the version of org.apache.ratis:ratis-client; put tidemark-ratis, with version 3.3.0, on the class path, and keep META-INF/maven/org.apache.ratis/ratis-client/pom.properties if you repackage it",
+        "cannot determine the version of org.apache.ratis:ratis-client; put tidemark-ratis, with version 3.3.1, on the class path, and keep META-INF/maven/org.apache.ratis/ratis-client/pom.properties if you repackage it",
         assertThrows(
                 IllegalStateException.class,
                 () -> RatisVersion.check(ClassLoader.getPlatformClassLoader()))
