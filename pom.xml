@@ -62,12 +62,13 @@
     <revision>0.5.1-SNAPSHOT</revision>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
+    <!-- The testkit runs members inside the JVMs of other projects; see ADR 1. -->
     <maven.compiler.release>17</maven.compiler.release>
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
     <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
     <!-- Flags for test JVMs. They are too short-lived to benefit from C2, so disabling it saves CPU time.
          For huge pages, see ADR 1. Override the property with -D. -->
-    <test.jvm.args>-Xmx${test.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+UseTransparentHugePages -Djava.awt.headless=true</test.jvm.args>
+    <test.jvm.args>-Xmx${test.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+UseTransparentHugePages --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Djava.awt.headless=true</test.jvm.args>
     <test.heap>768m</test.heap>
     <tests.directory>${project.basedir}/src/test/java</tests.directory>
     <!-- The profiles "it" and "long" select the other tests; see TESTING.md. -->
@@ -88,9 +89,9 @@
     <coverage.agent />
 
     <archunit.version>1.5.1</archunit.version>
-    <aws-sdk.version>2.61.7</aws-sdk.version>
+    <aws-sdk.version>2.61.10</aws-sdk.version>
     <bcrypt.version>0.10.2</bcrypt.version>
-    <error-prone.version>2.42.0</error-prone.version>
+    <error-prone.version>2.54.0</error-prone.version>
     <google-java-format.version>2.0.0</google-java-format.version>
     <grpc.version>1.86.0</grpc.version>
     <gson.version>2.15.0</gson.version>
@@ -99,19 +100,22 @@
     <!-- The last version that runs on both Netty 4.1 and 4.2, and so with both Spring Boot 3 and 4. -->
     <jetcd.oldest.version>0.8.5</jetcd.oldest.version>
     <jmh.version>1.37</jmh.version>
+    <!-- Later versions print an unrelated notice into the output of every test run. -->
     <jqwik.version>1.9.3</jqwik.version>
     <jspecify.version>1.0.1</jspecify.version>
     <testcontainers.version>1.21.4</testcontainers.version>
-    <junit.version>5.14.5</junit.version>
+    <junit.version>6.1.3</junit.version>
+    <!-- The testkit is compiled with JUnit 5, so that its extension works with both JUnit 5 and 6. -->
+    <junit.oldest.version>5.14.5</junit.oldest.version>
     <java-diff-utils.version>4.18</java-diff-utils.version>
     <!-- The source of the names of Kubernetes' fields, and the protobuf that its classes need in the build. -->
-    <kubernetes-proto.version>27.0.0</kubernetes-proto.version>
+    <kubernetes-proto.version>27.0.1</kubernetes-proto.version>
     <kubernetes-proto.protobuf.version>4.35.1</kubernetes-proto.protobuf.version>
     <logback.version>1.6.10</logback.version>
     <metrics.version>4.2.40</metrics.version>
     <prometheus.version>1.10.0</prometheus.version>
     <netty.version>4.2.22.Final</netty.version>
-    <nullaway.version>0.13.1</nullaway.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
@@ -356,7 +360,7 @@
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>
-        <artifactId>archunit-junit5</artifactId>
+        <artifactId>archunit-junit6</artifactId>
         <version>${archunit.version}</version>
         <scope>test</scope>
       </dependency>
@@ -495,38 +499,38 @@
         </plugin>
         <plugin>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.4.2</version>
+          <version>3.5.1</version>
         </plugin>
         <plugin>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.8.1</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.5.1</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-shade-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.6.2</version>
         </plugin>
         <plugin>
           <!-- Lists the licenses of the dependencies. A dependency without a license fails the build. -->
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>license-maven-plugin</artifactId>
-          <version>2.7.0</version>
+          <version>2.11.0</version>
           <executions>
             <execution>
               <id>notices</id>
@@ -547,32 +551,31 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>build-helper-maven-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.9.1</version>
         </plugin>
         <plugin>
           <artifactId>maven-site-plugin</artifactId>
-          <version>3.21.0</version>
+          <version>3.22.0</version>
         </plugin>
         <plugin>
-          <!-- Later versions need Maven 3.9. -->
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>3.10.3</version>
+          <version>5.1.14</version>
           <configuration>
-            <protocVersion>${protobuf.version}</protocVersion>
+            <protoc>${protobuf.version}</protoc>
             <sourceDirectories>
               <sourceDirectory>src/main/proto</sourceDirectory>
             </sourceDirectories>
             <outputDirectory>${project.build.directory}/generated-sources/protoc</outputDirectory>
             <embedSourcesInClassOutputs>true</embedSourcesInClassOutputs>
-            <binaryMavenPlugins>
-              <binaryMavenPlugin>
+            <plugins>
+              <plugin kind="binary-maven">
                 <groupId>io.grpc</groupId>
                 <artifactId>protoc-gen-grpc-java</artifactId>
                 <version>${grpc.version}</version>
                 <options>@generated=omit</options>
-              </binaryMavenPlugin>
-            </binaryMavenPlugins>
+              </plugin>
+            </plugins>
           </configuration>
           <executions>
             <execution>
@@ -588,7 +591,7 @@
     <plugins>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.2</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>rules</id>
@@ -601,7 +604,7 @@
                   <version>[25,)</version>
                 </requireJavaVersion>
                 <requireMavenVersion>
-                  <version>[3.8,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <bannedDependencies>
                   <excludes>
@@ -622,7 +625,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.1</version>
+        <version>3.16.0</version>
         <configuration>
           <parameters>true</parameters>
           <showWarnings>true</showWarnings>
@@ -660,7 +663,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.4</version>
+        <version>3.7.0</version>
         <configuration>
           <argLine>${test.jvm.args} @{coverage.agent}</argLine>
           <forkCount>${test.forks}</forkCount>
@@ -669,7 +672,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-failsafe-plugin</artifactId>
-        <version>3.5.4</version>
+        <version>3.7.0</version>
         <configuration>
           <!-- Without server_name, the TLS servers of tests can be dialed by a name with an underscore. -->
           <argLine>${test.jvm.args} @{coverage.agent} -Dit.fork=${surefire.forkNumber} -Djdk.tls.server.disableExtensions=server_name</argLine>
@@ -690,7 +693,7 @@
         <!-- Replaces ${revision} in the POMs that are installed or deployed. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>
-        <version>1.8.0</version>
+        <version>1.10.2</version>
         <configuration>
           <flattenMode>resolveCiFriendliesOnly</flattenMode>
           <updatePomFile>true</updatePomFile>
@@ -786,7 +789,7 @@
       <id>prebuilt</id>
       <properties>
         <enforcer.skip>true</enforcer.skip>
-        <protoc.skip>true</protoc.skip>
+        <protobuf.skip>true</protobuf.skip>
         <maven.resources.skip>true</maven.resources.skip>
         <maven.main.skip>true</maven.main.skip>
       </properties>
@@ -802,7 +805,7 @@
           <plugin>
             <groupId>org.jacoco</groupId>
             <artifactId>jacoco-maven-plugin</artifactId>
-            <version>0.8.14</version>
+            <version>0.8.16</version>
             <configuration>
               <excludes>
                 <!-- Generated code and development tools. -->
@@ -868,7 +871,7 @@
         <plugins>
           <plugin>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.3.1</version>
+            <version>3.5.0</version>
             <executions>
               <execution>
                 <id>sources</id>

@@ -17,9 +17,8 @@ updates:
         patterns: ['*']
         update-types: [minor, patch]
     ignore:
-      # Later versions do not run on JDK 17.
-      - dependency-name: com.google.errorprone:error_prone_core
-      - dependency-name: com.google.googlejavaformat:google-java-format
+      # See pom.xml.
+      - dependency-name: net.jqwik:*
       # gRPC is built against protobuf 3.
       - dependency-name: com.google.protobuf:*
         update-types: [version-update:semver-major]

@@ -46,6 +46,15 @@ find_jdk() {
   ((best >= 17000)) || die "no JDK 17 or newer in ${TIDEMARK_JAVA_HOME:-JAVA_HOME, PATH or /usr/lib/jvm}; install one"
 }
 
+# Prints the directory of a JDK 17, the oldest Java that the jars support. Fails if none is installed.
+find_jdk_17() {
+  local release
+  for release in /usr/lib/jvm/*/release /Library/Java/JavaVirtualMachines/*/Contents/Home/release; do
+    if grep -qs '^JAVA_VERSION="17[."]' "$release"; then echo "${release%/*}" && return; fi
+  done
+  return 1
+}
+
 # Whether the JDK is older than a feature release.
 jdk_before() { [ "${JDK_VERSION%%.*}" -lt "$1" ]; }
 

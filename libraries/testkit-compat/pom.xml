@@ -13,6 +13,10 @@
   <name>Tidemark testkit, compatibility classes</name>
   <description>Runs tests that were written for jetcd-test on the testkit, without Docker.</description>
 
+  <properties>
+    <junit.version>${junit.oldest.version}</junit.version>
+  </properties>
+
   <dependencies>
     <dependency>
       <!-- This module is built and tested with it, because the shaded jar exists only after packaging. -->

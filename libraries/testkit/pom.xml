@@ -15,6 +15,7 @@
 
   <properties>
     <test.forks>3</test.forks>
+    <junit.version>${junit.oldest.version}</junit.version>
   </properties>
 
   <dependencies>

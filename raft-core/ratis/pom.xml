@@ -178,7 +178,7 @@
         <!-- As this module's classes, they also serve builds that end before "package". Existing files stay
              untouched, or every build would compile the dependent modules again. -->
         <artifactId>maven-antrun-plugin</artifactId>
-        <version>3.1.0</version>
+        <version>3.2.0</version>
         <executions>
           <execution>
             <phase>process-resources</phase>

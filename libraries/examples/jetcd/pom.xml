@@ -12,8 +12,8 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>17</maven.compiler.release>
     <jetcd.version>0.8.7</jetcd.version>
-    <junit.version>5.14.4</junit.version>
-    <logback.version>1.5.38</logback.version>
+    <junit.version>6.1.3</junit.version>
+    <logback.version>1.6.10</logback.version>
   </properties>
 
   <dependencyManagement>
@@ -68,15 +68,15 @@
     <plugins>
       <plugin>
         <artifactId>maven-resources-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.5.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.1</version>
+        <version>3.16.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.4</version>
+        <version>3.7.0</version>
       </plugin>
     </plugins>
   </build>

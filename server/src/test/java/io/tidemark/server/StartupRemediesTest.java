@@ -18,6 +18,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -85,9 +86,9 @@ final class StartupRemediesTest {
   void theRemedyWorks(ArgumentsAccessor row) throws Exception {
     shell("cp -a '" + original + "'/* .");
     shell(row.getString(0));
-    assertRejected(row.getString(1), row.getString(2));
+    assertRejected(row.getString(1), Objects.requireNonNull(row.getString(2)));
     shell(row.getString(3));
-    assertVersion(row.getInteger(5), row.getString(4));
+    assertVersion(Objects.requireNonNull(row.getInteger(5)), row.getString(4));
   }
 
   @Test

@@ -58,7 +58,7 @@ final class ArchiveRecoveryIT {
   }
 
   private long metric(String name) {
-    return (long) cluster.metrics(0).get("tidemark_backup_" + name);
+    return cluster.metrics(0).get("tidemark_backup_" + name);
   }
 
   private Hash put(String key, String value) {

@@ -1,6 +1,7 @@
 package io.tidemark.testkit;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
@@ -23,7 +24,8 @@ final class SuiteCluster implements ExtensionContext.Store.CloseableResource, Au
   }
 
   static SuiteCluster of(ExtensionContext context, ClusterSettings settings) {
-    return store(context).getOrComputeIfAbsent(settings, SuiteCluster::new, SuiteCluster.class);
+    return Objects.requireNonNull(
+        store(context).getOrComputeIfAbsent(settings, SuiteCluster::new, SuiteCluster.class));
   }
 
   /** With several forks, Surefire gives each class its own root context, but the same session. */

@@ -14,6 +14,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Detects resource leaks in a soak run by sampling the usage of members that are never restarted. A
@@ -116,7 +117,11 @@ final class ResourceLeakChecker {
   }
 
   private static long median(List<Map<Resource, Long>> samples, Resource resource) {
-    long[] sorted = samples.stream().mapToLong(sample -> sample.get(resource)).sorted().toArray();
+    long[] sorted =
+        samples.stream()
+            .mapToLong(sample -> Objects.requireNonNull(sample.get(resource)))
+            .sorted()
+            .toArray();
     return sorted[sorted.length / 2];
   }
 }
