@@ -97,6 +97,8 @@ final class SnapshotInstallFault extends MemberFault {
     if (kill) {
       super.heal();
     } else {
+      // The entries that the links hold back could let the member catch up without a snapshot.
+      cluster.allBut(target).forEach(other -> cluster.links().refuseConnections(other, target));
       cluster.links().heal();
     }
   }
