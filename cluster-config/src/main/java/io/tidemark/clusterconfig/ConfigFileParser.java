@@ -2,28 +2,31 @@ package io.tidemark.clusterconfig;
 
 import java.io.IOException;
 import java.io.Reader;
-import java.math.BigDecimal;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.util.Collection;
+import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
-import org.yaml.snakeyaml.constructor.SafeConstructor;
 import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
+import org.yaml.snakeyaml.nodes.NodeTuple;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.SequenceNode;
 import org.yaml.snakeyaml.nodes.Tag;
 
 /**
  * Parses the YAML file given by {@code --config-file}. Top-level keys are flag names. Nested keys
  * are mapped to flags: for example, {@code cert-file} under {@code peer-transport-security} sets
- * {@code --peer-cert-file}. A duration given as a plain number is in nanoseconds.
+ * {@code --peer-cert-file}. It reads the YAML nodes, which hold each scalar as typed.
  */
 final class ConfigFileParser {
   /**
@@ -46,6 +49,9 @@ final class ConfigFileParser {
           "discovery-config.client.secure",
           "discovery-config.client.auth");
 
+  private static final Set<Tag> SCALAR_TAGS =
+      Set.of(Tag.STR, Tag.INT, Tag.FLOAT, Tag.BOOL, Tag.NULL, Tag.MERGE, Tag.TIMESTAMP);
+
   private final String file;
   private final FlagValues flags;
 
@@ -55,10 +61,11 @@ final class ConfigFileParser {
   }
 
   void parse() {
-    Object root;
+    Node root;
     try (Reader reader = Files.newBufferedReader(Path.of(file))) {
-      Iterator<Object> documents =
-          new Yaml(new TimestampAsStringConstructor()).loadAll(reader).iterator();
+      LoaderOptions options = new LoaderOptions();
+      options.setMergeOnCompose(true);
+      Iterator<Node> documents = new Yaml(options).composeAll(reader).iterator();
       root = documents.hasNext() ? documents.next() : null;
     } catch (IOException | InvalidPathException e) {
       flags.addError("cannot read configuration file " + file + ": " + e);
@@ -67,14 +74,14 @@ final class ConfigFileParser {
       flags.addError("error parsing configuration file " + file + ": " + e.getMessage());
       return;
     }
-    if (root == null) {
+    if (root == null || isNull(root)) {
       return;
     }
-    if (!(root instanceof Map<?, ?> entries)) {
+    if (!(root instanceof MappingNode)) {
       flags.addError("error parsing configuration file " + file + ": not a mapping");
       return;
     }
-    entries.forEach((key, value) -> parseTopLevelKey(lowerCase(key), value));
+    forEachKey("", root, this::parseTopLevelKey);
   }
 
   /** Normalizes a key, because Go matches keys case-insensitively. */
@@ -82,7 +89,7 @@ final class ConfigFileParser {
     return String.valueOf(key).toLowerCase(Locale.ROOT);
   }
 
-  private void parseTopLevelKey(String key, @Nullable Object value) {
+  private void parseTopLevelKey(String key, Node value) {
     if (key.equals("client-transport-security")) {
       parseSecurityBlock(key, value, "", "client-");
     } else if (key.equals("peer-transport-security")) {
@@ -90,13 +97,14 @@ final class ConfigFileParser {
     } else if (key.equals("discovery-config")) {
       parseDiscovery(key, value);
     } else if (!key.equals("initial-cluster")
-        || !FlagRegistry.ETCD_DEFAULT_INITIAL_CLUSTER.equals(value)) {
+        || !(value instanceof ScalarNode scalar)
+        || !FlagRegistry.ETCD_DEFAULT_INITIAL_CLUSTER.equals(scalar.getValue())) {
       assign(key, key, value);
     }
   }
 
   /** Flattens etcd's nested {@code discovery-config} sections into {@code --discovery-*} flags. */
-  private void parseDiscovery(String path, @Nullable Object value) {
+  private void parseDiscovery(String path, Node value) {
     if (!DISCOVERY_SECTIONS.contains(path)) {
       String key = path.substring(path.lastIndexOf('.') + 1).replace("username", "user");
       // auth.token must not set --discovery-token. Keep its full path, so that it is reported as an
@@ -111,8 +119,7 @@ final class ConfigFileParser {
   /**
    * Maps a key to {@code side} and its flag's name if it is renamed, or else adds {@code prefix}.
    */
-  private void parseSecurityBlock(
-      String block, @Nullable Object value, String prefix, String side) {
+  private void parseSecurityBlock(String block, Node value, String prefix, String side) {
     forEachKey(
         block,
         value,
@@ -122,62 +129,66 @@ final class ConfigFileParser {
         });
   }
 
-  private void forEachKey(
-      String path, @Nullable Object section, BiConsumer<String, @Nullable Object> action) {
-    if (section instanceof Map<?, ?> entries) {
+  private void forEachKey(String path, Node section, BiConsumer<String, Node> action) {
+    if (section instanceof MappingNode mapping) {
+      // As in etcd, a repeated key replaces the earlier one, also if its value is a block or null.
+      Map<String, Node> entries = new LinkedHashMap<>();
+      for (NodeTuple entry : mapping.getValue()) {
+        String key = entry.getKeyNode() instanceof ScalarNode scalar ? scalar.getValue() : "?";
+        entries.put(key, entry.getValueNode());
+      }
       entries.forEach((key, value) -> action.accept(lowerCase(key), value));
-    } else if (section != null) {
+    } else if (!isNull(section)) {
       flags.addError(path + " in " + file + ": not a mapping");
     }
   }
 
-  private void assign(String displayKey, String name, @Nullable Object value) {
+  private void assign(String displayKey, String name, Node value) {
     Flag flag = FlagRegistry.INSTANCE.find(name);
     if (flag == null || name.equals("config-file")) {
       flags.addHint("unrecognized key in " + file + ": " + displayKey);
       return;
     }
     // If both "x" and its old name "experimental-x" are set, "x" wins.
-    if (value == null || (!name.equals(flag.name()) && flags.isSet(flag.name()))) {
+    if (isNull(value) || (!name.equals(flag.name()) && flags.isSet(flag.name()))) {
       return;
     }
-    if (value instanceof Map) {
-      flags.addError("invalid value for " + displayKey + " in " + file + ": unexpected mapping");
+    String source = displayKey + " in " + file;
+    List<String> texts = new ArrayList<>();
+    for (Node item : value instanceof SequenceNode list ? list.getValue() : List.of(value)) {
+      if (!(item instanceof ScalarNode scalar)) {
+        String found = item instanceof MappingNode ? "mapping" : "list in a list";
+        flags.addError("invalid value for " + source + ": unexpected " + found);
+        return;
+      }
+      if (hidesText(scalar)) {
+        flags.addError(
+            "invalid value for "
+                + source
+                + ": YAML reads ! as a tag and & as an anchor; put the value in single quotes");
+        return;
+      }
+      texts.add(YamlScalars.toFlagValue(flag, scalar.getValue(), scalar.isPlain()));
+    }
+    if (texts.stream().allMatch(String::isEmpty)) {
       return;
     }
-    String text = toFlagValue(flag, value);
-    if (!text.isEmpty()) {
-      flags.assign(flag.name(), text, displayKey + " in " + file);
+    if (value instanceof SequenceNode) {
+      flags.assignList(flag.name(), texts, source);
+    } else {
+      flags.assign(flag.name(), texts.get(0), source);
     }
   }
 
-  private static String toFlagValue(Flag flag, Object value) {
-    if (value instanceof Collection<?> items) {
-      return items.stream().map(String::valueOf).collect(Collectors.joining(","));
-    }
-    if (value instanceof Number number && flag.kind() == Flag.Kind.DURATION) {
-      return number.longValue() + "ns";
-    }
-    if (value instanceof Double number && Double.isFinite(number)) {
-      // Helm renders large integers as 8.589934592e+09; convert them back to plain digits.
-      return BigDecimal.valueOf(number).stripTrailingZeros().toPlainString();
-    }
-    String text = String.valueOf(value);
-    if (flag.kind() == Flag.Kind.BOOL && text.matches("[yYnN]")) {
-      // YAML 1.1 and etcd treat "y" and "n" as booleans, but SnakeYAML does not.
-      return String.valueOf(text.equalsIgnoreCase("y"));
-    }
-    return text;
+  /** Returns whether YAML took the start of a value, as in the password {@code !abc}, as syntax. */
+  private static boolean hidesText(ScalarNode scalar) {
+    return !SCALAR_TAGS.contains(scalar.getTag())
+        || (scalar.isPlain() && scalar.getValue().isEmpty() && scalar.getAnchor() != null);
   }
 
-  /**
-   * Keeps YAML timestamps as strings. Otherwise a name or token that looks like a date would be
-   * reformatted in the local time zone.
-   */
-  private static final class TimestampAsStringConstructor extends SafeConstructor {
-    TimestampAsStringConstructor() {
-      super(new LoaderOptions());
-      yamlConstructors.put(Tag.TIMESTAMP, new ConstructYamlStr());
-    }
+  private static boolean isNull(Node node) {
+    return node instanceof ScalarNode scalar
+        && scalar.getTag().equals(Tag.NULL)
+        && !hidesText(scalar);
   }
 }

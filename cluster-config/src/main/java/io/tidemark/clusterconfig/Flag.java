@@ -21,8 +21,9 @@ record Flag(String name, Kind kind, String defaultValue, Support support, String
    * of {@link FlagValues} that reads a flag decides how its text is parsed.
    */
   enum Kind {
-    /** A string, a number or a comma-separated list. */
+    /** A string or a comma-separated list. */
     TEXT,
+    INTEGER,
     BOOL,
     DURATION,
     URLS

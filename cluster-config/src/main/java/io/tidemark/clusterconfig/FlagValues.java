@@ -2,6 +2,7 @@ package io.tidemark.clusterconfig;
 
 import io.tidemark.clusterconfig.types.GoBool;
 import io.tidemark.clusterconfig.types.GoDuration;
+import io.tidemark.clusterconfig.types.GoInteger;
 import io.tidemark.clusterconfig.types.Urls;
 import java.math.BigInteger;
 import java.net.URI;
@@ -15,8 +16,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -26,9 +25,6 @@ import org.jspecify.annotations.Nullable;
  * Confined to the startup thread.
  */
 final class FlagValues {
-  /** Matches a lower-case Go integer literal. The groups are sign, base prefix and digits. */
-  private static final Pattern INTEGER = Pattern.compile("([+-]?)(0x|0b|0o|0|)((?:_?[0-9a-f])+)");
-
   private final Map<String, Assignment> assignments = new LinkedHashMap<>();
   private final List<String> errors = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
@@ -39,8 +35,9 @@ final class FlagValues {
    * A value set by the user.
    *
    * @param source the flag, environment variable or file key that set it, for error messages
+   * @param items the items of a YAML list, which may contain commas; null for any other value
    */
-  private record Assignment(String value, String source) {}
+  private record Assignment(String value, String source, @Nullable List<String> items) {}
 
   /** Returns the errors followed by the hints, or an empty list if there are no errors. */
   List<String> errors() {
@@ -72,8 +69,16 @@ final class FlagValues {
   }
 
   void assign(String name, String value, String source) {
+    assign(name, value, source, null);
+  }
+
+  void assignList(String name, List<String> items, String source) {
+    assign(name, String.join(",", items), source, items);
+  }
+
+  private void assign(String name, String value, String source, @Nullable List<String> items) {
     boolean isDefault = value.isBlank() && flag(name).isEmptyTheDefault();
-    assignments.put(name, new Assignment(isDefault ? defaultOf(name) : value, source));
+    assignments.put(name, new Assignment(isDefault ? defaultOf(name) : value, source, items));
     // The JVM replaces undecodable bytes in arguments and environment variables with U+FFFD, so
     // reject the value: it is not what the user gave.
     if (value.indexOf('\uFFFD') >= 0) {
@@ -143,7 +148,7 @@ final class FlagValues {
   }
 
   long longInRange(String name, long min, long max) {
-    BigInteger value = parseInteger(string(name)).orElse(null);
+    BigInteger value = GoInteger.parse(string(name)).orElse(null);
     if (value == null) {
       addInvalidValue(name, "parse error; give a whole number without a unit");
       value = new BigInteger(defaultOf(name));
@@ -157,7 +162,7 @@ final class FlagValues {
 
   /** Returns a non-negative integer value, clamped to {@code max}. */
   long cappedAt(String name, long max) {
-    BigInteger value = parseInteger(string(name)).orElse(BigInteger.ZERO);
+    BigInteger value = GoInteger.parse(string(name)).orElse(BigInteger.ZERO);
     return value.compareTo(BigInteger.valueOf(max)) > 0 ? max : longInRange(name, 0, max);
   }
 
@@ -165,26 +170,6 @@ final class FlagValues {
   long cappedOrDefault(String name, long max) {
     long value = cappedAt(name, max);
     return value == 0 ? Long.parseLong(defaultOf(name)) : value;
-  }
-
-  private static Optional<BigInteger> parseInteger(String text) {
-    Matcher literal = INTEGER.matcher(text.toLowerCase(Locale.ROOT));
-    if (!literal.matches()) {
-      return Optional.empty();
-    }
-    int radix =
-        switch (literal.group(2)) {
-          case "0x" -> 16;
-          case "0o", "0" -> 8;
-          case "0b" -> 2;
-          default -> 10;
-        };
-    try {
-      return Optional.of(
-          new BigInteger(literal.group(1) + literal.group(3).replace("_", ""), radix));
-    } catch (NumberFormatException e) {
-      return Optional.empty();
-    }
   }
 
   /** Returns a duration value. As in etcd, a negative duration is treated as zero. */
@@ -207,12 +192,15 @@ final class FlagValues {
     return GoDuration.parse(defaultOf(name)).orElseThrow();
   }
 
-  /** Returns the trimmed, non-empty items of a comma-separated value. */
+  /** Returns the non-empty items of a YAML list, or the trimmed ones of a comma-separated value. */
   List<String> list(String name) {
-    return Arrays.stream(string(name).split(",", -1))
-        .map(String::trim)
-        .filter(item -> !item.isEmpty())
-        .toList();
+    Assignment assignment = assignments.get(name);
+    List<String> listed = assignment == null ? null : assignment.items();
+    Stream<String> items =
+        listed == null
+            ? Arrays.stream(string(name).split(",", -1)).map(String::trim)
+            : listed.stream();
+    return items.filter(item -> !item.isEmpty()).toList();
   }
 
   List<URI> urls(String name) {

@@ -2,6 +2,7 @@ package io.tidemark.clusterconfig;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.clusterconfig.model.Password;
 import io.tidemark.clusterconfig.model.TlsInfo;
 import java.io.IOException;
 import java.net.URI;
@@ -12,6 +13,9 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ConfigFileParserTest {
   @TempDir Path directory;
@@ -180,5 +184,143 @@ class ConfigFileParserTest {
                 + ": java.nio.file.NoSuchFileException: "
                 + file),
         ConfigTestUtils.errors("--config-file=" + file));
+  }
+
+  private MemberConfig read(String text) throws IOException {
+    return ConfigTestUtils.config("--config-file=" + writeConfigFile(text));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "012345",
+        "1.10",
+        "0x1F",
+        "0o17",
+        "0b11",
+        "1e3",
+        "+1",
+        "-0",
+        "1_000",
+        "1:30",
+        ".5",
+        ".inf",
+        ".NaN",
+        "yes",
+        "No",
+        "on",
+        "OFF",
+        "y",
+        "True",
+        "2024-01-31",
+        "2024-01-31T01:02:03Z",
+        "123456789012345678901234567890.0",
+        "=",
+        "<<"
+      })
+  void textStaysAsTyped(String text) throws IOException {
+    MemberConfig config =
+        read(
+            """
+            name: TEXT
+            data-dir: TEXT
+            root-password: TEXT
+            log-outputs: [stderr, TEXT]
+            peer-transport-security:
+              allowed-cn:
+              - TEXT
+            discovery-config:
+              token: TEXT
+              client: {endpoints: ["a:1"], auth: {username: TEXT, password: TEXT}}
+            """
+                .replace("TEXT", text));
+    assertEquals(text, config.name());
+    assertEquals(Path.of(text), config.dataDir());
+    assertEquals(new Password(text), config.security().rootPassword());
+    assertEquals(List.of("stderr", text), config.logging().outputs());
+    assertEquals(List.of(text), config.security().peer().allowedCommonNames());
+    assertEquals(text, config.bootstrap().token());
+    assertEquals(text, config.discovery().user());
+    assertEquals(text, config.discovery().password());
+  }
+
+  @Test
+  void aListItemKeepsItsCommas() throws IOException {
+    assertEquals(
+        List.of("Acme, Inc.", "b"),
+        read("peer-transport-security: {allowed-cn: ['Acme, Inc.', b]}")
+            .security()
+            .peer()
+            .allowedCommonNames());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"!abc", "!abc def", "&abc", "!!binary YQ=="})
+  void rejectsTextThatYamlReadsAsSyntax(String text) throws IOException {
+    String file = writeConfigFile("root-password: " + text + "\n");
+    assertEquals(
+        List.of(
+            "invalid value for root-password in "
+                + file
+                + ": YAML reads ! as a tag and & as an anchor; put the value in single quotes"),
+        ConfigTestUtils.errors("--config-file=" + file));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"null, default", "~, default", "NULL, default", "\"null\", null", "!!str ~, ~"})
+  void onlyAPlainNullIsUnset(String text, String name) throws IOException {
+    assertEquals(name, read("name: " + text).name());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "010, 8",
+    "08, 8",
+    "0x1F, 31",
+    "0o17, 15",
+    "0b11, 3",
+    "1e3, 1000",
+    "1__0_, 10",
+    "2.0, 2"
+  })
+  void numbersAreReadAsInEtcd(String text, int number) throws IOException {
+    MemberConfig config = read("max-txn-ops: %1$s\ngrpc-keepalive-timeout: %1$s".formatted(text));
+    assertEquals(number, config.limits().maxTxnOps());
+    assertEquals(Duration.ofNanos(number), config.keepalive().timeout());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"010, 10", "1.0, 1", "1e2, 100"})
+  void theRetentionIsDecimal(String text, int hours) throws IOException {
+    assertEquals(
+        Duration.ofHours(hours),
+        read("auto-compaction-retention: " + text).compaction().retentionPeriod());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "yes, true",
+    "On, true",
+    "Y, true",
+    "TRUE, true",
+    "NO, false",
+    "off, false",
+    "n, false"
+  })
+  void booleansAreReadAsInEtcd(String text, boolean value) throws IOException {
+    MemberConfig config = read("pre-vote: %1$s\nstrict-reconfig-check: %1$s".formatted(text));
+    assertEquals(value, config.bootstrap().strictReconfigCheck());
+  }
+
+  @Test
+  void mergesBlocks() throws IOException {
+    MemberConfig config =
+        read(
+            """
+            client-transport-security: &tls {cert-file: 1.10, key-file: k}
+            peer-transport-security: {key-file: pk, <<: *tls}
+            """);
+    assertEquals(Path.of("1.10"), config.security().peer().certFile());
+    assertEquals(Path.of("pk"), config.security().peer().keyFile());
   }
 }
