@@ -126,6 +126,7 @@
     <rocksdb.version>11.14.0</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml.version>2.7</snakeyaml.version>
+    <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <spring.version>6.2.19</spring.version>
     <spring-boot.version>3.5.16</spring-boot.version>
     <spring-cloud-context.version>4.3.3</spring-cloud-context.version>
@@ -276,6 +277,11 @@
         <groupId>com.nimbusds</groupId>
         <artifactId>nimbus-jose-jwt</artifactId>
         <version>${nimbus-jose-jwt.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.snakeyaml</groupId>
+        <artifactId>snakeyaml-engine</artifactId>
+        <version>${snakeyaml-engine.version}</version>
       </dependency>
       <dependency>
         <groupId>org.yaml</groupId>

@@ -1,27 +1,21 @@
 package io.tidemark.clusterconfig;
 
 import java.io.IOException;
-import java.io.Reader;
-import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
-import org.yaml.snakeyaml.LoaderOptions;
-import org.yaml.snakeyaml.Yaml;
-import org.yaml.snakeyaml.error.YAMLException;
-import org.yaml.snakeyaml.nodes.MappingNode;
-import org.yaml.snakeyaml.nodes.Node;
-import org.yaml.snakeyaml.nodes.NodeTuple;
-import org.yaml.snakeyaml.nodes.ScalarNode;
-import org.yaml.snakeyaml.nodes.SequenceNode;
-import org.yaml.snakeyaml.nodes.Tag;
+import org.snakeyaml.engine.v2.nodes.MappingNode;
+import org.snakeyaml.engine.v2.nodes.Node;
+import org.snakeyaml.engine.v2.nodes.NodeTuple;
+import org.snakeyaml.engine.v2.nodes.ScalarNode;
+import org.snakeyaml.engine.v2.nodes.SequenceNode;
+import org.snakeyaml.engine.v2.nodes.Tag;
 
 /**
  * Parses the YAML file given by {@code --config-file}. Top-level keys are flag names. Nested keys
@@ -50,7 +44,7 @@ final class ConfigFileParser {
           "discovery-config.client.auth");
 
   private static final Set<Tag> SCALAR_TAGS =
-      Set.of(Tag.STR, Tag.INT, Tag.FLOAT, Tag.BOOL, Tag.NULL, Tag.MERGE, Tag.TIMESTAMP);
+      Set.of(Tag.STR, Tag.INT, Tag.FLOAT, Tag.BOOL, Tag.NULL, Tag.MERGE);
 
   private final String file;
   private final FlagValues flags;
@@ -62,15 +56,12 @@ final class ConfigFileParser {
 
   void parse() {
     Node root;
-    try (Reader reader = Files.newBufferedReader(Path.of(file))) {
-      LoaderOptions options = new LoaderOptions();
-      options.setMergeOnCompose(true);
-      Iterator<Node> documents = new Yaml(options).composeAll(reader).iterator();
-      root = documents.hasNext() ? documents.next() : null;
+    try {
+      root = YamlDocument.read(Path.of(file)).orElse(null);
     } catch (IOException | InvalidPathException e) {
       flags.addError("cannot read configuration file " + file + ": " + e);
       return;
-    } catch (YAMLException e) {
+    } catch (YamlDocument.SyntaxException e) {
       flags.addError("error parsing configuration file " + file + ": " + e.getMessage());
       return;
     }
@@ -183,7 +174,7 @@ final class ConfigFileParser {
   /** Returns whether YAML took the start of a value, as in the password {@code !abc}, as syntax. */
   private static boolean hidesText(ScalarNode scalar) {
     return !SCALAR_TAGS.contains(scalar.getTag())
-        || (scalar.isPlain() && scalar.getValue().isEmpty() && scalar.getAnchor() != null);
+        || (scalar.isPlain() && scalar.getValue().isEmpty() && scalar.getAnchor().isPresent());
   }
 
   private static boolean isNull(Node node) {

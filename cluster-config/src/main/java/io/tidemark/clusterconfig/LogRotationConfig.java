@@ -7,10 +7,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.yaml.snakeyaml.LoaderOptions;
-import org.yaml.snakeyaml.Yaml;
-import org.yaml.snakeyaml.constructor.SafeConstructor;
-import org.yaml.snakeyaml.error.YAMLException;
+import org.snakeyaml.engine.v2.api.Load;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 /**
  * Log rotation settings, from {@code --log-rotation-config-json}.
@@ -61,8 +60,9 @@ public record LogRotationConfig(
   static LogRotationConfig parse(String json, Consumer<String> ignored) {
     Object parsed;
     try {
-      parsed = new Yaml(new SafeConstructor(new LoaderOptions())).load(json);
-    } catch (YAMLException e) {
+      parsed =
+          new Load(LoadSettings.builder().setAllowDuplicateKeys(true).build()).loadFromString(json);
+    } catch (YamlEngineException e) {
       throw new IllegalArgumentException(json + " is not JSON", e);
     }
     if (!(parsed instanceof Map<?, ?> object)) {

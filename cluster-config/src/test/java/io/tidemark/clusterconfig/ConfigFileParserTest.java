@@ -6,6 +6,7 @@ import io.tidemark.clusterconfig.model.Password;
 import io.tidemark.clusterconfig.model.TlsInfo;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -322,5 +323,71 @@ class ConfigFileParserTest {
             """);
     assertEquals(Path.of("1.10"), config.security().peer().certFile());
     assertEquals(Path.of("pk"), config.security().peer().keyFile());
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "name: m0\t\t# comment\nlog-level: info\t\n",
+        "name: \"m0\"\t# comment\n",
+        "name: 'm0' \t \t\n",
+        "name:\tm0\n",
+        "name\t: \t m0\n",
+        "log-outputs: [\tstderr,\tstdout\t]\t# comment\nname: m0\n",
+        "log-outputs:\t# comment\n  - 'stderr'\t\nname: m0\n",
+        "client-transport-security:\t\n  auto-tls:\tfalse\nname: m0\n",
+        "---\t\ninitial-cluster-token: &n\tm0\nname: *n\t\n",
+        "name: >-\t\n  m0\n",
+        "{\n\t\"name\":\t\"m0\"\n}\n"
+      })
+  void tabsSeparateAsSpacesDo(String text) throws IOException {
+    assertEquals("m0", read(text).name());
+    assertEquals("m0", read(text.replace("\n", "\r\n")).name());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+  void theByteOrderMarkSelectsTheEncoding(String encoding) throws IOException {
+    Path file = directory.resolve("member.yml");
+    // One of the surrogate pairs straddles the end of the library's buffer.
+    String comment = "# " + "\uD83D\uDE00a".repeat(2000);
+    Files.writeString(
+        file,
+        "\uFEFFroot-password: n\u00f6de\r\n" + comment + "\r\nname: m0\r\n",
+        Charset.forName(encoding));
+    MemberConfig config = ConfigTestUtils.config("--config-file=" + file);
+    assertEquals(new Password("n\u00f6de"), config.security().rootPassword());
+    assertEquals("m0", config.name());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ISO-8859-1", "UTF-16LE"})
+  void rejectsOtherEncodings(String encoding) throws IOException {
+    Path file = directory.resolve("member.yml");
+    Files.writeString(file, "name: n\u00f6de\n", Charset.forName(encoding));
+    assertEquals(
+        List.of(
+            "error parsing configuration file "
+                + file
+                + ": invalid or control characters; save it as UTF-8, or as UTF-16 with a byte order mark"),
+        ConfigTestUtils.errors("--config-file=" + file));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "\uFEFF", "# comment", "---\n", "--- # comment\n...\n"})
+  void anEmptyFileGivesTheDefaults(String text) throws IOException {
+    assertEquals("default", read(text).name());
+  }
+
+  @Test
+  void aSyntaxErrorNamesItsPosition() throws IOException {
+    String file = writeConfigFile("name: a\nroot-password: 'b\nlog-level: info");
+    assertEquals(
+        List.of(
+            "error parsing configuration file "
+                + file
+                + ": invalid YAML at line 3, column 16, in the text that starts in line 2; indent with"
+                + " spaces, write `key: value`, and put a value with special characters in single quotes"),
+        ConfigTestUtils.errors("--config-file=" + file));
   }
 }
