@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -49,6 +50,10 @@ final class ConfigFileParser {
   private final String file;
   private final FlagValues flags;
 
+  /** Parsed last, because their effect depends on the other keys. */
+  private final Map<TopLevelTlsKeys, Map<String, Node>> topLevelTls =
+      new EnumMap<>(TopLevelTlsKeys.class);
+
   ConfigFileParser(String file, FlagValues flags) {
     this.file = file;
     this.flags = flags;
@@ -73,6 +78,20 @@ final class ConfigFileParser {
       return;
     }
     forEachKey("", root, this::parseTopLevelKey);
+    topLevelTls.forEach(this::parseTopLevelTls);
+  }
+
+  private void parseTopLevelTls(TopLevelTlsKeys port, Map<String, Node> entries) {
+    boolean needed = port.areNeeded(flags);
+    entries.forEach((key, value) -> {
+      if (needed) {
+        assign(key, key, value);
+      } else if (!isNull(value)) {
+        flags.addHint(
+            "%s in %s is ignored, as in etcd; TLS settings belong in the block %s"
+                .formatted(key, file, port.block()));
+      }
+    });
   }
 
   /** Normalizes a key, because Go matches keys case-insensitively. */
@@ -81,7 +100,10 @@ final class ConfigFileParser {
   }
 
   private void parseTopLevelKey(String key, Node value) {
-    if (key.equals("client-transport-security")) {
+    TopLevelTlsKeys port = TopLevelTlsKeys.of(key).orElse(null);
+    if (port != null) {
+      topLevelTls.computeIfAbsent(port, unused -> new LinkedHashMap<>()).put(key, value);
+    } else if (key.equals("client-transport-security")) {
       parseSecurityBlock(key, value, "", "client-");
     } else if (key.equals("peer-transport-security")) {
       parseSecurityBlock(key, value, "peer-", "peer-");

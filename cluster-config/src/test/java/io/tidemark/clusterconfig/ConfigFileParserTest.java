@@ -390,4 +390,71 @@ class ConfigFileParserTest {
                 + " spaces, write `key: value`, and put a value with special characters in single quotes"),
         ConfigTestUtils.errors("--config-file=" + file));
   }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "cert-file",
+        "key-file",
+        "client-cert-file",
+        "client-key-file",
+        "client-cert-auth",
+        "trusted-ca-file",
+        "auto-tls",
+        "client-crl-file",
+        "client-cert-allowed-cn",
+        "client-cert-allowed-hostname",
+        "peer-cert-file",
+        "peer-key-file",
+        "peer-client-cert-file",
+        "peer-client-key-file",
+        "peer-client-cert-auth",
+        "peer-trusted-ca-file",
+        "peer-auto-tls",
+        "peer-crl-file",
+        "peer-cert-allowed-cn",
+        "peer-cert-allowed-hostname",
+        "peer-skip-client-san-verification"
+      })
+  void ignoresATopLevelTlsKeyWhereEtcdStarts(String key) throws IOException {
+    String https =
+        """
+        listen-client-urls: https://127.0.0.1:1
+        listen-peer-urls: https://127.0.0.1:2
+        client-transport-security: BLOCK
+        peer-transport-security: BLOCK
+        """;
+    for (String rest :
+        List.of(
+            "",
+            https.replace("BLOCK", "{cert-file: c, key-file: k}"),
+            https.replace("BLOCK", "{auto-tls: true}"))) {
+      MemberConfig without = read(rest);
+      assertEquals(without, read(key + ": true\n" + rest));
+      String file = writeConfigFile(rest + key + ": true\n");
+      ConfigResult.Valid with = ConfigTestUtils.valid(Map.of(), "--config-file=" + file);
+      assertEquals(without, with.config());
+      assertEquals(
+          List.of(
+              "%s in %s is ignored, as in etcd; TLS settings belong in the block %s-transport-security"
+                  .formatted(key, file, key.startsWith("peer-") ? "peer" : "client")),
+          with.warnings());
+    }
+  }
+
+  @Test
+  void topLevelTlsKeysServeAPortThatHasNoOtherCertificate() throws IOException {
+    MemberConfig config =
+        read(
+            """
+            cert-file: c
+            key-file: k
+            trusted-ca-file: ca
+            peer-cert-file: pc
+            listen-client-urls: https://127.0.0.1:1
+            """);
+    assertEquals(Path.of("c"), config.security().client().certFile());
+    assertEquals(Path.of("ca"), config.security().client().trustedCaFile());
+    assertEquals(null, config.security().peer().certFile());
+  }
 }
