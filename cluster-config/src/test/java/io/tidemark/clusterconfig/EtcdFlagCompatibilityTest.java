@@ -77,4 +77,20 @@ final class EtcdFlagCompatibilityTest {
   private String file(String text) throws IOException {
     return Files.writeString(directory.resolve("config.yaml"), text).toString();
   }
+
+  @Test
+  void advertisedUrlsAreSortedAsText() {
+    MemberConfig config =
+        ConfigTestUtils.config(
+            "--advertise-client-urls=https://a:1,http://b:9,http://b:10",
+            "--initial-advertise-peer-urls=http://10.0.0.9:1,http://10.0.0.10:1",
+            "--initial-cluster=z=http://z:2,default=http://10.0.0.9:1,default=http://10.0.0.10:1,z=http://z:1");
+    assertEquals(
+        "[http://b:10, http://b:9, https://a:1]", config.urls().advertiseClient().toString());
+    assertEquals(
+        "[http://10.0.0.10:1, http://10.0.0.9:1]", config.urls().advertisePeer().toString());
+    assertEquals(
+        "z=http://z:1,z=http://z:2,default=http://10.0.0.10:1,default=http://10.0.0.9:1",
+        config.bootstrap().initialClusterFlag());
+  }
 }

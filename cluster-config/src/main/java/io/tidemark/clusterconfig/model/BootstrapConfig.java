@@ -1,5 +1,6 @@
 package io.tidemark.clusterconfig.model;
 
+import io.tidemark.clusterconfig.types.Urls;
 import java.net.URI;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -39,7 +40,7 @@ public record BootstrapConfig(
     String srvName) {
   public BootstrapConfig {
     Map<String, List<URI>> copy = new LinkedHashMap<>();
-    initialCluster.forEach((name, urls) -> copy.put(name, List.copyOf(urls)));
+    initialCluster.forEach((name, urls) -> copy.put(name, Urls.sorted(urls)));
     initialCluster = Collections.unmodifiableMap(copy);
   }
 

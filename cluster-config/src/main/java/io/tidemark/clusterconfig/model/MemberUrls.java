@@ -1,11 +1,12 @@
 package io.tidemark.clusterconfig.model;
 
+import io.tidemark.clusterconfig.types.Urls;
 import java.net.URI;
 import java.util.List;
 
 /**
- * The listen and advertise URLs of a member. Each list is in the configured order and has no
- * duplicates.
+ * The listen and advertise URLs of a member. No list has duplicates. The advertised URLs are
+ * sorted, as in etcd, and the others are in the configured order.
  *
  * @param listenClient URLs that serve gRPC, and also HTTP unless {@code listenClientHttp} is set
  * @param listenClientHttp URLs that serve only HTTP; empty if HTTP shares the client URLs
@@ -24,9 +25,9 @@ public record MemberUrls(
   public MemberUrls {
     listenClient = List.copyOf(listenClient);
     listenClientHttp = List.copyOf(listenClientHttp);
-    advertiseClient = List.copyOf(advertiseClient);
+    advertiseClient = Urls.sorted(advertiseClient);
     listenPeer = List.copyOf(listenPeer);
-    advertisePeer = List.copyOf(advertisePeer);
+    advertisePeer = Urls.sorted(advertisePeer);
     listenMetrics = List.copyOf(listenMetrics);
   }
 }

@@ -2,7 +2,6 @@ package io.tidemark.clusterconfig.types;
 
 import java.net.URI;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,8 +24,7 @@ public final class PeerUrls {
       }
       urls.addAll(parsed);
     }
-    urls.sort(Comparator.comparing(URI::toString));
-    return urls.isEmpty() || !errors.isEmpty() ? Optional.empty() : Optional.of(urls);
+    return urls.isEmpty() || !errors.isEmpty() ? Optional.empty() : Optional.of(Urls.sorted(urls));
   }
 
   /** Parses the syntax of {@code --initial-cluster}; empty if an entry is malformed. */

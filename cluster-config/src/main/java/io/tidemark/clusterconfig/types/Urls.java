@@ -3,6 +3,7 @@ package io.tidemark.clusterconfig.types;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -94,6 +95,11 @@ public final class Urls {
       }
     }
     return cluster;
+  }
+
+  /** Returns the URLs in the order in which etcd lists those of a member. */
+  public static List<URI> sorted(List<URI> urls) {
+    return urls.stream().sorted(Comparator.comparing(URI::toString)).toList();
   }
 
   /** Returns whether a server can bind to the URL without a DNS lookup. */
