@@ -2,6 +2,8 @@ package io.tidemark.clusterconfig;
 
 import io.tidemark.clusterconfig.model.BackupConfig;
 import io.tidemark.clusterconfig.model.RestoreConfig;
+import java.net.URI;
+import java.net.URISyntaxException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +19,7 @@ final class ArchiveConfigReader {
   static @Nullable BackupConfig backup(FlagValues flags) {
     BackupConfig config =
         new BackupConfig(
-            flags.string("backup-url"),
+            url(flags, "backup-url"),
             flags.path("backup-key-file"),
             flags.durationOrDefault("backup-interval"),
             flags.durationOrDefault("backup-snapshot-interval"),
@@ -38,7 +40,7 @@ final class ArchiveConfigReader {
     String timeline = flags.string("restore-timeline");
     RestoreConfig config =
         new RestoreConfig(
-            flags.string("restore-url"),
+            url(flags, "restore-url"),
             flags.path("restore-key-file"),
             timeline.isEmpty() ? null : timeline,
             flags.longInRange("restore-to-revision", 0, Long.MAX_VALUE),
@@ -52,6 +54,20 @@ final class ArchiveConfigReader {
             "restore-bump-revision")
         ? config
         : null;
+  }
+
+  /** Checks the syntax here, because the exception of {@link URI} repeats any credentials. */
+  private static String url(FlagValues flags, String name) {
+    String location = flags.string(name);
+    if (location.contains("://")) {
+      try {
+        var unused = new URI(location);
+      } catch (URISyntaxException e) {
+        flags.addInvalidValue(
+            name, e.getReason() + "; use a directory or s3://BUCKET/PREFIX, without credentials");
+      }
+    }
+    return location;
   }
 
   private static boolean isEnabled(FlagValues flags, String urlFlag, String... dependentFlags) {

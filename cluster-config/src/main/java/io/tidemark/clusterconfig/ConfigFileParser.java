@@ -11,6 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import org.snakeyaml.engine.v2.common.FlowStyle;
 import org.snakeyaml.engine.v2.nodes.MappingNode;
 import org.snakeyaml.engine.v2.nodes.Node;
 import org.snakeyaml.engine.v2.nodes.NodeTuple;
@@ -148,7 +149,12 @@ final class ConfigFileParser {
       Map<String, Node> entries = new LinkedHashMap<>();
       for (NodeTuple entry : mapping.getValue()) {
         String key = entry.getKeyNode() instanceof ScalarNode scalar ? scalar.getValue() : "?";
-        entries.put(key, entry.getValueNode());
+        if (mapping.getFlowStyle() == FlowStyle.FLOW && isNull(entry.getValueNode())) {
+          // In {password: a,b}, the rest of the value is such a key, so no message may name it.
+          entries.remove(key);
+        } else {
+          entries.put(key, entry.getValueNode());
+        }
       }
       entries.forEach((key, value) -> action.accept(lowerCase(key), value));
     } else if (!isNull(section)) {
@@ -159,7 +165,7 @@ final class ConfigFileParser {
   private void assign(String displayKey, String name, Node value) {
     Flag flag = FlagRegistry.INSTANCE.find(name);
     if (flag == null || name.equals("config-file")) {
-      flags.addHint("unrecognized key in " + file + ": " + displayKey);
+      flags.addHint("unrecognized key in " + file + ": " + UnknownNames.show(displayKey));
       return;
     }
     // If both "x" and its old name "experimental-x" are set, "x" wins.

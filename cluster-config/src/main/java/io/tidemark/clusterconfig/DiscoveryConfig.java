@@ -1,5 +1,6 @@
 package io.tidemark.clusterconfig;
 
+import io.tidemark.clusterconfig.types.Redaction;
 import io.tidemark.clusterconfig.types.Urls;
 import java.net.URI;
 import java.nio.file.Path;
@@ -101,16 +102,18 @@ public record DiscoveryConfig(
       if (url.isEmpty()) {
         flags.addInvalidValue(
             "discovery-endpoints",
-            "\"" + item + "\" is not HOST:PORT, http://HOST:PORT or https://HOST:PORT");
+            "\""
+                + Redaction.show(item, flags.string("discovery-endpoints"))
+                + "\" is not HOST:PORT, http://HOST:PORT or https://HOST:PORT");
       }
-      endpoints.addAll(url);
+      url.stream().map(Urls::withoutCredentials).forEach(endpoints::add);
     }
     return endpoints;
   }
 
-  /** Omits the password. */
+  /** Omits the token and the password. */
   @Override
   public String toString() {
-    return "DiscoveryConfig[token=" + token + ", endpoints=" + endpoints + ", user=" + user + "]";
+    return "DiscoveryConfig[endpoints=" + endpoints + ", user=" + user + "]";
   }
 }

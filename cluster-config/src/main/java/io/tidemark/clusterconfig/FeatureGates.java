@@ -1,6 +1,7 @@
 package io.tidemark.clusterconfig;
 
 import io.tidemark.clusterconfig.types.GoBool;
+import io.tidemark.clusterconfig.types.Redaction;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -47,7 +48,7 @@ final class FeatureGates {
     Optional<Boolean> enabled =
         equals < 0 ? Optional.empty() : GoBool.parse(gate.substring(equals + 1).trim());
     if (enabled.isEmpty()) {
-      flags.addInvalidValue("feature-gates", "missing bool value for " + gate);
+      flags.addInvalidValue("feature-gates", "missing bool value for " + show(gate));
       return;
     }
     String name = gate.substring(0, equals).trim();
@@ -59,8 +60,12 @@ final class FeatureGates {
     } else if (IGNORED_GATES.contains(name)) {
       flags.addWarning("feature gate " + name + " is accepted but has no effect");
     } else {
-      flags.addInvalidValue("feature-gates", "unrecognized feature gate: " + name);
+      flags.addInvalidValue("feature-gates", "unrecognized feature gate: " + show(name));
     }
+  }
+
+  private String show(String part) {
+    return Redaction.show(part, flags.string("feature-gates"));
   }
 
   /** Returns the value of a boolean flag, or of its feature gate if the gate is set. */

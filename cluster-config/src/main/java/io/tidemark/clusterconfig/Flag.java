@@ -16,6 +16,20 @@ record Flag(String name, Kind kind, String defaultValue, Support support, String
   private static final Set<String> EMPTY_IS_DEFAULT =
       Set.of("auto-compaction-retention", "log-format", "log-level", "metrics", "tls-min-version");
 
+  /** The flags that hold a secret, or whose value may be mistaken for the place of one. */
+  private static final Set<String> SECRET =
+      Set.of(
+          "root-password",
+          "root-password-file",
+          "discovery-password",
+          "discovery-token",
+          "initial-cluster-token",
+          "auth-token",
+          "backup-url",
+          "backup-key-file",
+          "restore-url",
+          "restore-key-file");
+
   /**
    * The types whose syntax differs on the command line or in the configuration file. The accessor
    * of {@link FlagValues} that reads a flag decides how its text is parsed.
@@ -40,6 +54,11 @@ record Flag(String name, Kind kind, String defaultValue, Support support, String
   /** Returns whether etcd treats an empty value as the default. */
   boolean isEmptyTheDefault() {
     return kind == Kind.URLS || EMPTY_IS_DEFAULT.contains(name);
+  }
+
+  /** Returns whether messages must omit the flag's value. */
+  boolean isSecret() {
+    return SECRET.contains(name);
   }
 
   String envVarName() {

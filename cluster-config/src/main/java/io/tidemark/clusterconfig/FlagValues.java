@@ -3,6 +3,7 @@ package io.tidemark.clusterconfig;
 import io.tidemark.clusterconfig.types.GoBool;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.clusterconfig.types.GoInteger;
+import io.tidemark.clusterconfig.types.Redaction;
 import io.tidemark.clusterconfig.types.Urls;
 import java.math.BigInteger;
 import java.net.URI;
@@ -53,11 +54,11 @@ final class FlagValues {
   }
 
   void addError(String text) {
-    errors.add(text);
+    errors.add(Redaction.urls(text));
   }
 
   void addWarning(String text) {
-    warnings.add(text);
+    warnings.add(Redaction.urls(text));
   }
 
   /**
@@ -65,7 +66,7 @@ final class FlagValues {
    * key. Hints are reported with the errors if there are any, and as warnings otherwise.
    */
   void addHint(String text) {
-    hints.add(text);
+    hints.add(Redaction.urls(text));
   }
 
   void assign(String name, String value, String source) {
@@ -125,6 +126,11 @@ final class FlagValues {
   /** Parses a path derived from the flag's value. Returns null if it is empty or invalid. */
   @Nullable Path path(String name, String text) {
     if (text.isEmpty()) {
+      return null;
+    }
+    if (text.contains("PRIVATE KEY-----")) {
+      // Every later message about the file would repeat the key.
+      addError(source(name) + " holds a private key; save it in a file, and give the file's path");
       return null;
     }
     try {
@@ -210,6 +216,11 @@ final class FlagValues {
     return urls;
   }
 
+  /** Like {@link #urls}, for URLs that are not published, so that no log can show credentials. */
+  List<URI> listenUrls(String name) {
+    return urls(name).stream().map(Urls::withoutCredentials).distinct().toList();
+  }
+
   /** Returns the enum constant whose lower-case name is the flag's value. */
   <E extends Enum<E>> E enumValue(String name, Class<E> type) {
     return enumValue(name, string(name), type);
@@ -237,7 +248,8 @@ final class FlagValues {
 
   /** Formats the error message for an invalid value, including the value's source. */
   String invalidValueMessage(String name, String reason) {
-    String value = name.endsWith("-password") ? "" : "\"" + string(name) + "\" ";
+    boolean omit = flag(name).isSecret() || Redaction.isSuspect(string(name));
+    String value = omit ? "" : "\"" + string(name) + "\" ";
     return "invalid value " + value + "for " + source(name) + ": " + reason;
   }
 

@@ -79,7 +79,7 @@ final class FlagValuesLoader {
               flags.assign(flag.name(), value, variable);
             }
           } else if (!NON_FLAG_ENV_VARS.contains(variable)) {
-            flags.addWarning("unrecognized environment variable: " + variable + "=" + value);
+            flags.addWarning("unrecognized environment variable: " + UnknownNames.show(variable));
           }
         });
   }

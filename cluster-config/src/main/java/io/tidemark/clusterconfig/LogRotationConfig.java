@@ -1,5 +1,6 @@
 package io.tidemark.clusterconfig;
 
+import io.tidemark.clusterconfig.types.Redaction;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -63,10 +64,10 @@ public record LogRotationConfig(
       parsed =
           new Load(LoadSettings.builder().setAllowDuplicateKeys(true).build()).loadFromString(json);
     } catch (YamlEngineException e) {
-      throw new IllegalArgumentException(json + " is not JSON", e);
+      throw new IllegalArgumentException(Redaction.show(json, json) + " is not JSON", e);
     }
     if (!(parsed instanceof Map<?, ?> object)) {
-      throw new IllegalArgumentException(json + " is not an object");
+      throw new IllegalArgumentException(Redaction.show(json, json) + " is not an object");
     }
     Map<String, Object> fields = new TreeMap<>();
     object.forEach((name, value) -> fields.put(ConfigFileParser.lowerCase(name), value));

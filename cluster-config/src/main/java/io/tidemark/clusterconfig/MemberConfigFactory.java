@@ -13,6 +13,7 @@ import io.tidemark.clusterconfig.model.SecurityConfig;
 import io.tidemark.clusterconfig.model.TlsInfo;
 import io.tidemark.clusterconfig.model.TracingConfig;
 import io.tidemark.clusterconfig.types.HostPort;
+import io.tidemark.clusterconfig.types.Redaction;
 import io.tidemark.clusterconfig.types.Urls;
 import java.io.IOException;
 import java.net.URI;
@@ -63,8 +64,8 @@ final class MemberConfigFactory {
 
   private MemberConfig config() {
     String name = flags.string("name");
-    List<URI> listenClient = flags.urls("listen-client-urls");
-    List<URI> listenPeer = flags.urls("listen-peer-urls");
+    List<URI> listenClient = flags.listenUrls("listen-client-urls");
+    List<URI> listenPeer = flags.listenUrls("listen-peer-urls");
     String clusterText = flags.string("initial-cluster");
     if (clusterText.equals(FlagRegistry.ETCD_DEFAULT_INITIAL_CLUSTER) && !name.equals("default")) {
       // As in etcd, treat the default as unset: users of the sample file often change only the
@@ -82,12 +83,12 @@ final class MemberConfigFactory {
     MemberUrls urls =
         new MemberUrls(
             listenClient,
-            flags.urls("listen-client-http-urls"),
+            flags.listenUrls("listen-client-http-urls"),
             withDefaultHost(
                 "advertise-client-urls", flags.urls("advertise-client-urls"), listenClient),
             listenPeer,
             advertisePeer,
-            flags.urls("listen-metrics-urls"));
+            flags.listenUrls("listen-metrics-urls"));
     DiscoveryConfig discovery = DiscoveryConfig.read(flags);
     return new MemberConfig(
         name,
@@ -117,7 +118,8 @@ final class MemberConfigFactory {
       return null;
     }
     String address = flags.string("distributed-tracing-address");
-    if (Urls.parse("http://" + address, new ArrayList<>()).size() != 1) {
+    if (Redaction.isSuspect(address)
+        || Urls.parse("http://" + address, new ArrayList<>()).size() != 1) {
       flags.addInvalidValue("distributed-tracing-address", "expected HOST:PORT");
     }
     return new TracingConfig(
@@ -324,7 +326,10 @@ final class MemberConfigFactory {
       try {
         password = Files.readString(file).replaceFirst("[\r\n]+\\z", "");
       } catch (IOException e) {
-        flags.addInvalidValue("root-password-file", e.toString());
+        flags.addInvalidValue(
+            "root-password-file",
+            e.getClass().getSimpleName()
+                + "; give the path of a readable UTF-8 file that holds the password");
         return null;
       }
     }

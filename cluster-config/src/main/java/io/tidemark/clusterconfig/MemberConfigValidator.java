@@ -6,6 +6,7 @@ import io.tidemark.clusterconfig.model.SecurityConfig;
 import io.tidemark.clusterconfig.model.TlsInfo;
 import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.clusterconfig.types.PeerUrlMatcher;
+import io.tidemark.clusterconfig.types.Redaction;
 import io.tidemark.clusterconfig.types.Urls;
 import java.net.URI;
 import java.time.Duration;
@@ -63,7 +64,10 @@ final class MemberConfigValidator {
     String stage = flags.string("v2-deprecation");
     if (!flags.isFromFile() && !V2_DEPRECATION_STAGES.contains(stage)) {
       flags.addInvalidValue(
-          "v2-deprecation", "invalid value \"" + stage + "\"; there is no v2 API, remove the flag");
+          "v2-deprecation",
+          "invalid value \""
+              + Redaction.show(stage, stage)
+              + "\"; there is no v2 API, remove the flag");
     }
   }
 
@@ -255,7 +259,8 @@ final class MemberConfigValidator {
     checkTlsVersion("tls-min-version", security.tlsMinVersion());
     if (!security.tlsMaxVersion().isEmpty()) {
       checkTlsVersion("tls-max-version", security.tlsMaxVersion());
-      if (security.tlsMinVersion().compareTo(security.tlsMaxVersion()) > 0) {
+      if (TLS_VERSIONS.containsAll(List.of(security.tlsMinVersion(), security.tlsMaxVersion()))
+          && security.tlsMinVersion().compareTo(security.tlsMaxVersion()) > 0) {
         flags.addError(
             "min version (%s) is greater than max version (%s)"
                 .formatted(security.tlsMinVersion(), security.tlsMaxVersion()));
@@ -291,8 +296,10 @@ final class MemberConfigValidator {
   }
 
   private String missingCertOrKeyMessage(String prefix) {
+    String key = flags.string(prefix + "key-file");
+    String cert = flags.string(prefix + "cert-file");
     return "--%1$scert-file and --%1$skey-file must both be present[key: %2$s, cert: %3$s]"
-        .formatted(prefix, flags.string(prefix + "key-file"), flags.string(prefix + "cert-file"));
+        .formatted(prefix, Redaction.show(key, key), Redaction.show(cert, cert));
   }
 
   private void checkSchemes(String side, String flagNames, TlsInfo tls, List<URI> urls) {

@@ -88,7 +88,7 @@ class ConfigValidationTest {
     assertEquals(
         List.of(
             "flag provided but not defined: -nonsense",
-            "'stray' is not a valid flag",
+            "argument 2 is not a valid flag; write --flag=value, and quote a value that has spaces",
             "flag needs an argument: -name",
             "invalid value \"soon\" for flag -heartbeat-interval: parse error; give a whole number without a unit",
             "invalid value \"-1\" for ETCD_MAX_TXN_OPS: value out of range [0, 2147483647]"),

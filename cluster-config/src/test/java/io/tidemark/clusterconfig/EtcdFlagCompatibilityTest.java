@@ -23,7 +23,7 @@ final class EtcdFlagCompatibilityTest {
   @ParameterizedTest
   @CsvSource({
     "name, n\uFFFDde, not valid UTF-8",
-    "initial-cluster-token, \uFFFD, not valid UTF-8",
+    "data-dir, \uFFFD, not valid UTF-8",
     "listen-metrics-urls, http://:2381, expected IP in URL for binding",
     "listen-metrics-urls, unix:socket, URL has no socket path",
     "listen-client-http-urls, https://localhost:2379, cannot bind both",
@@ -32,6 +32,14 @@ final class EtcdFlagCompatibilityTest {
     String expected = "invalid value \"" + value + "\" for flag -" + flag + ": " + reason;
     List<String> errors = ConfigTestUtils.errors("--" + flag + "=" + value);
     assertTrue(errors.stream().anyMatch(text -> text.startsWith(expected)), errors::toString);
+  }
+
+  @Test
+  void aTokenIsRejectedByNameWithoutItsValue() {
+    assertEquals(
+        List.of(
+            "invalid value for flag -initial-cluster-token: not valid UTF-8, or the JVM's locale is not UTF-8 (set LC_ALL=C.UTF-8)"),
+        ConfigTestUtils.errors("--initial-cluster-token=\uFFFD"));
   }
 
   @Test

@@ -147,7 +147,7 @@ class MemberConfigReaderTest {
   @Test
   void unknownEnvironmentVariablesOnlyWarn() {
     assertEquals(
-        List.of("unrecognized environment variable: ETCD_FOO=bar"),
+        List.of("unrecognized environment variable: ETCD_FOO"),
         ConfigTestUtils.warnings(
             Map.of("ETCD_FOO", "bar", "ETCD_COMPAT_VERSION", "3.6.14", "ETCDCTL_API", "3")));
   }

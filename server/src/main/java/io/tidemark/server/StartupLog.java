@@ -6,6 +6,7 @@ import io.tidemark.clusterconfig.model.AutoCompactionConfig;
 import io.tidemark.clusterconfig.model.MemberUrls;
 import io.tidemark.clusterconfig.model.SecurityConfig;
 import io.tidemark.clusterconfig.model.TlsInfo;
+import io.tidemark.clusterconfig.types.Redaction;
 import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.config.RaftConfigMapper;
 import io.tidemark.member.config.RaftMemberConfig;
@@ -22,7 +23,7 @@ import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * Logs a member's version, configuration and listeners at startup, with etcd's messages. Never logs
- * keys, passwords or token options.
+ * keys, passwords, token options or the credentials in a URL.
  */
 final class StartupLog {
   private static final Logger LOG = LoggerFactory.getLogger(StartupLog.class);
@@ -39,15 +40,15 @@ final class StartupLog {
     flags.put("election-timeout", config.raft().electionTimeoutMillis() + "ms");
     flags.put("snapshot-count", config.raft().snapshotCount());
     flags.put("snapshot-catchup-entries", config.raft().snapshotCatchupEntries());
-    flags.put("initial-advertise-peer-urls", config.urls().advertisePeer());
+    flags.put("initial-advertise-peer-urls", redacted(config.urls().advertisePeer()));
     flags.put("listen-peer-urls", config.urls().listenPeer());
-    flags.put("advertise-client-urls", config.urls().advertiseClient());
+    flags.put("advertise-client-urls", redacted(config.urls().advertiseClient()));
     flags.put("listen-client-urls", config.urls().listenClient());
     flags.put("listen-client-http-urls", config.urls().listenClientHttp());
     flags.put("listen-metrics-urls", config.urls().listenMetrics());
-    flags.put("cors", config.http().cors());
+    flags.put("cors", redacted(config.http().cors()));
     flags.put("host-whitelist", config.http().hostWhitelist());
-    flags.put("initial-cluster", config.bootstrap().initialClusterFlag());
+    flags.put("initial-cluster", Redaction.urls(config.bootstrap().initialClusterFlag()));
     flags.put("initial-cluster-state", config.bootstrap().state().name().toLowerCase(Locale.ROOT));
     flags.put("quota-backend-bytes", config.limits().quotaBackendBytes());
     flags.put("max-request-bytes", config.limits().maxRequestBytes());
@@ -59,6 +60,10 @@ final class StartupLog {
     flags.put("auto-compaction-mode", config.compaction().mode().name().toLowerCase(Locale.ROOT));
     flags.put("auto-compaction-retention", retention(config.compaction()));
     return flags;
+  }
+
+  private static List<String> redacted(List<?> urls) {
+    return urls.stream().map(url -> Redaction.urls(url.toString())).toList();
   }
 
   /**

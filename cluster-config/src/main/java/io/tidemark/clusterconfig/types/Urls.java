@@ -32,7 +32,7 @@ public final class Urls {
       if (trimmed.isEmpty() && text.isBlank()) {
         continue;
       }
-      URI url = parseOne(trimmed, errors);
+      URI url = parseOne(trimmed, text, errors);
       if (url != null) {
         urls.add(url);
       }
@@ -40,33 +40,34 @@ public final class Urls {
     return List.copyOf(urls);
   }
 
-  private static @Nullable URI parseOne(String text, List<String> errors) {
+  private static @Nullable URI parseOne(String text, String list, List<String> errors) {
+    String shown = Redaction.show(text, list);
     URI url;
     try {
       // Go treats the scheme as case-insensitive.
       int colon = Math.max(0, text.indexOf(':'));
       url = new URI(text.substring(0, colon).toLowerCase(Locale.ROOT) + text.substring(colon));
     } catch (URISyntaxException e) {
-      errors.add("parse \"" + text + "\": " + e.getReason());
+      errors.add("parse \"" + shown + "\": " + e.getReason());
       return null;
     }
     String scheme = url.getScheme();
     if (scheme == null || !SCHEMES.contains(scheme)) {
-      errors.add("URL scheme must be http, https, unix, or unixs: " + text);
+      errors.add("URL scheme must be http, https, unix, or unixs: " + shown);
       return null;
     }
     if (isUnix(url) && address(url).isEmpty()) {
-      errors.add("URL has no socket path, as in unix:///run/etcd.sock: " + text);
+      errors.add("URL has no socket path, as in unix:///run/etcd.sock: " + shown);
       return null;
     }
     if (!isUnix(url)) {
       if (HostPort.of(url).port() < 0) {
-        errors.add("URL address does not have the form \"host:port\": " + text);
+        errors.add("URL address does not have the form \"host:port\": " + shown);
         return null;
       }
       String path = url.getRawPath();
       if (path != null && !path.isEmpty()) {
-        errors.add("URL must not contain a path: " + text);
+        errors.add("URL must not contain a path: " + shown);
         return null;
       }
     }
@@ -86,15 +87,26 @@ public final class Urls {
       }
       int equals = trimmed.indexOf('=');
       if (equals <= 0 || equals == trimmed.length() - 1) {
-        errors.add("empty URL given for \"" + trimmed.replace("=", "") + "\"");
+        errors.add(
+            "empty URL given for \"" + Redaction.show(trimmed.replace("=", ""), text) + "\"");
         continue;
       }
-      URI url = parseOne(trimmed.substring(equals + 1).trim(), errors);
+      URI url = parseOne(trimmed.substring(equals + 1).trim(), text, errors);
       if (url != null) {
         cluster.computeIfAbsent(trimmed.substring(0, equals), n -> new ArrayList<>()).add(url);
       }
     }
     return cluster;
+  }
+
+  /** Returns the URL without its user info, query and fragment, which no connection uses. */
+  public static URI withoutCredentials(URI url) {
+    if (isUnix(url)) {
+      return url;
+    }
+    String authority = url.getRawAuthority();
+    return URI.create(
+        url.getScheme() + "://" + authority.substring(authority.lastIndexOf('@') + 1));
   }
 
   /** Returns the URLs in the order in which etcd lists those of a member. */

@@ -1,0 +1,41 @@
+package io.tidemark.clusterconfig.types;
+
+import java.util.regex.Pattern;
+
+/** Keeps out of messages the secrets that turn up in settings not meant for them. Stateless. */
+public final class Redaction {
+  public static final String MASK = "[redacted]";
+
+  private static final Pattern USER_INFO =
+      Pattern.compile("://(?:(?!://)[^\\s@])*+(?:@(?:(?!://)[^\\s@])*+(?=@))*+@");
+  private static final Pattern QUERY = Pattern.compile("(://[^\\s,?#]*[?#])[^\\s,]+");
+
+  /** A lost line break or quote makes a secret's assignment part of the previous value. */
+  private static final Pattern ASSIGNMENT =
+      Pattern.compile(
+          "(?i)(?:passw(?:or)?d|[-_]token|secret)[\"']?\\s*=|passw(?:or)?d[\"']?[:\\s]");
+
+  private Redaction() {}
+
+  /** Masks the user info, query and fragment of each well-formed URL in the text. */
+  public static String urls(String text) {
+    String withoutUser = USER_INFO.matcher(text).replaceAll("://" + MASK + "@");
+    return QUERY.matcher(withoutUser).replaceAll("$1" + MASK);
+  }
+
+  /**
+   * Returns whether an invalid value may hold a secret. No part of it can then be shown, because
+   * nothing tells where the secret ends.
+   */
+  public static boolean isSuspect(String value) {
+    return value.chars().anyMatch(c -> c == '@' || c == '?' || c == '\n')
+        || (value.contains("://") && value.contains("#"))
+        || value.contains("PRIVATE KEY-----")
+        || ASSIGNMENT.matcher(value).find();
+  }
+
+  /** Returns {@code part} of an invalid value, or the mask if the value {@link #isSuspect}. */
+  public static String show(String part, String value) {
+    return isSuspect(value) ? MASK : part;
+  }
+}
