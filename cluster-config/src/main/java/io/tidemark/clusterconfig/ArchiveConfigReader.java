@@ -17,43 +17,31 @@ final class ArchiveConfigReader {
 
   /** Returns null if the continuous backup is disabled. */
   static @Nullable BackupConfig backup(FlagValues flags) {
-    BackupConfig config =
-        new BackupConfig(
-            url(flags, "backup-url"),
-            flags.path("backup-key-file"),
-            flags.durationOrDefault("backup-interval"),
-            flags.durationOrDefault("backup-snapshot-interval"),
-            flags.durationOrDefault("backup-retention"));
-    return isEnabled(
-            flags,
-            "backup-url",
-            "backup-key-file",
-            "backup-interval",
-            "backup-snapshot-interval",
-            "backup-retention")
-        ? config
-        : null;
+    DependentFlags.BACKUP.rejectUnused(flags);
+    if (!DependentFlags.BACKUP.isEnabled(flags)) {
+      return null;
+    }
+    return new BackupConfig(
+        url(flags, "backup-url"),
+        flags.path("backup-key-file"),
+        flags.durationOrDefault("backup-interval"),
+        flags.durationOrDefault("backup-snapshot-interval"),
+        flags.durationOrDefault("backup-retention"));
   }
 
   /** Returns null if a new cluster starts empty. */
   static @Nullable RestoreConfig restore(FlagValues flags) {
+    DependentFlags.RESTORE.rejectUnused(flags);
+    if (!DependentFlags.RESTORE.isEnabled(flags)) {
+      return null;
+    }
     String timeline = flags.string("restore-timeline");
-    RestoreConfig config =
-        new RestoreConfig(
-            url(flags, "restore-url"),
-            flags.path("restore-key-file"),
-            timeline.isEmpty() ? null : timeline,
-            flags.longInRange("restore-to-revision", 0, Long.MAX_VALUE),
-            flags.longInRange("restore-bump-revision", 0, MAX_BUMP_REVISION));
-    return isEnabled(
-            flags,
-            "restore-url",
-            "restore-key-file",
-            "restore-timeline",
-            "restore-to-revision",
-            "restore-bump-revision")
-        ? config
-        : null;
+    return new RestoreConfig(
+        url(flags, "restore-url"),
+        flags.path("restore-key-file"),
+        timeline.isEmpty() ? null : timeline,
+        flags.longInRange("restore-to-revision", 0, Long.MAX_VALUE),
+        flags.longInRange("restore-bump-revision", 0, MAX_BUMP_REVISION));
   }
 
   /** Checks the syntax here, because the exception of {@link URI} repeats any credentials. */
@@ -68,15 +56,5 @@ final class ArchiveConfigReader {
       }
     }
     return location;
-  }
-
-  private static boolean isEnabled(FlagValues flags, String urlFlag, String... dependentFlags) {
-    boolean enabled = !flags.string(urlFlag).isEmpty();
-    for (String flag : dependentFlags) {
-      if (!enabled && flags.differsFromDefault(flag)) {
-        flags.addError("--" + flag + " requires --" + urlFlag);
-      }
-    }
-    return enabled;
   }
 }

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -80,12 +81,39 @@ final class FlagValues {
   private void assign(String name, String value, String source, @Nullable List<String> items) {
     boolean isDefault = value.isBlank() && flag(name).isEmptyTheDefault();
     assignments.put(name, new Assignment(isDefault ? defaultOf(name) : value, source, items));
-    // The JVM replaces undecodable bytes in arguments and environment variables with U+FFFD, so
-    // reject the value: it is not what the user gave.
-    if (value.indexOf('\uFFFD') >= 0) {
-      addInvalidValue(
-          name, "not valid UTF-8, or the JVM's locale is not UTF-8 (set LC_ALL=C.UTF-8)");
+  }
+
+  void unset(String name) {
+    assignments.remove(name);
+  }
+
+  /**
+   * Rejects values with U+FFFD, which the JVM puts in place of undecodable bytes in arguments and
+   * environment variables: they are not what the user gave.
+   */
+  void rejectUndecodableValues() {
+    assignments.forEach((name, assignment) -> {
+      if (assignment.value().indexOf('\uFFFD') >= 0) {
+        addInvalidValue(
+            name, "not valid UTF-8, or the JVM's locale is not UTF-8 (set LC_ALL=C.UTF-8)");
+      }
+    });
+  }
+
+  /**
+   * Reads settings that have no effect on this start. If they are invalid, records the errors as
+   * warnings and returns null.
+   */
+  <T> @Nullable T readUnused(String reason, Supplier<@Nullable T> reader) {
+    int before = errors.size();
+    T settings = reader.get();
+    List<String> added = errors.subList(before, errors.size());
+    if (added.isEmpty()) {
+      return settings;
     }
+    added.forEach(error -> addWarning("ignored, as " + reason + ": " + error));
+    added.clear();
+    return null;
   }
 
   /**

@@ -35,6 +35,9 @@ final class FlagValuesLoader {
     if (file.isEmpty()) {
       readEnvironment(env);
       readArgs();
+      for (DependentFlags group : DependentFlags.values()) {
+        group.discardUnusedVariables(flags);
+      }
     } else {
       flags.setFromFile();
       new ConfigFileParser(file, flags).parse();
@@ -46,15 +49,18 @@ final class FlagValuesLoader {
                 + ", other command line flags and environment variables are ignored");
       }
     }
+    flags.rejectUndecodableValues();
     reportUnsupportedFlags();
     return flags;
   }
 
   /** Ignoring the password would leave a cluster open that its operator meant to protect. */
   private void rejectIgnoredRootPassword(Map<String, String> env) {
+    boolean inFile = flags.isSet("root-password") || flags.isSet("root-password-file");
     for (String name : List.of("root-password", "root-password-file")) {
       String variable = Objects.requireNonNull(FlagRegistry.INSTANCE.find(name)).envVarName();
-      if (args.values().containsKey(name) || !env.getOrDefault(variable, "").isEmpty()) {
+      if (args.values().containsKey(name)
+          || (!inFile && !env.getOrDefault(variable, "").isEmpty())) {
         flags.addError(
             "--%1$s and %2$s cannot be combined with --config-file; set %1$s in the file"
                 .formatted(name, variable));

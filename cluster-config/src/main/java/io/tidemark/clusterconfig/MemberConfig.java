@@ -65,6 +65,10 @@ public record MemberConfig(
    * the {@code --initial-*} flags are then ignored. Blocks on disk I/O.
    */
   public boolean isInitialized() {
+    return isInitialized(dataDir);
+  }
+
+  static boolean isInitialized(Path dataDir) {
     // The second file marks a directory that the start rejects, whatever the flags are.
     return Files.exists(dataDir.resolve("member/metadata"))
         || Files.exists(dataDir.resolve("member/identity"));

@@ -9,6 +9,7 @@ import io.tidemark.clusterconfig.model.MemberLimits;
 import io.tidemark.clusterconfig.model.MemberUrls;
 import io.tidemark.clusterconfig.model.Password;
 import io.tidemark.clusterconfig.model.RaftConfig;
+import io.tidemark.clusterconfig.model.RestoreConfig;
 import io.tidemark.clusterconfig.model.SecurityConfig;
 import io.tidemark.clusterconfig.model.TlsInfo;
 import io.tidemark.clusterconfig.model.TracingConfig;
@@ -90,9 +91,10 @@ final class MemberConfigFactory {
             advertisePeer,
             flags.listenUrls("listen-metrics-urls"));
     DiscoveryConfig discovery = DiscoveryConfig.read(flags);
+    Path dataDir = dataDir(name);
     return new MemberConfig(
         name,
-        dataDir(name),
+        dataDir,
         directory("wal-dir"),
         urls,
         bootstrap(cluster, discovery),
@@ -110,7 +112,15 @@ final class MemberConfigFactory {
         logging(),
         tracing(),
         ArchiveConfigReader.backup(flags),
-        ArchiveConfigReader.restore(flags));
+        restore(dataDir));
+  }
+
+  private @Nullable RestoreConfig restore(Path dataDir) {
+    return MemberConfig.isInitialized(dataDir)
+            || flags.string("initial-cluster-state").equals("existing")
+        ? flags.readUnused(
+            "the member has data or joins a cluster", () -> ArchiveConfigReader.restore(flags))
+        : ArchiveConfigReader.restore(flags);
   }
 
   private @Nullable TracingConfig tracing() {
