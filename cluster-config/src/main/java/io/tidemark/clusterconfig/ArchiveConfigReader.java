@@ -4,6 +4,8 @@ import io.tidemark.clusterconfig.model.BackupConfig;
 import io.tidemark.clusterconfig.model.RestoreConfig;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +25,7 @@ final class ArchiveConfigReader {
     }
     return new BackupConfig(
         url(flags, "backup-url"),
-        flags.path("backup-key-file"),
+        keyFile(flags, "backup-key-file"),
         flags.durationOrDefault("backup-interval"),
         flags.durationOrDefault("backup-snapshot-interval"),
         flags.durationOrDefault("backup-retention"));
@@ -38,7 +40,7 @@ final class ArchiveConfigReader {
     String timeline = flags.string("restore-timeline");
     return new RestoreConfig(
         url(flags, "restore-url"),
-        flags.path("restore-key-file"),
+        keyFile(flags, "restore-key-file"),
         timeline.isEmpty() ? null : timeline,
         flags.longInRange("restore-to-revision", 0, Long.MAX_VALUE),
         flags.longInRange("restore-bump-revision", 0, MAX_BUMP_REVISION));
@@ -56,5 +58,18 @@ final class ArchiveConfigReader {
       }
     }
     return location;
+  }
+
+  /**
+   * Rejects a base64 key in place of its path, which the error about the missing file would log.
+   */
+  private static @Nullable Path keyFile(FlagValues flags, String name) {
+    Path file = flags.path(name);
+    if (file != null
+        && flags.string(name).matches("(?s)\\s*[A-Za-z0-9+/]{43}=.*")
+        && !Files.exists(file)) {
+      flags.addInvalidValue(name, "this is a key; save it in a file, and give the file's path");
+    }
+    return file;
   }
 }

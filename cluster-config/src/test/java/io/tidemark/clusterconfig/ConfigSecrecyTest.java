@@ -150,6 +150,18 @@ final class ConfigSecrecyTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"backup", "restore"})
+  void aKeyInPlaceOfItsFile(String kind) {
+    assertEquals(
+        List.of(
+            "invalid value for flag -"
+                + kind
+                + "-key-file: this is a key; save it in a file, and give the file's path"),
+        ConfigTestUtils.errors(
+            "--" + kind + "-url=/archive", "--" + kind + "-key-file=" + "a".repeat(43) + "="));
+  }
+
   @Test
   void unpublishedUrlsLoseTheirCredentials() {
     MemberConfig config =
