@@ -1,26 +1,31 @@
 package io.tidemark.backups3;
 
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 
 /**
- * Uploads one object of unknown size: with one request if it fits in a part, otherwise in parts
- * that share one buffer. Used by one thread.
+ * Uploads one object of unknown size: with one request up to 5 MiB, otherwise in parts that share
+ * one buffer. Used by one thread.
+ *
+ * <p>All parts but the last have one size, as Cloudflare R2 demands, so the upload buffers the
+ * start of an object before it chooses that size. An object that fills the buffer gets parts as
+ * large as the buffer. A smaller one gets the smallest parts, which are the cheapest to retry.
+ *
+ * <p>A bucket with Object Lock demands a checksum of every object and part. {@code Content-MD5} is
+ * the one that all S3-compatible servers know.
  */
 final class S3Upload extends OutputStream {
   private static final int MIB = 1 << 20;
   private static final int MAX_PARTS = 10_000;
+  private static final int MIN_PART_SIZE = 5 * MIB;
 
   /**
    * A server may take minutes to join the parts. It sends whitespace meanwhile, so the read timeout
@@ -35,8 +40,8 @@ final class S3Upload extends OutputStream {
   private final String key;
   private final String name;
   private final List<CompletedPart> parts = new ArrayList<>();
-  private byte[] buffer = new byte[8192];
-  private int size;
+  private final UploadBuffer buffer = new UploadBuffer();
+  private final int capacity = bufferCapacity(Runtime.getRuntime().maxMemory());
   private @Nullable String uploadId;
 
   S3Upload(S3Connection connection, S3Location location, String name) {
@@ -46,9 +51,11 @@ final class S3Upload extends OutputStream {
     this.name = name;
   }
 
-  /** Starts at S3's minimum of 5 MiB and grows to 41 MiB, so that 10,000 parts hold 241 GB. */
-  static int partSize(int partsUploaded) {
-    return (5 + partsUploaded / 1000 * 4) * MIB;
+  /** An eighth of the heap, up to 24 MiB, with which 10,000 parts hold 251 GB. */
+  static int bufferCapacity(long heapBytes) {
+    // Rounds up, because some collectors report a little less than -Xmx.
+    long mebibytes = (heapBytes / MIB + 7) / 8;
+    return Math.max(MIN_PART_SIZE, (int) Math.min(mebibytes, 24) * MIB);
   }
 
   @Override
@@ -60,34 +67,30 @@ final class S3Upload extends OutputStream {
   public void write(byte[] bytes, int offset, int length) throws IOException {
     Objects.checkFromIndexSize(offset, length, bytes.length);
     for (int done = 0; done < length; ) {
-      if (size == buffer.length) {
-        makeSpace();
+      if (buffer.size() == capacity) {
+        uploadPart(buffer.slice(0, capacity));
+        buffer.clear();
+        if (parts.size() == MAX_PARTS) {
+          throw tooLarge();
+        }
       }
-      int count = Math.min(length - done, buffer.length - size);
-      System.arraycopy(bytes, offset + done, buffer, size, count);
-      size += count;
+      int count = Math.min(length - done, capacity - buffer.size());
+      buffer.append(bytes, offset + done, count);
       done += count;
     }
   }
 
-  private void makeSpace() throws IOException {
-    int partSize = partSize(parts.size());
-    if (size < partSize) {
-      buffer = Arrays.copyOf(buffer, Math.min(4 * size, partSize));
-      return;
-    }
-    uploadPart();
-    if (parts.size() == MAX_PARTS) {
-      throw connection.failure(
-          "write", name, new IOException("it exceeds 241 GB; back up to a directory"));
-    }
-    if (partSize(parts.size()) > partSize) {
-      buffer = new byte[0]; // the heap may be too small for both
-      buffer = new byte[partSize(parts.size())];
-    }
+  private IOException tooLarge() {
+    String remedy =
+        capacity < bufferCapacity(Integer.MAX_VALUE)
+            ? "give the member more memory, or back up to a directory"
+            : "back up to a directory";
+    long gigabytes = (long) capacity * MAX_PARTS / 1_000_000_000;
+    return connection.failure(
+        "write", name, new IOException("it exceeds " + gigabytes + " GB; " + remedy));
   }
 
-  private void uploadPart() throws IOException {
+  private void uploadPart(UploadBuffer.Slice part) throws IOException {
     if (uploadId == null) {
       uploadId =
           send(s3 -> s3.createMultipartUpload(request -> request.bucket(bucket).key(key)))
@@ -95,8 +98,7 @@ final class S3Upload extends OutputStream {
     }
     String id = uploadId;
     int number = parts.size() + 1;
-    RequestBody body = body();
-    Duration timeout = bodyTimeout();
+    Duration timeout = bodyTimeout(part);
     String tag =
         send(s3 ->
                 s3.uploadPart(
@@ -106,30 +108,35 @@ final class S3Upload extends OutputStream {
                             .key(key)
                             .uploadId(id)
                             .partNumber(number)
+                            .contentMD5(part.md5())
                             .overrideConfiguration(config -> config.apiCallTimeout(timeout)),
-                    body))
+                    part.body()))
             .eTag();
     parts.add(CompletedPart.builder().partNumber(number).eTag(tag).build());
-    size = 0;
   }
 
   /** Uploads the rest and makes the object visible. */
   void complete() throws IOException {
-    String id = uploadId;
-    if (id == null) {
-      RequestBody body = body();
-      Duration timeout = bodyTimeout();
+    int size = buffer.size();
+    if (parts.isEmpty() && size <= MIN_PART_SIZE) {
+      UploadBuffer.Slice object = buffer.slice(0, size);
+      Duration timeout = bodyTimeout(object);
       send(s3 ->
           s3.putObject(
               request ->
                   request
                       .bucket(bucket)
                       .key(key)
+                      .contentMD5(object.md5())
                       .overrideConfiguration(config -> config.apiCallTimeout(timeout)),
-              body));
+              object.body()));
       return;
     }
-    uploadPart();
+    int partSize = parts.isEmpty() ? MIN_PART_SIZE : capacity;
+    for (int offset = 0; offset < size; offset += partSize) {
+      uploadPart(buffer.slice(offset, Math.min(partSize, size - offset)));
+    }
+    String id = uploadId;
     send(s3 ->
         s3.completeMultipartUpload(request ->
             request
@@ -175,15 +182,7 @@ final class S3Upload extends OutputStream {
     }
   }
 
-  /** Unlike the other factories of {@link RequestBody}, this does not copy the buffer. */
-  private RequestBody body() {
-    byte[] bytes = buffer;
-    int length = size;
-    return RequestBody.fromContentProvider(
-        () -> new ByteArrayInputStream(bytes, 0, length), length, "application/octet-stream");
-  }
-
-  private Duration bodyTimeout() {
-    return S3Connection.CALL_TIMEOUT.plusSeconds(size / MIB);
+  private static Duration bodyTimeout(UploadBuffer.Slice body) {
+    return S3Connection.CALL_TIMEOUT.plusSeconds(body.length() / MIB);
   }
 }

@@ -63,7 +63,7 @@ abstract class ObjectStoreContract {
   @Test
   void sizesAroundThePartSizeAreReadBackUnchanged() throws IOException {
     Set<String> versions = new HashSet<>();
-    for (int size : new int[] {0, 5 * MIB, 5 * MIB + 1, 10 * MIB, 11 * MIB}) {
+    for (int size : new int[] {0, 5 * MIB, 5 * MIB + 1, 10 * MIB, 11 * MIB, 25 * MIB}) {
       byte[] bytes = random(size);
       put("a/object", bytes);
       assertArrayEquals(bytes, read("a/object"));
@@ -118,7 +118,7 @@ abstract class ObjectStoreContract {
     String version = store.list("a/", "", 10).get(0).version();
     IOException failure = new IOException("the source failed");
     for (String name : List.of("a/old", "a/new")) {
-      for (int size : new int[] {100, 6 * MIB}) {
+      for (int size : new int[] {100, 6 * MIB, 25 * MIB}) {
         assertSame(
             failure,
             assertThrows(

@@ -83,7 +83,7 @@ final class S3ObjectStoreIT extends ObjectStoreContract {
             store.put(
                 "a/b",
                 out -> {
-                  out.write(new byte[6 * MIB]);
+                  out.write(new byte[25 * MIB]);
                   assertEquals(before + 1, server.incompleteUploads());
                   Thread.currentThread().interrupt();
                 }));
@@ -138,15 +138,16 @@ final class S3ObjectStoreIT extends ObjectStoreContract {
               store.put(
                   "a/b",
                   out -> {
-                    out.write(new byte[6 * MIB]);
+                    out.write(new byte[25 * MIB]);
                     server.pause();
                     paused.countDown();
-                    out.write(new byte[6 * MIB]); // more than the socket buffers hold
+                    out.write(new byte[25 * MIB]); // more than the socket buffers hold
                   }));
       assertTrue(paused.await(30, TimeUnit.SECONDS));
       CompletableFuture<String> download = failureInBackground(in::readAllBytes);
       CompletableFuture<String> listing = failureInBackground(() -> store.list("a/", "", 1));
-      CompletableFuture.allOf(upload, download, listing).get(30, TimeUnit.SECONDS);
+      // A part has 15 seconds and one for each of its 24 MiB, and the abort has 2.
+      CompletableFuture.allOf(upload, download, listing).get(49, TimeUnit.SECONDS);
       assertEquals("cannot write " + url("a/b") + timedOut, upload.join());
       assertEquals("cannot read " + url("a/large") + ": Read timed out", download.join());
       assertEquals("cannot list " + url("a/") + timedOut, listing.join());
