@@ -104,12 +104,14 @@ recovery:
   # A word that this release has not used before, such as today's date.
   id: ""
 
-# The credentials for backup.url and restore.url.
+# The access to backup.url and restore.url.
 s3:
   # Either a secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY ...
   credentialsSecret: ""
   # ... or a role for the members' service account, such as {eks.amazonaws.com/role-arn: ARN}.
   serviceAccountAnnotations: {}
+  # A secret whose entry "ca.crt" has further CAs to trust, for a server with a certificate from a private CA.
+  caSecret: ""
 
 metrics:
   # Both need the Prometheus Operator.

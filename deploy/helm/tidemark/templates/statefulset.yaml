@@ -157,6 +157,10 @@ spec:
               valueFrom:
                 configMapKeyRef: {name: {{ $name }}, key: {{ . }}, optional: true}
             {{- end }}
+            {{- if .Values.s3.caSecret }}
+            - name: AWS_CA_BUNDLE
+              value: /etc/tidemark/s3/ca.crt
+            {{- end }}
             {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
           envFrom:
             - configMapRef: {name: {{ $name }}-defaults}
@@ -184,12 +188,22 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/etcd}
             {{- include "tidemark.mounts" (list . "server" "peer") | nindent 12 }}
+            {{- if .Values.s3.caSecret }}
+            - {name: s3-ca, mountPath: /etc/tidemark/s3, readOnly: true}
+            {{- end }}
             {{- range $kind, $archive := $archives }}
             {{- if $archive.keySecret }}
             - {name: {{ $kind }}-key, mountPath: /etc/tidemark/{{ $kind }}, readOnly: true}
             {{- end }}
             {{- end }}
       volumes: {{- include "tidemark.volumes" (list . "server" "peer") | nindent 8 }}
+        {{- with .Values.s3.caSecret }}
+        - name: s3-ca
+          secret:
+            secretName: {{ quote . }}
+            items:
+              - {key: ca.crt, path: ca.crt}
+        {{- end }}
         {{- with .Values.import.volume }}
         - {{ merge (dict "name" "import") . | toJson }}
         {{- end }}

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.URI;
 import java.nio.file.NoSuchFileException;
+import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
@@ -20,7 +21,6 @@ import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 import software.amazon.awssdk.core.exception.SdkClientException;
-import software.amazon.awssdk.http.apache5.Apache5HttpClient;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
 import software.amazon.awssdk.regions.providers.AwsRegionProviderChain;
@@ -60,6 +60,7 @@ final class S3Connection implements AutoCloseable {
           new ThreadFactoryBuilder().threadNamePrefix("tidemark-s3").daemonThreads(true).build());
 
   S3Connection(S3Location location) {
+    S3HttpService.configureUrlConnections();
     this.location = location;
     URI endpoint = location.endpoint();
     // Many S3-compatible servers support neither a host name per bucket nor trailing checksums.
@@ -75,7 +76,8 @@ final class S3Connection implements AutoCloseable {
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
             .httpClientBuilder(
-                Apache5HttpClient.builder()
+                new S3HttpService()
+                    .createHttpClientBuilder()
                     .connectionTimeout(CONNECT_TIMEOUT)
                     .socketTimeout(READ_TIMEOUT))
             .overrideConfiguration(config ->
@@ -107,11 +109,14 @@ final class S3Connection implements AutoCloseable {
     try {
       return credentials.resolveCredentials();
     } catch (SdkClientException e) {
-      // The SDK's message has a sentence for each source. Only the one for a role can be a
-      // surprise.
+      // The SDK's message has a sentence for each source. Only those about a role or a
+      // certificate can be a surprise.
+      boolean surprising =
+          System.getenv("AWS_ROLE_ARN") != null
+              || String.valueOf(e.getMessage()).contains(S3TrustManager.BUNDLE_VARIABLE);
       throw SdkClientException.create(
           "no credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use a role"
-              + (System.getenv("AWS_ROLE_ARN") == null ? "" : ": " + e.getMessage()));
+              + (surprising ? ": " + e.getMessage() : ""));
     }
   }
 
@@ -150,6 +155,11 @@ final class S3Connection implements AutoCloseable {
   private static String describe(Throwable cause) {
     if (cause instanceof ApiCallTimeoutException) {
       return "the request timed out; check the endpoint and the network";
+    }
+    for (Throwable inner = cause; inner != null; inner = inner.getCause()) {
+      if (inner instanceof CertificateException) {
+        return String.valueOf(inner.getMessage());
+      }
     }
     if (cause instanceof S3Exception e
         && e.awsErrorDetails() != null

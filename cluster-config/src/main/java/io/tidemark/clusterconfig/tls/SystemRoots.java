@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * Linux. The JDK's {@code cacerts} is not used because it lacks the CAs that an operator installs
  * system-wide.
  */
-final class SystemRoots {
+public final class SystemRoots {
   /** CA bundle locations. The first readable one is used, unless {@code SSL_CERT_FILE} is set. */
   private static final List<String> BUNDLES =
       List.of(
@@ -34,7 +34,7 @@ final class SystemRoots {
   private SystemRoots() {}
 
   /** Reads the CAs, skipping unreadable files and malformed certificates. Blocks on file I/O. */
-  static List<X509Certificate> read(Map<String, String> environment) {
+  public static List<X509Certificate> read(Map<String, String> environment) {
     Set<String> blocks = new LinkedHashSet<>();
     for (Path file : files(environment)) {
       try {
@@ -52,6 +52,16 @@ final class SystemRoots {
       }
     }
     return roots;
+  }
+
+  /**
+   * Reads a PEM file of further CAs that the operator has named. Blocks on file I/O.
+   *
+   * @throws CertificateException if a certificate is malformed or the file contains none
+   */
+  public static List<X509Certificate> readBundle(Path file)
+      throws IOException, CertificateException {
+    return List.of(CertificateFile.read(file));
   }
 
   private static List<Path> files(Map<String, String> environment) {

@@ -73,7 +73,8 @@ final class ModuleDependenciesTest {
           "backup", "member", "raftcore", "statemachine", "clusterconfig", "mvcc", "api", "common");
 
   @ArchTest
-  static final ArchRule BACKUP_S3_DEPENDENCIES = dependsOnlyOn("backups3", "backup.storage");
+  static final ArchRule BACKUP_S3_DEPENDENCIES =
+      dependsOnlyOn("backups3", "backup.storage", "clusterconfig.tls");
 
   @ArchTest
   static final ArchRule SERVER_DEPENDENCIES =

@@ -125,7 +125,7 @@ final class HelmChartIT {
             directory.resolve("values.yaml"),
             """
             restore: {url: "s3://b/p", timeline: "0012e3", toRevision: 12345678901}
-            s3: {serviceAccountAnnotations: {role: reader}}
+            s3: {serviceAccountAnnotations: {role: reader}, caSecret: company}
             """);
     Map<String, JsonObject> objects = new HashMap<>();
     parseYaml(
@@ -155,6 +155,12 @@ final class HelmChartIT {
     JsonObject account = Objects.requireNonNull(objects.get("ServiceAccount/db-tidemark"));
     assertEquals(string(account, "metadata.name"), string(pod, "serviceAccountName"));
     assertEquals("reader", string(account, "metadata.annotations.role"));
+    Map.of(
+            "volumes", "{name: s3-ca, secret: {secretName: company, items: [{key: ca.crt, path: ca.crt}]}}",
+            "containers.0.volumeMounts", "{name: s3-ca, mountPath: /etc/tidemark/s3, readOnly: true}",
+            "containers.0.env", "{name: AWS_CA_BUNDLE, value: /etc/tidemark/s3/ca.crt}")
+        .forEach((path, item) ->
+            assertTrue(Commands.items(pod, path).contains(parseYaml(item).get(0)), item));
   }
 
   private static void assertSafeDefaults(Map<String, JsonObject> objects) {
