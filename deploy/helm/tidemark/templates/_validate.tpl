@@ -58,7 +58,7 @@
 {{- $recovered := include "tidemark.recoveredKey" . }}
 {{- $recovers := and $recovered (ne $recovered (get $state "awaits-recovered")) (not (hasKey $state $recovered)) }}
 {{- if and $running $replicas }}
-{{- /* A rolling update stops at the first pod that is not ready, so it would apply these changes to one pod only. */}}
+{{- /* A rollout stops at the first updated pod that is not ready, so it would apply these changes to one pod only. */}}
 {{- if and $members $creates }}
 {{- fail (print "bootstrap, import and restore create a new cluster: " $stop) }}
 {{- end }}

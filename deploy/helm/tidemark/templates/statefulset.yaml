@@ -18,6 +18,12 @@ spec:
   # No member becomes ready before a majority runs.
   podManagementPolicy: Parallel
   minReadySeconds: 5
+  # The controller would delete a healthy pod while another is down, so {{ $name }}-rollout replaces the pods instead.
+  # OnDelete would break `kubectl rollout status`, and server-side apply cannot switch a StatefulSet to it.
+  updateStrategy:
+    type: RollingUpdate
+    rollingUpdate:
+      partition: 1000
   persistentVolumeClaimRetentionPolicy:
     whenScaled: {{ .Values.persistence.whenScaled }}
     whenDeleted: {{ .Values.persistence.whenDeleted }}
@@ -32,6 +38,11 @@ spec:
     spec:
       {{- include "tidemark.pod" . | nindent 6 }}
       automountServiceAccountToken: false
+      {{- if not .Values.replicas }}
+      # The next start first creates pods from this template. They must not run before they have the new settings.
+      schedulingGates:
+        - name: tidemark.io/stopped-by-replicas-0
+      {{- end }}
       {{- if or $backup.url $restore.url }}
       serviceAccountName: {{ $name }}
       {{- end }}

@@ -21,6 +21,7 @@ import io.tidemark.ctl.command.cluster.MemberCommand;
 import io.tidemark.ctl.command.cluster.MoveLeaderCommand;
 import io.tidemark.ctl.command.cluster.OfflineDefragCommand;
 import io.tidemark.ctl.command.cluster.PatchConfigMapCommand;
+import io.tidemark.ctl.command.cluster.RollStatefulSetCommand;
 import io.tidemark.ctl.command.cluster.WatchersCommand;
 import io.tidemark.ctl.command.history.HistoryCommand;
 import io.tidemark.ctl.command.history.RevertCommand;
@@ -283,6 +284,7 @@ public final class CtlMain {
     commands.put("top", TopCommand::new);
     commands.put("watchers", WatchersCommand::new);
     commands.put("patch-configmap", PatchConfigMapCommand::new);
+    commands.put("roll-statefulset", RollStatefulSetCommand::new);
     commands.put("version", () -> new VersionCommand(program.executable()));
     return commands;
   }

@@ -1,25 +1,14 @@
 package io.tidemark.ctl.command.cluster;
 
-import io.tidemark.clusterconfig.tls.ClientTls;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.command.CliCommand;
 import java.io.IOException;
-import java.net.HttpURLConnection;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManager;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -32,29 +21,13 @@ import picocli.CommandLine.Parameters;
     name = "patch-configmap",
     description = "Set keys of a Kubernetes ConfigMap from inside a pod. The Helm chart runs this.")
 public final class PatchConfigMapCommand extends CliCommand implements Callable<Integer> {
-  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
-  private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
-  private static final Duration PATCH_TIMEOUT = Duration.ofSeconds(30);
-
   @Option(
       names = "--when-ready",
       paramLabel = "URL",
       description = "Wait until one of these HTTP URLs responds with 200 OK. Can be repeated.")
   List<URI> readyUrls = List.of();
 
-  @Option(
-      names = "--server",
-      paramLabel = "URL",
-      defaultValue = "https://kubernetes.default.svc",
-      description = "URL of the API server (default: ${DEFAULT-VALUE}).")
-  String server = "";
-
-  @Option(
-      names = "--service-account-dir",
-      paramLabel = "DIRECTORY",
-      defaultValue = "/var/run/secrets/kubernetes.io/serviceaccount",
-      description = "Directory with the files token and ca.crt (default: the pod's).")
-  String serviceAccountDir = "";
+  @Mixin KubernetesApi api = new KubernetesApi();
 
   @Parameters(index = "0", paramLabel = "NAMESPACE/NAME")
   String configMap = "";
@@ -73,18 +46,16 @@ public final class PatchConfigMapCommand extends CliCommand implements Callable<
             .collect(Collectors.joining(",", "{\"data\":{", "}}"));
     if (!readyUrls.isEmpty()) {
       err().println("waiting for 200 OK from one of " + readyUrls);
-      while (readyUrls.stream().noneMatch(PatchConfigMapCommand::isReady)) {
-        // A member that does not run yet cannot send an event to wait for.
-        LockSupport.parkNanos(POLL_INTERVAL.toNanos());
-        if (Thread.interrupted()) {
-          throw new InterruptedException();
-        }
+      while (readyUrls.stream().noneMatch(ReadinessPoller::isReady)) {
+        ReadinessPoller.awaitNextPoll();
       }
     }
+    String path = "/api/v1/namespaces/" + configMap.replace("/", "/configmaps/");
     try {
-      patch(body);
-    } catch (IOException | GeneralSecurityException e) {
-      throw CommandException.failure("failed to patch " + configMap + " at " + server + ": " + e);
+      api.send("PATCH", path + "?fieldManager=tidemarkctl", body);
+    } catch (IOException e) {
+      throw CommandException.failure(
+          "failed to patch " + configMap + " at " + api.server + ": " + e);
     }
     out().println("ConfigMap " + configMap + " patched");
     return 0;
@@ -97,43 +68,5 @@ public final class PatchConfigMapCommand extends CliCommand implements Callable<
           "'" + entry + "' is not KEY=VALUE with only letters, digits, '.', '_' and '-'");
     }
     return "\"" + entry.replace("=", "\":\"") + "\"";
-  }
-
-  private static boolean isReady(URI url) {
-    try {
-      HttpURLConnection http = (HttpURLConnection) url.toURL().openConnection();
-      try {
-        http.setConnectTimeout((int) POLL_TIMEOUT.toMillis());
-        http.setReadTimeout((int) POLL_TIMEOUT.toMillis());
-        return http.getResponseCode() == HttpURLConnection.HTTP_OK;
-      } finally {
-        http.disconnect();
-      }
-    } catch (IOException e) {
-      return false;
-    }
-  }
-
-  private void patch(String body)
-      throws IOException, GeneralSecurityException, InterruptedException {
-    Path account = Path.of(serviceAccountDir);
-    SSLContext tls = SSLContext.getInstance("TLS");
-    tls.init(null, new TrustManager[] {ClientTls.trustManager(account.resolve("ca.crt"))}, null);
-    String path = "/api/v1/namespaces/" + configMap.replace("/", "/configmaps/");
-    HttpRequest request =
-        HttpRequest.newBuilder(URI.create(server + path + "?fieldManager=tidemarkctl"))
-            .timeout(PATCH_TIMEOUT)
-            .header("Authorization", "Bearer " + Files.readString(account.resolve("token")).strip())
-            .header("Content-Type", "application/merge-patch+json")
-            .method("PATCH", HttpRequest.BodyPublishers.ofString(body))
-            .build();
-    HttpResponse<String> response =
-        HttpClient.newBuilder()
-            .sslContext(tls)
-            .build()
-            .send(request, HttpResponse.BodyHandlers.ofString());
-    if (response.statusCode() != HttpURLConnection.HTTP_OK) {
-      throw new IOException("HTTP status " + response.statusCode() + ": " + response.body());
-    }
   }
 }
