@@ -58,10 +58,13 @@ tls:
   clientCertAuth: false
 
 networkPolicy:
-  # Admits only the members to the peer port.
+  # Admits only the members to the peer port. The client and metrics ports admit the release's own pods, and the pods
+  # of its namespace with the label NAME-client=true, where NAME is that of the service, such as db-tidemark.
   enabled: true
-  # The sources that may reach the client and metrics ports, such as [{podSelector: {}}]. Empty admits all.
+  # Further sources for the client and metrics ports, such as [{podSelector: {}}] for the whole namespace.
   clientsFrom: []
+  # Further sources for the metrics port only, such as Prometheus.
+  metricsFrom: []
 
 backup:
   # Continuous backup to s3://BUCKET/PREFIX[?endpoint=URL&region=REGION]. Empty disables it.

@@ -14,11 +14,16 @@ spec:
         - podSelector:
             matchLabels: {{- include "tidemark.selector" . | nindent 14 }}
     - ports: [{port: 2379}, {port: 2381}]
-      {{- with .Values.networkPolicy.clientsFrom }}
       from:
-        # The release's own jobs.
+        # The release's own pods.
         - podSelector:
-            matchLabels: {{- include "tidemark.labels" $ | nindent 14 }}
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
+            matchLabels: {{- include "tidemark.labels" . | nindent 14 }}
+        - podSelector:
+            matchLabels:
+              {{ include "tidemark.name" . }}-client: "true"
+        {{- with .Values.networkPolicy.clientsFrom }}{{ toYaml . | nindent 8 }}{{ end }}
+    {{- with .Values.networkPolicy.metricsFrom }}
+    - ports: [{port: 2381}]
+      from: {{- toYaml . | nindent 8 }}
+    {{- end }}
 {{- end }}

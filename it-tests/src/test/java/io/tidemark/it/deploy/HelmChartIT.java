@@ -156,8 +156,10 @@ final class HelmChartIT {
     assertEquals(string(account, "metadata.name"), string(pod, "serviceAccountName"));
     assertEquals("reader", string(account, "metadata.annotations.role"));
     Map.of(
-            "volumes", "{name: s3-ca, secret: {secretName: company, items: [{key: ca.crt, path: ca.crt}]}}",
-            "containers.0.volumeMounts", "{name: s3-ca, mountPath: /etc/tidemark/s3, readOnly: true}",
+            "volumes",
+                "{name: s3-ca, secret: {secretName: company, items: [{key: ca.crt, path: ca.crt}]}}",
+            "containers.0.volumeMounts",
+                "{name: s3-ca, mountPath: /etc/tidemark/s3, readOnly: true}",
             "containers.0.env", "{name: AWS_CA_BUNDLE, value: /etc/tidemark/s3/ca.crt}")
         .forEach((path, item) ->
             assertTrue(Commands.items(pod, path).contains(parseYaml(item).get(0)), item));
@@ -181,13 +183,48 @@ final class HelmChartIT {
         string(
             Objects.requireNonNull(objects.get("Secret/db-tidemark-peer-generated")), "immutable"));
     assertEquals(
-        parseYaml(
-                "{ingress: [{ports: [{port: 2380}], from: [{podSelector: %s}]}, {ports: [{port: 2379}, {port: 2381}]}]}"
-                    .formatted(Commands.at(set, "spec.selector")))
-            .get(0)
-            .get("ingress"),
+        ingress("", ""),
         Commands.at(
             Objects.requireNonNull(objects.get("NetworkPolicy/db-tidemark")), "spec.ingress"));
+  }
+
+  @Test
+  void admitsItsOwnPodsAndTheNamedSources() {
+    List<JsonObject> objects =
+        HelmRelease.render(
+            "networkPolicy.clientsFrom[0].ipBlock.cidr=192.0.2.0/24,networkPolicy.metricsFrom[0].podSelector.matchLabels.a=b");
+    for (JsonObject object : objects) {
+      JsonElement labels = Commands.find(object, "spec.template.metadata.labels");
+      if (labels != null) {
+        assertEquals(
+            "tidemark", labels.getAsJsonObject().get("app.kubernetes.io/name").getAsString());
+        assertEquals(
+            "db", labels.getAsJsonObject().get("app.kubernetes.io/instance").getAsString());
+      }
+    }
+    assertEquals(
+        List.of(
+            ingress(
+                ", {ipBlock: {cidr: 192.0.2.0/24}}",
+                ", {ports: [{port: 2381}], from: [{podSelector: {matchLabels: {a: b}}}]}")),
+        objects.stream()
+            .filter(object -> string(object, "kind").equals("NetworkPolicy"))
+            .map(policy -> Commands.at(policy, "spec.ingress"))
+            .toList());
+  }
+
+  private static JsonElement ingress(String furtherClients, String furtherRules) {
+    String release = "app.kubernetes.io/name: tidemark, app.kubernetes.io/instance: db";
+    return parseYaml(
+            """
+            ingress: [
+              {ports: [{port: 2380}], from: [{podSelector: {matchLabels: {%1$s, app.kubernetes.io/component: member}}}]},
+              {ports: [{port: 2379}, {port: 2381}],
+               from: [{podSelector: {matchLabels: {%1$s}}}, {podSelector: {matchLabels: {db-tidemark-client: "true"}}}%2$s]}%3$s]
+            """
+                .formatted(release, furtherClients, furtherRules))
+        .get(0)
+        .get("ingress");
   }
 
   @Test
