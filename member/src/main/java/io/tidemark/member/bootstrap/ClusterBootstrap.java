@@ -138,14 +138,15 @@ public final class ClusterBootstrap implements AutoCloseable {
             logWait(decision.members().isEmpty() ? decision.reason() : askToJoin(decision));
             client.backOff(POLL_INTERVAL);
           }
-          peers = poll(peers.rounds() + 1);
+          peers = poll(peers);
         }
       }
     }
   }
 
-  private PeerResponses poll(int round) throws IOException {
-    List<PeerInfo> targets = new ArrayList<>(policy.listedPeers());
+  private PeerResponses poll(PeerResponses previous) throws IOException {
+    int round = previous.rounds() + 1;
+    List<PeerInfo> targets = new ArrayList<>(policy.targets(metadata, previous));
     long subject = metadata.hasMember() ? metadata.fields().getMemberId() : flags.memberId();
     boolean empty = !metadata.hasMember();
     if (empty && policy.hasAutopilot()) {

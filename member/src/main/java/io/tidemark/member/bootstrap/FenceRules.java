@@ -6,9 +6,9 @@ import java.util.Optional;
 import java.util.function.LongPredicate;
 
 /**
- * Decides whether a voter has fenced the local timeline with {@code --force-new-cluster}. The
- * forced member knows whether it voted, because the others may have missed its promotion. The
- * others know whether it was removed, because it may have missed that. See ADR 9.
+ * Decides whether a member has fenced the local timeline with {@code --force-new-cluster}. The
+ * fence of a removed member does not count, and the others decide that, because it may have missed
+ * its removal. See ADR 9.
  *
  * @param directory the identity of the local data directory
  * @param isRemoved tests whether the local member knows a member ID as removed
@@ -23,13 +23,13 @@ record FenceRules(DirectoryIdentity directory, LongPredicate isRemoved) {
   Optional<PeerView> findFence(List<PeerView> views, boolean upToDate) {
     return views.stream()
         .filter(view -> {
-          long voter =
+          long forced =
               view.directory()
                   .ancestors()
-                  .getOrDefault(directory.timeline(), DirectoryIdentity.NO_VOTER);
-          return voter != DirectoryIdentity.NO_VOTER
-              && !isRemoved.test(voter)
-              && (upToDate || views.stream().noneMatch(other -> mayHaveRemoved(other, voter)));
+                  .getOrDefault(directory.timeline(), DirectoryIdentity.NO_FENCE);
+          return forced != DirectoryIdentity.NO_FENCE
+              && !isRemoved.test(forced)
+              && (upToDate || views.stream().noneMatch(other -> mayHaveRemoved(other, forced)));
         })
         .findFirst();
   }

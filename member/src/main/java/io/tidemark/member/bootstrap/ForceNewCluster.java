@@ -27,8 +27,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Implements {@code --force-new-cluster}: turns a member of a cluster that has lost its quorum into
  * a single-member cluster. The member keeps its data, its member ID and the cluster ID; all other
- * members are marked as removed, and the cluster begins a new timeline. A voter also fences the old
- * one.
+ * members are marked as removed, and the cluster begins a new timeline and fences the old one.
  *
  * <p>The whole Raft log is applied, including entries that this member never saw committed, because
  * the lost quorum may have acknowledged them. No data is deleted from the store, and the log is
@@ -96,9 +95,7 @@ final class ForceNewCluster {
     try {
       try (ReadView view = replica.view()) {
         if (MemberTable.isRemoved(view, config.memberId())) {
-          throw new IOException(
-              "member %x has been permanently removed from the cluster"
-                  .formatted(config.memberId()));
+          throw new IOException(ForceRules.removed(config.memberId()));
         }
       }
       Path directory = config.memberDirectory();
@@ -139,19 +136,10 @@ final class ForceNewCluster {
     }
   }
 
-  /** Returns the next identity. The member table is empty until the first entry is applied. */
   private static DirectoryIdentity fork(RaftMemberConfig stored, List<Member> members) {
-    long self = stored.memberId();
-    boolean voter =
-        members.isEmpty()
-            ? stored.isInitialMember()
-            : members.stream().anyMatch(member -> member.getID() == self && !member.getIsLearner());
     return stored
         .directory()
-        .forked(
-            DirectoryIdentity.newTimeline(),
-            voter ? self : DirectoryIdentity.NO_VOTER,
-            voter && members.size() == 1);
+        .forked(DirectoryIdentity.newTimeline(), stored.memberId(), members.size() == 1);
   }
 
   private static List<Member> members(LocalReplica replica) {

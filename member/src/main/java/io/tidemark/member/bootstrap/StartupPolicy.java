@@ -251,7 +251,7 @@ record StartupPolicy(
    * pod with the same volume, and so with another {@code --instance-id}, is meant to join.
    */
   private StartupDecision restartWithAutopilot(MemberMetadata metadata, PeerResponses peers) {
-    if (isWorthRetrying(peers, 1)) {
+    if (isWorthRetrying(peers) && peers.responses().isEmpty() && !listedPeers().isEmpty()) {
       return StartupDecision.await("no peer responds");
     }
     TimelineRules rules = TimelineRules.of(metadata);
@@ -294,20 +294,23 @@ record StartupPolicy(
         : Optional.empty();
   }
 
+  /** Returns the members to poll next, given the previous round. */
+  List<PeerInfo> targets(MemberMetadata metadata, PeerResponses peers) {
+    List<PeerInfo> targets = new ArrayList<>(listedPeers());
+    if (force && metadata.hasMember()) {
+      targets.addAll(forceRules(metadata, peers).knownPeers());
+    }
+    return targets;
+  }
+
+  private ForceRules forceRules(MemberMetadata metadata, PeerResponses peers) {
+    return new ForceRules(metadata, flags.initialPeerUrls(), peers.views());
+  }
+
   /**
    * Two forced members never call each other, so this is the only chance to prevent two clusters.
    */
   private StartupDecision forceNewCluster(MemberMetadata metadata, PeerResponses peers) {
-    TimelineRules rules = TimelineRules.of(metadata);
-    for (PeerView view : peers.views()) {
-      // The flag may have been left set after a recovery.
-      if (hasAutopilot() && rules.isOnSameTimeline(view) && view.response().getHasLeader()) {
-        return StartupDecision.refuse(
-            ("--force-new-cluster is refused, because member %s has a leader; nothing was changed."
-                    + " Start without the flag, or stop the other members first")
-                .formatted(view.peer().name()));
-      }
-    }
     Optional<PeerView> survivor = findFence(metadata, peers.views());
     if (survivor.isPresent()) {
       return StartupDecision.refuse(
@@ -316,16 +319,21 @@ record StartupPolicy(
                   + " with an empty data directory, or stop that cluster for good first")
               .formatted(survivor.get().peer().name()));
     }
-    return isWorthRetrying(peers, Integer.MAX_VALUE)
-        ? StartupDecision.await("not all peers respond")
-        : StartupDecision.FORCE;
+    if (isWorthRetrying(peers)
+        && !peers.responses().keySet().containsAll(targets(metadata, peers))) {
+      return StartupDecision.await("not all peers respond");
+    }
+    return forceRules(metadata, peers)
+        .check()
+        .map(StartupDecision::refuse)
+        .orElse(StartupDecision.FORCE);
   }
 
   /**
    * The first round of a restart has a short timeout, which a JVM with little CPU time can miss.
    */
-  private boolean isWorthRetrying(PeerResponses peers, int wanted) {
-    return peers.rounds() == 1 && peers.responses().size() < Math.min(wanted, listedPeers().size());
+  private static boolean isWorthRetrying(PeerResponses peers) {
+    return peers.rounds() == 1;
   }
 
   /**
@@ -361,7 +369,7 @@ record StartupPolicy(
   }
 
   private String fenced(MemberMetadata metadata) {
-    return ("this member has been permanently removed from the cluster, because a voter has fenced"
+    return ("this member has been permanently removed from the cluster, because a member has fenced"
             + " timeline %s with --force-new-cluster. Move the data directory aside, as it may"
             + " have writes that the new cluster lacks, and add the member again with an empty"
             + " one. To return to the old cluster instead, stop the new one for good and run"

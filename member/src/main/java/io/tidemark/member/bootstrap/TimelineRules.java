@@ -235,8 +235,8 @@ record TimelineRules(long clusterId, long memberId, DirectoryIdentity directory)
    */
   private boolean canOutnumber(PeerView view) {
     return !view.directory().ancestors().containsKey(directory.timeline())
-        && directory.ancestors().getOrDefault(view.timeline(), DirectoryIdentity.NO_VOTER)
-            == DirectoryIdentity.NO_VOTER;
+        && directory.ancestors().getOrDefault(view.timeline(), DirectoryIdentity.NO_FENCE)
+            == DirectoryIdentity.NO_FENCE;
   }
 
   /**

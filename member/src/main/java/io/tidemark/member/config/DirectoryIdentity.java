@@ -25,7 +25,7 @@ import java.util.random.RandomGenerator;
  * @param origin a checksum of the backup from which the cluster was restored; 0 if it began empty
  * @param timeline the ID of the timeline; empty until the initial members have agreed on one
  * @param ancestors the timelines that {@code --force-new-cluster} left on the way to this one,
- *     oldest first. Each maps to the ID of the voter that fenced it, or to {@link #NO_VOTER}.
+ *     oldest first. Each maps to the ID of the member that fenced it, or to {@link #NO_FENCE}.
  * @param initialDirectories the IDs of the directories that began the timeline, by member ID
  * @param admittedDirectories the same for the other initial members: the first directory of each
  *     that asked this one to be admitted
@@ -37,8 +37,8 @@ public record DirectoryIdentity(
     Map<String, Long> ancestors,
     Map<Long, Long> initialDirectories,
     Map<Long, Long> admittedDirectories) {
-  /** The forced member was a learner or a read replica, and has set no fence. */
-  public static final long NO_VOTER = 0;
+  /** Tidemark 0.5.0 stored this for a forced learner or read replica, which set no fence. */
+  public static final long NO_FENCE = 0;
 
   /**
    * Beyond this number, only timelines with other members are recorded, so that a flag that stays
@@ -112,8 +112,7 @@ public record DirectoryIdentity(
   /**
    * Returns a copy on a new timeline that continues the history of this directory alone.
    *
-   * @param fencedBy the ID of the local member if it votes on the current timeline, or {@link
-   *     #NO_VOTER}
+   * @param fencedBy the ID of the local member
    * @param alone whether it knows no other member of that timeline
    */
   public DirectoryIdentity forked(String newTimeline, long fencedBy, boolean alone) {

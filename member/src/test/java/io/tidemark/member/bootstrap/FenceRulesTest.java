@@ -1,6 +1,6 @@
 package io.tidemark.member.bootstrap;
 
-import static io.tidemark.member.config.DirectoryIdentity.NO_VOTER;
+import static io.tidemark.member.config.DirectoryIdentity.NO_FENCE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -56,7 +56,7 @@ final class FenceRulesTest {
     for (int i = 1; i < 100; i++) {
       int from = random.nextInt(Math.max(0, i - 4), i);
       // The others have missed the promotion of member 2.
-      long by = List.of(NO_VOTER, 1L, 2L, 9L).get(random.nextInt(4));
+      long by = List.of(NO_FENCE, 1L, 2L, 9L).get(random.nextInt(4));
       DirectoryIdentity forced = clusters.get(from).forked("t" + i, by, false);
       for (int restarts = random.nextInt(4); restarts > 0; restarts--) {
         forced = forced.forked("t" + i + "." + restarts, 1, true);

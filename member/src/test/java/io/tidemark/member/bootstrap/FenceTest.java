@@ -1,5 +1,7 @@
 package io.tidemark.member.bootstrap;
 
+import io.tidemark.member.config.RaftMemberConfig;
+import org.junit.jupiter.api.function.Executable;
 import static io.tidemark.member.membership.ClusterMembershipTest.addUnchecked;
 import static io.tidemark.member.membership.ClusterMembershipTest.applyChange;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -125,8 +127,9 @@ final class FenceTest {
       cluster.abort(1);
       force(cluster, 0);
       add(cluster, 0xB0, false, cluster.initialMembers().subList(0, 1));
+      cluster.abort(0);
       force(cluster, 2);
-      cluster.awaitFenced(0);
+      assertFencedWithoutServing(cluster, 0);
       assertEquals(
           List.of(cluster.initialMembers().get(0).id(), 0xB0L),
           List.copyOf(cluster.metadata(2).get().directory().ancestors().values()));
@@ -139,18 +142,43 @@ final class FenceTest {
   }
 
   @Test
-  void learnerStopsNoVoterHoweverOftenItIsForced() throws Exception {
+  void learnerIsRefusedBesideALeaderAndFencesVotersThatReturn() throws Exception {
     try (TestCluster cluster = start(1)) {
       add(cluster, 0xB0, true, cluster.initialMembers());
-      for (int i = 0; i < 2; i++) {
-        force(cluster, 1);
-        // A member probes its peers before it is ready.
-        cluster.abort(0);
-        assertTrue(cluster.start(0).awaitReady(READY));
-        assertEquals(2 + i, cluster.putSync(0, "k", "v"));
-      }
+      cluster.abort(1);
+      assertRefused(() -> cluster.forceNewCluster(1));
+      assertEquals(2, cluster.putSync(0, "k", "v"));
+
+      cluster.abort(0);
+      assertTrue(cluster.forceNewCluster(1).awaitReady(READY));
+      force(cluster, 1);
+      assertFencedWithoutServing(cluster, 0);
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
+  }
+
+  @Test
+  void staleMemberIsRefusedWhateverItsFlagsListAndCanStillReturn() throws Exception {
+    try (TestCluster cluster = start(3)) {
+      cluster.putSync(2, "k", "old");
+      cluster.abort(2);
+      // The survivors may have no leader yet.
+      assertRefused(() -> cluster.forceNewCluster(2));
+      cluster.putSync(0, "k", "new");
+      RaftMemberConfig flags = cluster.initialMemberConfig(2);
+      List<PeerInfo> onlyItself = cluster.initialMembers().subList(2, 3);
+      assertRefused(
+          () -> TestCluster.force(flags.withIdentity(flags.clusterId(), flags.memberId(), onlyItself)));
+
+      assertTrue(cluster.start(2).awaitReady(READY));
+      assertEquals("new", cluster.read(2, "k"));
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
+    }
+  }
+
+  private static void assertRefused(Executable force) {
+    String refusal = assertThrows(IOException.class, force).toString();
+    assertTrue(refusal.contains("--force-new-cluster is refused"), refusal);
   }
 
   @Tag("long")
@@ -181,7 +209,9 @@ final class FenceTest {
       cluster.putSync(0, "k", "v");
       MemberChange removal = new MemberChange.Remove(cluster.initialMembers().get(4).id(), false);
       cluster.member(0).proposals().propose(new Command.ChangeMembers(removal)).join();
+      List.of(0, 1, 2).forEach(cluster::stop);
       force(cluster, 4);
+      List.of(0, 1, 2).forEach(cluster::start);
       assertTrue(cluster.start(3).awaitReady(READY));
       assertEquals(3, cluster.putSync(3, "k", "v"));
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));

@@ -79,13 +79,7 @@ final class SimulatedVolume {
   /** Applies the whole log, removes all other members, and begins a timeline. */
   void forceNewCluster(PeerInfo self, String timeline) {
     Entry last = last();
-    boolean voter = last.members.stream().anyMatch(m -> m.getID() == memberId && !m.getIsLearner());
-    directory =
-        identity()
-            .forked(
-                timeline,
-                voter ? memberId : DirectoryIdentity.NO_VOTER,
-                voter && last.members.size() == 1);
+    directory = identity().forked(timeline, memberId, last.members.size() == 1);
     fenced = false;
     initialMembers = List.of(new PeerInfo(memberId, self.name(), self.peerUrls()));
     Set<Long> removed = new HashSet<>(last.removed);

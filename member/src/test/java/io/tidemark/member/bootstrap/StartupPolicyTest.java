@@ -132,8 +132,9 @@ final class StartupPolicyTest {
     "true, false, 2, 0, RESUME",
     "false, true, 0, 0, WAIT",
     "false, true, 1, 1, WAIT",
-    "false, true, 2, 1, FORCE",
-    "true, true, 1, 1, REFUSE"
+    "false, true, 2, 0, FORCE",
+    "false, true, 2, 1, REFUSE",
+    "true, true, 2, 1, REFUSE"
   })
   void restartAsksThePeersAtMostTwice(
       boolean autopilot, boolean force, int rounds, int responding, Action expected) {

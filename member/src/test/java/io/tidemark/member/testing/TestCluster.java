@@ -163,7 +163,7 @@ public final class TestCluster extends LocalCluster {
   /** Waits until the members have failed because of a fence, takes those errors, and stops them. */
   public void awaitFenced(int... fenced) {
     for (int i : fenced) {
-      String error = allMembers().get(i).name() + " probing .* a voter has fenced timeline .*";
+      String error = allMembers().get(i).name() + " probing .* a member has fenced timeline .*";
       await("the fence of member " + i, () -> fatalErrors.stream().anyMatch(e -> e.matches(error)));
       fatalErrors.removeIf(e -> e.matches(error));
       abort(i);
