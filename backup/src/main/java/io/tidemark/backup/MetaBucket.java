@@ -22,13 +22,14 @@ final class MetaBucket {
   static final String NAME = "meta";
   private static final String FINISHED_COMPACTION = "finishedCompactRev";
   private static final String SCHEDULED_COMPACTION = "scheduledCompactRev";
+  private static final String CONSISTENT_INDEX = "consistent_index";
   private static final String STORAGE_VERSION = "storageVersion";
 
   private MetaBucket() {}
 
   static void export(ReadView view, EntrySink entrySink) {
     put(entrySink, "confState", ByteString.copyFromUtf8(confStateJson(MemberTable.members(view))));
-    put(entrySink, "consistent_index", encodeLong(Math.max(0, view.applied().index())));
+    put(entrySink, CONSISTENT_INDEX, encodeLong(Math.max(0, view.applied().index())));
     if (view.compactRevision() > 0) {
       ByteString revision = KeyBucket.revisionKey(view.compactRevision(), 0, false);
       put(entrySink, FINISHED_COMPACTION, revision);
@@ -57,6 +58,11 @@ final class MetaBucket {
     return file.get(NAME, ByteString.copyFromUtf8(STORAGE_VERSION))
         .map(ByteString::toStringUtf8)
         .orElse("");
+  }
+
+  /** Returns the index of the last Raft entry that the file reflects, or 0 if there is none. */
+  static long consistentIndex(BboltReader file) throws IOException {
+    return Math.max(0, revision(file, CONSISTENT_INDEX));
   }
 
   private static long revision(BboltReader file, String name) throws IOException {

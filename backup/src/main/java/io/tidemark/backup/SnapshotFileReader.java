@@ -66,7 +66,7 @@ public final class SnapshotFileReader implements AutoCloseable {
               + " Make a backup with `snapshot save`, which also reads the directory of a stopped"
               + " member with --data-dir");
     }
-    boolean hasChecksum = size % SECTOR_BYTES == CHECKSUM_BYTES;
+    boolean hasChecksum = hasChecksum(size);
     if (!hasChecksum && hashCheck == HashCheck.REQUIRED) {
       throw new CorruptFileException("snapshot missing hash but --skip-hash-check=false");
     }
@@ -75,6 +75,11 @@ public final class SnapshotFileReader implements AutoCloseable {
       verifyChecksum(path, bodyBytes);
     }
     return new SnapshotFileReader(BboltReader.open(path, bodyBytes));
+  }
+
+  /** Returns whether a file of this size is a saved snapshot, and not a member's database. */
+  static boolean hasChecksum(long size) {
+    return size % SECTOR_BYTES == CHECKSUM_BYTES;
   }
 
   private static void verifyChecksum(Path path, long bodyBytes) throws IOException {

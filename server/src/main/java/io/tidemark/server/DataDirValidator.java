@@ -164,8 +164,8 @@ final class DataDirValidator {
     return invalidDataDir(
         dataDir,
         "was written by etcd",
-        "Stop etcd with SIGTERM (after a crash, start it once first: its WAL is not imported)."
-            + " Every member of a cluster must import a copy of the same db file, with an"
+        "Stop etcd with SIGTERM (after a crash, start it once first)."
+            + " Every member of a cluster must import a copy of the same directory, with an"
             + " --initial-cluster that lists all members. Then start with --data-dir="
             + shellQuote(target.toString())
             + ". To import, run:\n  "
@@ -204,7 +204,8 @@ final class DataDirValidator {
             "--initial-cluster=" + config.bootstrap().initialClusterFlag(),
             "--initial-cluster-token=" + config.bootstrap().token(),
             "--initial-advertise-peer-urls=" + peerUrls);
-    return Stream.concat(ctlCommand(), arguments)
+    Stream<String> wal = Stream.ofNullable(config.walDir()).map(dir -> "--etcd-wal-dir=" + dir);
+    return Stream.concat(ctlCommand(), Stream.concat(arguments, wal))
         .map(DataDirValidator::shellQuote)
         .collect(Collectors.joining(" "));
   }

@@ -1,5 +1,9 @@
 package io.tidemark.ctl.command.snapshot;
 
+import picocli.CommandLine.Option;
+import org.jspecify.annotations.Nullable;
+import java.io.IOException;
+import io.tidemark.backup.EtcdDatabase;
 import io.tidemark.ctl.command.CliCommand;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,16 +14,19 @@ import picocli.CommandLine.Parameters;
 
 /**
  * The {@code import PATH} command. Works like {@code snapshot restore}, but reads the database of a
- * stopped etcd member. That file has no integrity hash and contains what the member had written
- * when it stopped.
+ * stopped etcd member, which has no integrity hash.
  */
 @Command(
     name = "import",
     description = "Create a data directory for a new cluster from a stopped etcd member's data.")
 public final class ImportCommand extends CliCommand implements Runnable {
-  private static final Path DB_RELATIVE_PATH = Path.of("member", "snap", "db");
-
   @Mixin InitialClusterOptions initialCluster = new InitialClusterOptions();
+
+  @Option(
+      names = "--etcd-wal-dir",
+      paramLabel = "DIRECTORY",
+      description = "The etcd member's --wal-dir, if it has one.")
+  @Nullable Path etcdWalDir;
 
   @Parameters(
       arity = "0..*",
@@ -31,7 +38,10 @@ public final class ImportCommand extends CliCommand implements Runnable {
   @Override
   public void run() {
     Path path = Path.of(onlyArgument(args, "import requires exactly one argument"));
-    initialCluster.restore(
-        context(), Files.isDirectory(path) ? path.resolve(DB_RELATIVE_PATH) : path, false);
+    try (EtcdDatabase database = EtcdDatabase.open(path, etcdWalDir)) {
+      initialCluster.restore(context(), database.file(), false);
+    } catch (IOException e) {
+      throw SnapshotCommand.toCommandException(e);
+    }
   }
 }
