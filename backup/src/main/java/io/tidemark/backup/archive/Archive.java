@@ -78,6 +78,27 @@ public final class Archive implements Closeable {
     }
   }
 
+  /**
+   * Returns a revision at which a restored cluster can start: a multiple of {@code margin} that
+   * exceeds every revision in the archive by more than that. Clients may have seen any timeline,
+   * such as that of an earlier restore. Rounding lets members agree although the old cluster is
+   * still running.
+   */
+  public long unusedRevision(long margin) throws IOException {
+    long revision = 0;
+    for (String timeline : timelines()) {
+      Catalog catalog = new Catalog(this, timeline);
+      long newest = catalog.snapshots().mapToLong(ArchiveObject::lastIndex).max().orElse(0);
+      revision =
+          catalog
+              .from(newest)
+              .objects()
+              .mapToLong(ArchiveObject::revision)
+              .reduce(revision, Math::max);
+    }
+    return (revision / margin + 2) * margin;
+  }
+
   /** Returns the ID of one of a cluster's timelines in the archive, which are numbered from 1. */
   static String timeline(String clusterTimeline, int number) {
     return number == 1 ? clusterTimeline : clusterTimeline + "." + number;

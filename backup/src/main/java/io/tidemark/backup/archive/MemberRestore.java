@@ -46,10 +46,8 @@ public final class MemberRestore {
     RestorePlan plan = RestorePlan.find(archive, catalog, point, WARNINGS);
     this.stateId = plan.stateId();
     this.lastIndex = plan.chain().end().lastIndex();
-    // Clients may have seen any timeline, such as that of an earlier restore. Rounding lets members
-    // agree although the old cluster is still running.
     long step = config.bumpRevision();
-    this.newRevision = step == 0 ? 0 : (highestRevision(archive) / step + 2) * step;
+    this.newRevision = step == 0 ? 0 : archive.unusedRevision(step);
   }
 
   /** Lists the archive, and chooses the point to restore. */
@@ -59,21 +57,6 @@ public final class MemberRestore {
     } catch (UncheckedIOException e) {
       throw Objects.requireNonNull(e.getCause());
     }
-  }
-
-  private static long highestRevision(Archive archive) throws IOException {
-    long revision = 0;
-    for (String timeline : archive.timelines()) {
-      Catalog catalog = new Catalog(archive, timeline);
-      long newest = catalog.snapshots().mapToLong(ArchiveObject::lastIndex).max().orElse(0);
-      revision =
-          catalog
-              .from(newest)
-              .objects()
-              .mapToLong(ArchiveObject::revision)
-              .reduce(revision, Math::max);
-    }
-    return revision;
   }
 
   /** Returns the configuration of a member that tells its peers which state it restores. */

@@ -18,4 +18,7 @@ public record RestoreConfig(
     @Nullable Path keyFile,
     @Nullable String timeline,
     long revision,
-    long bumpRevision) {}
+    long bumpRevision) {
+  /** More revisions than a cluster creates between its last backup and its loss. */
+  public static final long DEFAULT_BUMP_REVISION = 1_000_000_000;
+}

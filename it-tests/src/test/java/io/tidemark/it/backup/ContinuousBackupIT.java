@@ -1,5 +1,6 @@
 package io.tidemark.it.backup;
 
+import io.tidemark.backup.SnapshotRestore;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -142,6 +143,30 @@ final class ContinuousBackupIT {
     assertEquals(latest, archive.restoreAndHash("--latest"));
     Result verify = archive.run("verify");
     assertEquals(0, verify.exitCode(), verify::describe);
+  }
+
+  @Test
+  void dataDirectoryStartsAboveEveryArchivedRevision() {
+    Result restored =
+        archive.run("restore", "--to-revision=2", "--data-dir=" + directory.resolve("bumped"));
+    assertTrue(
+        restored.out().contains("revision 2000000000 (compacted up to 2000000000)"),
+        restored::describe);
+  }
+
+  @Test
+  void outputIsOverwrittenOnlyOnRequestAndNeverIgnoresABump() throws IOException {
+    Path file = Files.writeString(directory.resolve("precious.db"), "precious");
+    Result refused = archive.run("restore", "--latest", "--output=" + file);
+    assertTrue(refused.exitCode() == 1 && refused.err().contains("--force"), refused::describe);
+    Result bumped =
+        archive.run("restore", "--latest", "--output=" + file, "--force", "--bump-revision=9");
+    assertTrue(bumped.err().contains("`snapshot restore` instead"), bumped::describe);
+    assertEquals("precious", Files.readString(file));
+
+    Result forced = archive.run("restore", "--latest", "--output=" + file, "--force");
+    assertEquals(0, forced.exitCode(), forced::describe);
+    assertEquals(latest.revision(), SnapshotRestore.status(file).revision());
   }
 
   @Test

@@ -1,5 +1,7 @@
 package io.tidemark.ctl.command.snapshot;
 
+import io.tidemark.clusterconfig.model.RestoreConfig;
+import java.nio.file.LinkOption;
 import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.backup.archive.Archive;
 import io.tidemark.backup.archive.ArchiveListener;
@@ -206,8 +208,12 @@ public final class BackupCommand {
 
   @Command(
       name = "restore",
-      description =
-          "Create a data directory for a new cluster, or a snapshot file, from a point in a timeline.")
+      description = {
+        "Create a data directory for a new cluster, or a snapshot file, from a point in a timeline.",
+        "A data directory starts at least a billion revisions above all in the archive, without"
+            + " history, so that watchers reload. --bump-revision=0 keeps the revision and the"
+            + " history."
+      })
   static final class RestoreCommand extends ArchiveCommand {
     @Option(
         names = "--to-revision",
@@ -230,16 +236,22 @@ public final class BackupCommand {
         description = "Write a snapshot file, for `snapshot restore`, instead of a data directory.")
     @Nullable Path output;
 
+    @Option(names = "--force", description = "Overwrite the file of --output if it exists.")
+    boolean force;
+
     @Mixin InitialClusterOptions initialCluster = new InitialClusterOptions();
 
     @Override
     void run(Archive archive) throws IOException {
       RestorePoint point = point();
       Path file = output;
+      if (file != null) {
+        checkOutput(file);
+      }
       Path scratch =
           file == null
               ? initialCluster.checkDataDirectory().resolve(SnapshotRestore.SCRATCH_DIRECTORY)
-              : file.resolveSibling(file.getFileName() + ".restoring");
+              : file.resolveSibling(file.getFileName() + ".tidemark-restoring");
       Catalog catalog = archive.catalog(timeline, TIMELINE_FLAG);
       try (ArchiveRestorer restorer = new ArchiveRestorer(archive, scratch, this)) {
         ArchiveRestorer.Result result;
@@ -249,6 +261,10 @@ public final class BackupCommand {
           bar().finish();
         }
         if (file == null) {
+          if (!initialCluster.hasBump()) {
+            initialCluster.bumpBy(
+                archive.unusedRevision(RestoreConfig.DEFAULT_BUMP_REVISION) - result.revision());
+          }
           initialCluster.restore(context(), result.file(), true, "timeline " + catalog.timeline());
         } else {
           Files.setPosixFilePermissions(
@@ -256,12 +272,24 @@ public final class BackupCommand {
           try (FileChannel written = FileChannel.open(result.file(), StandardOpenOption.WRITE)) {
             written.force(true);
           }
+          checkOutput(file); // the restore may have taken long
           SnapshotCommand.moveDurably(result.file(), file);
           out()
               .printf(
                   "Restored timeline %s into %s: revision %d%n",
                   catalog.timeline(), file, result.revision());
         }
+      }
+    }
+
+    private void checkOutput(Path file) throws IOException {
+      if (initialCluster.hasBump() || initialCluster.markCompacted) {
+        throw CommandException.badArguments(
+            "--output writes the revisions unchanged; give --bump-revision and --mark-compacted to"
+                + " `snapshot restore` instead");
+      }
+      if (!force && Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+        throw new IOException(file + " exists; give another --output, or --force to overwrite it");
       }
     }
 

@@ -1,5 +1,6 @@
 package io.tidemark.ctl.command.snapshot;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.command.CliContext;
@@ -57,13 +58,28 @@ final class InitialClusterOptions {
   @Option(
       names = "--bump-revision",
       description = "Amount by which to increase the revision; requires --mark-compacted.")
-  long bumpRevision;
+  @Nullable Long bumpRevision;
 
   @Option(
       names = "--mark-compacted",
       description =
           "Mark all revisions up to the new revision as compacted; requires --bump-revision.")
   boolean markCompacted;
+
+  /** Returns whether the user has chosen an amount, which may be 0. */
+  boolean hasBump() {
+    return bumpRevision != null;
+  }
+
+  /** Bumps the revision as if the user had asked for it. */
+  void bumpBy(long amount) {
+    bumpRevision = amount;
+    markCompacted = true;
+  }
+
+  private long bump() {
+    return bumpRevision == null ? 0 : bumpRevision;
+  }
 
   /** Restores {@code file} into the data directory and prints a summary. */
   void restore(CliContext context, Path file, boolean verifyHash) {
@@ -76,14 +92,14 @@ final class InitialClusterOptions {
   }
 
   private Path checkDataDirectory(int exitCodeForInvalidFlags) throws IOException {
-    if (markCompacted != (bumpRevision != 0)) {
+    if (markCompacted != (bump() != 0)) {
       throw CommandException.badArguments(
           "if any flags in the group [bump-revision mark-compacted] are set they must all be set;"
               + " missing ["
               + (markCompacted ? "bump-revision" : "mark-compacted")
               + "]");
     }
-    if (bumpRevision < 0) {
+    if (bump() < 0) {
       throw CommandException.badArguments("--bump-revision must not be negative");
     }
     try {
@@ -105,7 +121,7 @@ final class InitialClusterOptions {
       result =
           SnapshotRestore.restore(
               new SnapshotRestore.RestoreOptions(
-                  file, memberFlags(), verifyHash, bumpRevision, markCompacted));
+                  file, memberFlags(), verifyHash, bump(), markCompacted));
     } catch (IllegalArgumentException e) {
       throw CommandException.badArguments(String.valueOf(e.getMessage()));
     } catch (IOException e) {
