@@ -1,5 +1,6 @@
 package io.tidemark.member;
 
+import io.tidemark.member.monitor.ArchiveMemory;
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.clusterconfig.tls.TlsStats;
@@ -330,6 +331,11 @@ public final class RaftMember implements AutoCloseable {
 
   public PeerProber prober() {
     return prober;
+  }
+
+  /** Returns what the member knows of the archive at a {@code --backup-url}. */
+  public ArchiveMemory archiveMemory(String url) {
+    return new ArchiveMemory(storage.metadata(), prober, url);
   }
 
   public ReplicatedLog log() {

@@ -43,7 +43,8 @@ final class ArchiveWiring {
                         config.name(),
                         Archive.open(settings.url(), settings.keyFile()),
                         settings,
-                        source)));
+                        source,
+                        raft.archiveMemory(settings.url()))));
     Supplier<Optional<BackupStatus>> status = () -> backup.map(ContinuousBackup::status);
     raft.statusReporter().setBackupStatus(status);
     metrics.registerGauge("tidemark_backup_enabled", () -> backup.isPresent() ? 1 : 0);

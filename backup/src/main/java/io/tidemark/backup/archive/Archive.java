@@ -161,6 +161,11 @@ public final class Archive implements Closeable {
     return objects;
   }
 
+  /** Checks that an archive which has had a snapshot is still there. */
+  void requireMounted() throws IOException {
+    store.requireMounted(Kind.SNAPSHOT.prefix);
+  }
+
   /** Returns whether the given keys, or their absence, fit an object. */
   boolean hasKey(ArchiveObject object) {
     try {

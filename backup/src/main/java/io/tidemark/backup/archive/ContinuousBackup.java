@@ -1,5 +1,6 @@
 package io.tidemark.backup.archive;
 
+import io.tidemark.member.monitor.ArchiveMemory;
 import io.tidemark.api.tidemarkpb.BackupStatus;
 import io.tidemark.backup.BackupThrottle;
 import io.tidemark.backup.SnapshotFileWriter;
@@ -52,6 +53,7 @@ public final class ContinuousBackup implements AutoCloseable {
   private final Archive archive;
   private final BackupConfig config;
   private final BackupSource member;
+  private final ArchiveMemory memory;
   private final long checkIntervalNanos;
 
   private final ScheduledExecutorService segmentThread;
@@ -110,8 +112,9 @@ public final class ContinuousBackup implements AutoCloseable {
    *
    * @param name the member's name, used in thread names
    */
-  public ContinuousBackup(String name, Archive archive, BackupConfig config, BackupSource member) {
+  public ContinuousBackup(String name, Archive archive, BackupConfig config, BackupSource member, ArchiveMemory memory) {
     this.archive = archive;
+    this.memory = memory;
     this.config = config;
     this.member = member;
     this.checkIntervalNanos =
@@ -169,6 +172,11 @@ public final class ContinuousBackup implements AutoCloseable {
   }
 
   private void pollLog(boolean closing) {
+    try {
+      memory.learnFromPeers();
+    } catch (IOException e) {
+      onFailure("failed to record that the cluster has an archive; retrying", e);
+    }
     long term = member.status().readyLeaderTerm();
     // A stopping leader may already have transferred leadership. Its successor may be stopping too.
     if (term < 0 && !closing) {
@@ -188,6 +196,7 @@ public final class ContinuousBackup implements AutoCloseable {
   }
 
   private void uploadSegment(Leadership current) throws IOException {
+    requireArchive();
     long startNanos = System.nanoTime();
     Run run = current.run;
     if (run == null || startNanos - current.nextResumeNanos >= 0) {
@@ -211,8 +220,21 @@ public final class ContinuousBackup implements AutoCloseable {
     }
   }
 
+  /** Keeps the backup from filling the local disk under a share that is not mounted. */
+  private void requireArchive() throws IOException {
+    if (memory.hasExisted()) {
+      archive.requireMounted();
+    }
+  }
+
   private Run begin(TimelineWriter writer) throws IOException {
-    if (writer.start() == Start.AFTER_GAP) {
+    if (writer.start() == Start.FIRST && memory.hasCurrentTimeline()) {
+      gaps.incrementAndGet();
+      failures.incrementAndGet();
+      LOG.atWarn()
+          .addKeyValue("timeline", writer.timeline())
+          .log("the archive has lost all objects of this cluster; starting again from a snapshot");
+    } else if (writer.start() == Start.AFTER_GAP) {
       gaps.incrementAndGet();
       LOG.atWarn()
           .addKeyValue("timeline", writer.timeline())
@@ -241,6 +263,7 @@ public final class ContinuousBackup implements AutoCloseable {
       return;
     }
     try {
+      requireArchive();
       long untilSnapshotNanos;
       try {
         untilSnapshotNanos = uploadSnapshotIfDue(run);
@@ -299,6 +322,9 @@ public final class ContinuousBackup implements AutoCloseable {
     TimelineMaintainer.Status status = null;
     try {
       status = run.maintainer.check();
+      if (status.snapshot() != null && !closed) {
+        memory.record();
+      }
     } finally {
       run.isRestorable = status != null && status.snapshot() != null;
     }
@@ -327,6 +353,7 @@ public final class ContinuousBackup implements AutoCloseable {
           };
       ArchiveObject snapshot = writer.snapshotOf(view);
       SnapshotFileWriter file = SnapshotFileWriter.measureForReplay(view, pause);
+      requireArchive(); // measuring may have taken long
       archive.upload(snapshot, out -> file.writeWithChecksum(view, out));
       LOG.atInfo()
           .addKeyValue("object", snapshot.name())

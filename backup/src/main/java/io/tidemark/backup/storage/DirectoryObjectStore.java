@@ -76,6 +76,17 @@ final class DirectoryObjectStore implements ObjectStore {
     }
   }
 
+  /** Deleting objects leaves their directories, whereas an empty mount point has none. */
+  @Override
+  public void requireMounted(String prefix) throws IOException {
+    if (!Files.isDirectory(root.resolve(prefix))) {
+      throw new IOException(
+          ("the archive in %s has vanished or cannot be read. Mount its file system, or create the"
+                  + " directory %s to start a new archive there")
+              .formatted(root, root.resolve(prefix)));
+    }
+  }
+
   @Override
   public InputStream get(String name) throws IOException {
     return Files.newInputStream(root.resolve(name));

@@ -80,6 +80,15 @@ public interface ObjectStore extends Closeable {
    */
   void put(String name, Content content) throws IOException;
 
+  /**
+   * Checks that a store which has had objects under a prefix is still the same one. A store that
+   * cannot be replaced unnoticed, such as a bucket, has nothing to check.
+   *
+   * @param prefix ends with {@code /}
+   * @throws IOException with the remedy, if it is not
+   */
+  default void requireMounted(String prefix) throws IOException {}
+
   /** Opens an object for reading. */
   InputStream get(String name) throws IOException;
 

@@ -1,5 +1,6 @@
 package io.tidemark.member.datadir;
 
+import io.tidemark.api.peerpb.ArchiveMark;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.metadatapb.MetadataRecord;
 import io.tidemark.clusterconfig.TidemarkVersion;
@@ -206,6 +207,10 @@ public record MemberMetadata(MetadataRecord fields) {
   /** Returns a copy with an instance ID, unless that is empty. */
   public MemberMetadata withInstanceId(String id) {
     return id.isBlank() ? this : of(fields.toBuilder().setInstanceId(id));
+  }
+
+  public MemberMetadata withArchive(ArchiveMark mark) {
+    return of(fields.toBuilder().setArchive(mark));
   }
 
   public MemberMetadata withFenced(boolean fenced) {

@@ -346,6 +346,7 @@ public final class MembershipManager implements ClusterAdmin {
                   .filter(peer -> peer.id() == config.memberId())
                   .flatMap(peer -> peer.urlStrings().stream())
                   .toList())
+          .setArchive(metadata.get().fields().getArchive())
           .setMemberActive(active)
           .setHasLeader(node.leader() != null)
           .setRemoved(MemberTable.isRemoved(view, id))

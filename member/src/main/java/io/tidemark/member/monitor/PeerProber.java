@@ -1,5 +1,6 @@
 package io.tidemark.member.monitor;
 
+import io.tidemark.api.peerpb.ArchiveMark;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.clusterconfig.TidemarkVersion;
@@ -177,6 +178,13 @@ public final class PeerProber {
     Probe probe = probes.get(id);
     DescribeClusterResponse response = probe == null ? null : probe.lastResponse;
     return response == null || response.getMemberId() != id ? 0 : response.getServingMillis();
+  }
+
+  /** Returns whether a peer reported an archive mark at its last probe. Thread-safe. */
+  boolean hasSeen(ArchiveMark mark) {
+    return probes.values().stream()
+        .map(probe -> probe.lastResponse)
+        .anyMatch(response -> response != null && response.getArchive().equals(mark));
   }
 
   /** Returns whether this member has run for too short a time to rule out contact. Thread-safe. */
