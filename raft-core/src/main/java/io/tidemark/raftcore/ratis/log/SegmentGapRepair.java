@@ -42,7 +42,7 @@ final class SegmentGapRepair {
       }
       if (first > last + 1) {
         if (last >= requiredIndex) {
-          delete("truncation", segments.subList(i, segments.size()), storage);
+          completeTruncation(segments.subList(i, segments.size()));
         }
         return;
       }
@@ -56,7 +56,11 @@ final class SegmentGapRepair {
       long first = LogRecovery.firstIndex(segments.get(i).getPath());
       if (first <= appliedIndex + 1
           && first > LogRecovery.lastIndexByName(segments.get(i - 1).getPath()) + 1) {
-        delete("purge", segments.subList(0, i), storage);
+        List<LogSegmentPath> purged = segments.subList(0, i);
+        LOG.atWarn()
+            .addKeyValue("segments", purged.stream().map(s -> s.getPath().getFileName()).toList())
+            .log("completing an interrupted purge of the Raft log");
+        LogRecovery.delete(purged, storage);
         return;
       }
     }
@@ -88,11 +92,13 @@ final class SegmentGapRepair {
     return scan.lastIndex();
   }
 
-  private static void delete(String operation, List<LogSegmentPath> segments, RaftStorage storage)
-      throws IOException {
-    LOG.atWarn()
-        .addKeyValue("segments", segments.stream().map(s -> s.getPath().getFileName()).toList())
-        .log("completing an interrupted {} of the Raft log", operation);
-    LogRecovery.delete(segments, storage);
+  /** The durable index can be old, so the gap may instead be a segment that was lost. */
+  private static void completeTruncation(List<LogSegmentPath> segments) throws IOException {
+    for (LogSegmentPath segment : segments) {
+      Path aside = BrokenFiles.setAside(segment.getPath());
+      LOG.atWarn()
+          .addKeyValue("broken-file", aside)
+          .log("completing an interrupted truncation of the Raft log");
+    }
   }
 }

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * <p>After a power failure, any sector of the records that were waiting for an fsync may read as
  * zeros. Ratis fails to open such a log because of the checksum, although none of these records was
  * acknowledged. Conversely, it silently drops acknowledged records that are all zeros or run past
- * the end of the file. This class runs before Ratis opens the log: it truncates a torn write and
+ * the end of the file. This class runs before Ratis opens the log: it moves a torn write to {@link BrokenFiles} and
  * rejects any other damage.
  *
  * <p>As in etcd's WAL, the first invalid record counts as torn only if it contains a sector of
@@ -98,8 +98,10 @@ public final class TornWriteRepair {
             : scan.describe(segment);
     checkNothingLost(finding, firstInvalidIndex, appliedIndex, durableIndex);
     if (scan.tail() != Tail.EMPTY) {
+      Path copy = BrokenFiles.copyTail(segment, bytes, scan.end());
       LOG.atWarn()
           .addKeyValue("path", segment)
+          .addKeyValue("broken-file", copy)
           .addKeyValue("index", firstInvalidIndex)
           .addKeyValue("offset", scan.end())
           .addKeyValue("durable-index", durableIndex.read())

@@ -1,5 +1,7 @@
 package io.tidemark.raftcore.ratis.log;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import java.nio.file.DirectoryStream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -120,6 +122,17 @@ class SegmentGapRepairTest {
     assertThrows(CorruptDataException.class, () -> recover(5, -1));
 
     assertEquals(List.of("log_0-9", "log_10-19", "log_inprogress_30"), segments());
+  }
+
+  @Test
+  void keepsTheSegmentsBehindAGap() throws IOException {
+    byte[] newest = Files.readAllBytes(current.resolve(SEGMENTS.get(SEGMENTS.size() - 1)));
+    deleteSegments(1 << SEGMENTS.size() - 2);
+    recover(0, 0);
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(current, "*.broken")) {
+      assertArrayEquals(newest, Files.readAllBytes(files.iterator().next()));
+    }
+    assertEquals(SEGMENTS.subList(0, SEGMENTS.size() - 2), segments());
   }
 
   private void assertContiguousUpTo(long index) throws IOException {

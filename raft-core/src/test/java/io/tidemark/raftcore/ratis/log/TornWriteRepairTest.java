@@ -1,5 +1,11 @@
 package io.tidemark.raftcore.ratis.log;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import com.google.protobuf.ByteString;
+import java.nio.file.DirectoryStream;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.List;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -111,6 +117,26 @@ class TornWriteRepairTest {
       assertArrayEquals(Arrays.copyOf(Arrays.copyOf(intact, end), intact.length), repaired);
       assertRejected(bytes, FIRST, LAST);
     }
+  }
+
+  @Test
+  void keepsTheBytesOfEachDifferentCutOnce() throws IOException {
+    byte[] first = zeroed(sectorWithin(1), sectorWithin(2));
+    byte[] second = Arrays.copyOf(intact, lastRecordEnd - 1);
+    for (byte[] bytes : List.of(first, second, first)) {
+      repair(bytes, LAST - 1, LAST - 1);
+    }
+    Set<ByteString> kept = new HashSet<>();
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.broken")) {
+      for (Path file : files) {
+        assertTrue(kept.add(ByteString.copyFrom(Files.readAllBytes(file))));
+      }
+    }
+    assertEquals(
+        Set.of(
+            ByteString.copyFrom(first).substring(lastRecordStart, lastRecordEnd),
+            ByteString.copyFrom(second).substring(lastRecordStart)),
+        kept);
   }
 
   @Test
