@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.ratis;
 
+import io.tidemark.raftcore.ratis.workaround.LogWorkerDrain;
 import com.google.common.base.Suppliers;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
@@ -260,10 +261,12 @@ public final class RatisNode {
             sender -> services.isRemoved().test(memberId(sender)),
             timeline,
             peerMetrics);
+    LogWorkerDrain drain = new LogWorkerDrain(division);
     AppendEntriesHandler appendEntries =
         new AppendEntriesHandler(
             validator,
             fence,
+            drain,
             new DivergenceDetector(
                 leaderHistory,
                 store::applied,
@@ -278,6 +281,7 @@ public final class RatisNode {
         new SnapshotHandler(
             validator,
             fence,
+            drain,
             newSnapshotReceiver(flushIndexGuard, events),
             elections::onLeaderContact);
     List<ServerServiceDefinition> others = new ArrayList<>(services.publicServices());

@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.ratis.handler;
 
+import io.tidemark.raftcore.ratis.workaround.LogWorkerDrain;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class AppendEntriesHandler {
   private final RaftRequestValidator validator;
   private final TermFence fence;
+  private final LogWorkerDrain drain;
   private final DivergenceDetector divergence;
   private final RaftServer.Division division;
   private final DivisionLeadership leadership;
@@ -33,6 +35,7 @@ public final class AppendEntriesHandler {
   public AppendEntriesHandler(
       RaftRequestValidator validator,
       TermFence fence,
+      LogWorkerDrain drain,
       DivergenceDetector divergence,
       DivisionLeadership leadership,
       ApplyBacklog backlog,
@@ -40,6 +43,7 @@ public final class AppendEntriesHandler {
       ObjLongConsumer<String> onLeader) {
     this.validator = validator;
     this.fence = fence;
+    this.drain = drain;
     this.divergence = divergence;
     this.division = leadership.division();
     this.leadership = leadership;
@@ -99,9 +103,15 @@ public final class AppendEntriesHandler {
       }
       if (term < division.getInfo().getCurrentTerm()) {
         forward(request); // Ratis rejects it under its lock, and tells the sender the current term
-      } else {
-        runFenced(fence, term, () -> forward(request));
+      } else if (request.getEntriesCount() == 0) {
+        forwardFenced(request);
+      } else if (!drain.tryAppend(() -> forwardFenced(request))) {
+        abort(Status.ABORTED.withDescription("a snapshot is being installed"));
       }
+    }
+
+    private void forwardFenced(AppendEntriesRequestProto request) {
+      runFenced(fence, term, () -> forward(request));
     }
 
     @Override

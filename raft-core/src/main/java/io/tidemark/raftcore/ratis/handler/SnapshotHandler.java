@@ -1,5 +1,7 @@
 package io.tidemark.raftcore.ratis.handler;
 
+import io.grpc.Status;
+import io.tidemark.raftcore.ratis.workaround.LogWorkerDrain;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.tidemark.clusterconfig.types.GoDuration;
@@ -22,6 +24,7 @@ import org.slf4j.spi.LoggingEventBuilder;
 public record SnapshotHandler(
     RaftRequestValidator validator,
     TermFence fence,
+    LogWorkerDrain drain,
     SnapshotReceiver receiver,
     LongConsumer onLeaderContact) {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotHandler.class);
@@ -46,6 +49,14 @@ public record SnapshotHandler(
     void onRequest(InstallSnapshotRequestProto request) {
       onLeaderContact.accept(request.getLeaderTerm());
       recordChunk(request);
+      if (!request.getSnapshotChunk().getDone()) {
+        receive(request);
+      } else if (!drain.tryInstall(() -> receive(request))) {
+        abort(Status.UNAVAILABLE.withDescription("the disk of the Raft log is stalled"));
+      }
+    }
+
+    private void receive(InstallSnapshotRequestProto request) {
       transfer.receive(
           request,
           () ->

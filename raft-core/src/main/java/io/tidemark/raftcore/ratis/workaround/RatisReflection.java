@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.ratis.workaround;
 
+import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -30,6 +31,21 @@ final class RatisReflection {
           Class.forName("org.apache.ratis." + owner).getDeclaredMethod(name, parameters);
       method.setAccessible(true);
       return new RatisReflection(method);
+    } catch (ReflectiveOperationException e) {
+      throw versionMismatch(e);
+    }
+  }
+
+  /**
+   * Calls the only constructor of a class.
+   *
+   * @param type the name of the class, relative to {@code org.apache.ratis}
+   */
+  static Object construct(String type, @Nullable Object... arguments) {
+    try {
+      Constructor<?> only = Class.forName("org.apache.ratis." + type).getDeclaredConstructors()[0];
+      only.setAccessible(true);
+      return only.newInstance(arguments);
     } catch (ReflectiveOperationException e) {
       throw versionMismatch(e);
     }

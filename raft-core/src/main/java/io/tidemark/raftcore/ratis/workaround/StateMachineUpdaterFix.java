@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.ratis.workaround;
 
+import java.util.concurrent.atomic.AtomicReference;
 import com.google.common.reflect.Reflection;
 import java.io.IOException;
 import java.util.function.Consumer;
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Protects the apply thread ({@code StateMachineUpdater}) from the installation of a snapshot,
- * which Ratis does not synchronize with it, and finds the cause of its failed write. Thread-safe.
+ * which Ratis does not synchronize with it, finds the cause of its failed write, and ends it after a failure. Thread-safe.
  */
 public final class StateMachineUpdaterFix {
   private final RaftServer.Division division;
@@ -30,15 +31,32 @@ public final class StateMachineUpdaterFix {
   public static StateMachineUpdaterFix install(RaftServer.Division division) {
     StateMachineUpdaterFix fix = new StateMachineUpdaterFix(division);
     RaftLog log = division.getRaftLog();
+    Object updater = updater(division);
+    Supplier<Object> state = RatisReflection.fieldGetter(updater, "state");
     RaftLog guarded =
         Reflection.newProxy(
             RaftLog.class,
-            (proxy, method, arguments) ->
-                method.getName().equals("get")
-                    ? fix.nextEntry((Long) arguments[0])
-                    : method.invoke(log, arguments));
-    RatisReflection.setField(updater(division), "raftLog", guarded);
+            (proxy, method, arguments) -> {
+              if (method.getName().equals("get")) {
+                return fix.nextEntry((Long) arguments[0]);
+              }
+              if (state.get().toString().equals("EXCEPTION")) {
+                stopWithoutApplying(updater);
+              }
+              return method.invoke(log, arguments);
+            });
+    RatisReflection.setField(updater, "raftLog", guarded);
     return fix;
+  }
+
+  /**
+   * A closing division waits until the commit index is applied. After a failure the thread applies
+   * nothing more, and would loop forever (RATIS-2731). It reads the commit index in each iteration.
+   */
+  @SuppressWarnings("unchecked")
+  private static void stopWithoutApplying(Object updater) {
+    ((AtomicReference<Long>) RatisReflection.getField(updater, "stopIndex"))
+        .set(RaftLog.INVALID_LOG_INDEX);
   }
 
   private @Nullable LogEntryProto nextEntry(long index) throws RaftLogIOException {

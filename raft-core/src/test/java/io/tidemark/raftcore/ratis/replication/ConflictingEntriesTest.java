@@ -1,9 +1,11 @@
 package io.tidemark.raftcore.ratis.replication;
 
+import java.util.stream.Stream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.raftcore.ratis.workaround.LogWorkerDrain;
 import io.tidemark.raftcore.fixtures.FakeRaftPeer;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.testing.ToyCluster;
@@ -133,6 +135,32 @@ final class ConflictingEntriesTest {
       assertEquals(cluster.stateMachine(next).lines(), cluster.stateMachine(stale).lines());
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }
+  }
+
+  /** The worker's queue holds a truncation or not, the opening of a segment, and writes. */
+  @ParameterizedTest
+  @ValueSource(longs = {1, 9})
+  void snapshotInstallWaitsForTheStalledLog(long staleEnd) throws Exception {
+    try (StalledDisk disk = new StalledDisk(NO_ELECTION)) {
+      var unused = disk.replaceTail(staleEnd);
+      CompletableFuture<Boolean> installed =
+          CompletableFuture.supplyAsync(() ->
+              disk.next.installSnapshot(20, "sm/checkpoint-2_20/lines", "2\n20\nmembers::\nall\n"));
+      ToyCluster.await("the last chunk", () -> installed.isDone() || isWaitingForTheLogWorker());
+      assertFalse(installed.isDone());
+
+      disk.resume();
+      assertTrue(installed.get());
+      ToyCluster.await("the snapshot", () -> disk.cluster.stateMachine(0).applied().index() == 20);
+      assertEquals(21, disk.next.append(2, 21, 21).get().getMatchIndex());
+      assertEquals(List.of(), List.copyOf(disk.cluster.fatalErrors));
+    }
+  }
+
+  private static boolean isWaitingForTheLogWorker() {
+    return Thread.getAllStackTraces().values().stream()
+        .flatMap(Stream::of)
+        .anyMatch(frame -> frame.getClassName().equals(LogWorkerDrain.class.getName()));
   }
 
   /** A new three-member cluster in which the log worker of member 0 can be blocked. */

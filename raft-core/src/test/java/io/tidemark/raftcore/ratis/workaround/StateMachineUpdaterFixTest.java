@@ -1,5 +1,8 @@
 package io.tidemark.raftcore.ratis.workaround;
 
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import static io.tidemark.raftcore.fixtures.LocalCluster.await;
 import static io.tidemark.raftcore.ratis.workaround.RatisInternals.field;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -91,6 +94,22 @@ final class StateMachineUpdaterFixTest {
 
     await("the error", () -> !cluster.fatalErrors.isEmpty());
     assertEquals(List.of(cluster.peerId(0) + ": Ratis closed the group"), fatalErrors());
+  }
+
+  @Test
+  void failureDuringACloseEndsTheThread() throws Exception {
+    Object updater = ((Supplier<?>) field(field(division, "state"), "stateMachineUpdater")).get();
+    Object segment = evictOpenSegment();
+    CompletableFuture<Boolean> closed;
+    synchronized (segment) {
+      commitUntilBlockedOn(segment);
+      closed = CompletableFuture.supplyAsync(cluster.node(0)::close);
+      await("the close", () -> ((AtomicReference<?>) field(updater, "stopIndex")).get() != null);
+      assertTrue(fileOf(segment).delete());
+    }
+
+    assertTrue(closed.get(), "the log was not closed");
+    assertFalse(((Thread) field(updater, "updater")).isAlive());
   }
 
   private void assertSecondSnapshotIsRetried(Object monitor) {
