@@ -630,6 +630,7 @@ public final class MvccStore implements AutoCloseable {
       flushScheduler.recordWrite(bytes, commands);
     }
     backend.tombstones().afterWrite();
+    backend.attachmentTombstones().afterWrite();
   }
 
   /** Accounts for a batch that is not an entry's own, and blocks while the memtables are full. */

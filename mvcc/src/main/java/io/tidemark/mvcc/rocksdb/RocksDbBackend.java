@@ -1,5 +1,8 @@
 package io.tidemark.mvcc.rocksdb;
 
+import com.google.protobuf.ByteString;
+import io.tidemark.mvcc.model.SystemTable;
+import io.tidemark.mvcc.schema.KeyCodec;
 import io.tidemark.common.io.DurableFiles;
 import io.tidemark.common.io.Volumes;
 import io.tidemark.mvcc.model.MvccLimits;
@@ -74,11 +77,11 @@ public final class RocksDbBackend {
   private final FlushOptions stallingFlushOptions;
   private final AtomicInteger refCount = new AtomicInteger(1);
   private final CompletableFuture<Void> released = new CompletableFuture<>();
-  private final TombstoneIndex tombstones = new TombstoneIndex(this);
-
-  /** The ranges of tombstones that are valid for each open snapshot, unless there are none. */
-  private final Map<Snapshot, NavigableMap<byte[], TombstoneRange>> snapshotTombstones =
-      new ConcurrentHashMap<>();
+  private final TombstoneIndex tombstones =
+      new TombstoneIndex(this, ColumnFamily.KEYS, new byte[0]);
+  private final TombstoneIndex attachmentTombstones =
+      new TombstoneIndex(
+          this, ColumnFamily.SYSTEM, KeyCodec.tableKey(SystemTable.LEASE_KEY, ByteString.EMPTY));
 
   /** The size of the column family that {@link #compactRange} is compacting, or 0. */
   private volatile long manualCompactionBytes;
@@ -307,6 +310,11 @@ public final class RocksDbBackend {
     return tombstones;
   }
 
+  /** Returns the index of {@link SystemTable#LEASE_KEY}. */
+  public TombstoneIndex attachmentTombstones() {
+    return attachmentTombstones;
+  }
+
   public byte @Nullable [] get(ColumnFamily family, byte[] key) {
     return get(family, key, readOptions);
   }
@@ -410,11 +418,11 @@ public final class RocksDbBackend {
     if (snapshot != null) {
       readOpts.setSnapshot(snapshot);
     }
-    NavigableMap<byte[], TombstoneRange> ranges = tombstones.current();
+    TombstoneIndex index = family == ColumnFamily.KEYS ? tombstones : attachmentTombstones;
+    NavigableMap<byte[], TombstoneRange> ranges =
+        snapshot == null ? index.current() : index.of(snapshot);
     RowIterator iterator = new RowIterator(newRocksIterator(family, readOpts), readOpts, bounds);
-    if (family == ColumnFamily.KEYS && snapshot != null) {
-      iterator.skipTombstones(snapshotTombstones.getOrDefault(snapshot, TombstoneIndex.EMPTY), end);
-    } else if (family == ColumnFamily.KEYS && ranges == tombstones.current()) {
+    if (index.covers(family, from, end) && (snapshot != null || ranges == index.current())) {
       iterator.skipTombstones(ranges, end);
     }
     return iterator;
@@ -435,12 +443,12 @@ public final class RocksDbBackend {
 
   public Snapshot takeSnapshot() {
     while (true) {
-      NavigableMap<byte[], TombstoneRange> ranges = tombstones.current();
+      NavigableMap<byte[], TombstoneRange> keys = tombstones.current();
+      NavigableMap<byte[], TombstoneRange> attachments = attachmentTombstones.current();
       Snapshot snapshot = Objects.requireNonNull(db.getSnapshot(), "snapshot");
-      if (ranges == tombstones.current()) {
-        if (!ranges.isEmpty()) {
-          snapshotTombstones.put(snapshot, ranges);
-        }
+      if (keys == tombstones.current() && attachments == attachmentTombstones.current()) {
+        tombstones.onSnapshot(snapshot, keys);
+        attachmentTombstones.onSnapshot(snapshot, attachments);
         return snapshot;
       }
       // The ranges changed in between, so neither version is known to match the snapshot.
@@ -449,7 +457,8 @@ public final class RocksDbBackend {
   }
 
   public void releaseSnapshot(Snapshot snapshot) {
-    snapshotTombstones.remove(snapshot);
+    tombstones.onRelease(snapshot);
+    attachmentTombstones.onRelease(snapshot);
     db.releaseSnapshot(snapshot);
   }
 

@@ -225,7 +225,7 @@ final class RocksDbOptions implements AutoCloseable {
 
   /**
    * Returns a copy that compacts long runs of tombstones, which scans would have to pass. {@link
-   * TombstoneIndex} knows only those of {@code keys}, and not after a restart. RocksJava has the
+   * TombstoneIndex} knows only those of keys and their attachments to leases, and not after a restart. RocksJava has the
    * setter only in {@link Options}.
    */
   private ColumnFamilyOptions compactingTombstones(ColumnFamilyOptions options) {

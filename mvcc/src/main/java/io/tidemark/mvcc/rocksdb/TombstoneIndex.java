@@ -1,5 +1,8 @@
 package io.tidemark.mvcc.rocksdb;
 
+import java.util.concurrent.ConcurrentHashMap;
+import org.rocksdb.Snapshot;
+import io.tidemark.mvcc.schema.KeyCodec;
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import java.util.ArrayList;
@@ -19,9 +22,11 @@ import org.rocksdb.Slice;
 import org.rocksdb.Status;
 
 /**
- * Remembers the key ranges that contain only RocksDB tombstones, so that a {@link RowIterator} over
- * {@code keys} seeks past them. Otherwise, each read of a queue or a lock would step over every key
- * that was deleted there since the last RocksDB compaction. RocksDB's own remedies do not bound
+ * Remembers the key ranges that contain only RocksDB tombstones, so that a {@link RowIterator} seeks
+ * past them. There is one index for {@code keys}, and one for the keys that are attached to leases.
+ * Otherwise, each read of a queue or a lock would step over every key that was deleted there, and
+ * each permission check of a lease over every key that it has had, since the last RocksDB
+ * compaction. RocksDB's own remedies do not bound
  * this cost: its range tombstones do not skip entries of the same memtable, and a flush after every
  * few deletions would write thousands of files.
  *
@@ -58,8 +63,15 @@ public final class TombstoneIndex {
   private static final int MAX_SAMPLED_KEY_BYTES = 4096;
 
   private final RocksDbBackend backend;
+  private final ColumnFamily family;
+  private final byte[] prefix;
+  private final byte @Nullable [] prefixEnd;
   private final TreeMap<byte[], TombstoneRange> ranges = new TreeMap<>(EMPTY);
   private final List<byte[]> deletedKeys = new ArrayList<>();
+
+  /** The ranges that are valid for each open snapshot, unless there are none. */
+  private final Map<Snapshot, NavigableMap<byte[], TombstoneRange>> snapshots =
+      new ConcurrentHashMap<>();
 
   // A fixed interval could always miss one of two queues that are used in turn.
   private final SplittableRandom sampler = new SplittableRandom(0);
@@ -68,8 +80,24 @@ public final class TombstoneIndex {
   private boolean split;
   private volatile NavigableMap<byte[], TombstoneRange> published = EMPTY;
 
-  TombstoneIndex(RocksDbBackend backend) {
+  /** Creates the index of the rows that begin with a prefix, which may be empty. */
+  TombstoneIndex(RocksDbBackend backend, ColumnFamily family, byte[] prefix) {
     this.backend = backend;
+    this.family = family;
+    this.prefix = prefix;
+    this.prefixEnd = prefix.length == 0 ? null : KeyCodec.prefixEnd(prefix);
+  }
+
+  /** Returns whether the index has all rows in {@code [from, end)}; null is unbounded. */
+  boolean covers(ColumnFamily other, byte @Nullable [] from, byte @Nullable [] end) {
+    return other == family
+        && (prefixEnd == null
+            || (from != null && end != null && covers(from) && !TombstoneRange.isBelow(prefixEnd, end)));
+  }
+
+  /** Returns whether a row of the index's column family is in the index. */
+  public boolean covers(byte[] row) {
+    return !TombstoneRange.isBelow(row, prefix) && TombstoneRange.isBelow(row, prefixEnd);
   }
 
   /**
@@ -78,6 +106,23 @@ public final class TombstoneIndex {
    */
   NavigableMap<byte[], TombstoneRange> current() {
     return published;
+  }
+
+  /** Keeps the ranges that were {@link #current} while a snapshot was taken. Thread-safe. */
+  void onSnapshot(Snapshot snapshot, NavigableMap<byte[], TombstoneRange> valid) {
+    if (!valid.isEmpty()) {
+      snapshots.put(snapshot, valid);
+    }
+  }
+
+  /** Forgets a snapshot. Thread-safe. */
+  void onRelease(Snapshot snapshot) {
+    snapshots.remove(snapshot);
+  }
+
+  /** Returns the ranges that are valid for an open snapshot. Thread-safe. */
+  NavigableMap<byte[], TombstoneRange> of(Snapshot snapshot) {
+    return snapshots.getOrDefault(snapshot, EMPTY);
   }
 
   /** Records a key that the next write creates. {@link #beforeWrite} must follow. */
@@ -201,18 +246,20 @@ public final class TombstoneIndex {
    */
   private byte @Nullable [] findKey(
       byte[] from, byte @Nullable [] end, boolean last, long maxSkipped) throws RocksDBException {
-    try (Slice lowerBound = new Slice(from);
-        Slice upperBound = end == null ? null : new Slice(end);
+    byte[] lower = TombstoneRange.isBelow(from, prefix) ? prefix : from;
+    byte[] upper = end == null ? prefixEnd : end;
+    try (Slice lowerBound = new Slice(lower);
+        Slice upperBound = upper == null ? null : new Slice(upper);
         ReadOptions options = new ReadOptions()) {
       options.setIterateLowerBound(lowerBound).setMaxSkippableInternalKeys(maxSkipped);
       if (upperBound != null) {
         options.setIterateUpperBound(upperBound);
       }
-      try (RocksIterator iterator = backend.newRocksIterator(ColumnFamily.KEYS, options)) {
+      try (RocksIterator iterator = backend.newRocksIterator(family, options)) {
         if (last) {
           iterator.seekToLast();
         } else {
-          iterator.seek(from);
+          iterator.seek(lower);
         }
         if (iterator.isValid()) {
           return iterator.key();

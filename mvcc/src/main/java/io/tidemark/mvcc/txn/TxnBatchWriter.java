@@ -1,5 +1,6 @@
 package io.tidemark.mvcc.txn;
 
+import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.count.CountBucketWriter;
 import io.tidemark.mvcc.count.KeyCountDeltas;
@@ -103,15 +104,22 @@ public final class TxnBatchWriter {
 
   public void tablePut(byte[] tableKey, ByteString value) {
     batch.put(ColumnFamily.SYSTEM, tableKey, value);
+    if (backend.attachmentTombstones().covers(tableKey)) {
+      backend.attachmentTombstones().onCreate(UnsafeByteOperations.unsafeWrap(tableKey));
+    }
   }
 
   public void tableDelete(byte[] tableKey) {
     batch.delete(ColumnFamily.SYSTEM, tableKey);
+    if (backend.attachmentTombstones().covers(tableKey)) {
+      backend.attachmentTombstones().onDelete(UnsafeByteOperations.unsafeWrap(tableKey));
+    }
   }
 
   /** Writes all rows and the new state atomically, and returns the batch size in bytes. */
   public long write(StoreState state) {
     batch.put(ColumnFamily.META, StoreState.key(), state.encode());
+    backend.attachmentTombstones().beforeWrite();
     backend.longKeys().write(batch, addedKeyWeight);
     long bytes = batch.sizeBytes();
     batch.clear();
