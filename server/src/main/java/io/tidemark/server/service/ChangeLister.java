@@ -30,29 +30,30 @@ final class ChangeLister implements EventFilter {
 
   private final ReadView view;
   private final ChangesRequest request;
+  private final HistoryAccess access;
   private final List<KeyRange> ranges;
   private final KeyRangeSet keys = new KeyRangeSet();
   private final ChangesResponse.Builder response = ChangesResponse.newBuilder();
   private long bytes;
 
-  private ChangeLister(ReadView view, List<KeyRange> readable, ChangesRequest request) {
+  private ChangeLister(ReadView view, HistoryAccess access, ChangesRequest request) {
     this.view = view;
     this.request = request;
+    this.access = access;
     KeyRangeSet excluded = new KeyRangeSet();
     request.getExcludedPrefixesList().forEach(prefix -> excluded.add(KeyRange.prefix(prefix)));
-    this.ranges = readable.stream().flatMap(part -> excluded.complementIn(part).stream()).toList();
+    this.ranges = access.listedRanges().stream().flatMap(part -> excluded.complementIn(part).stream()).toList();
     ranges.forEach(keys::add);
   }
 
   /**
    * Returns the response without a header.
    *
-   * @param readable the parts of the requested range that the user may read
    * @param from where to start, or else at the compact revision if that is later
    */
   static ChangesResponse.Builder list(
-      ReadView view, List<KeyRange> readable, ChangesRequest request, ChangesCursor from) {
-    ChangeLister lister = new ChangeLister(view, readable, request);
+      ReadView view, HistoryAccess access, ChangesRequest request, ChangesCursor from) {
+    ChangeLister lister = new ChangeLister(view, access, request);
     ChangesCursor.Builder cursor = from.toBuilder();
     if (cursor.getRevision() < view.compactRevision()) {
       cursor.setRevision(view.compactRevision()).clearSubRevision();
@@ -128,7 +129,7 @@ final class ChangeLister implements EventFilter {
 
   private KeyVersion describe(Change change, @Nullable RevisionStamp stamp) {
     KeyValue kv = change.current();
-    KeyVersion.Builder version = stamped(kv.getModRevision(), stamp).setDeleted(change.deletion());
+    KeyVersion.Builder version = stamped(kv.getModRevision(), stamp, access.showsWriterOf(kv.getKey())).setDeleted(change.deletion());
     if (!request.getValues()) {
       return version.setKv(kv.toBuilder().clearValue()).build();
     }
@@ -149,13 +150,15 @@ final class ChangeLister implements EventFilter {
   }
 
   /** Returns a version with the time and the user of its revision, if they are known. */
-  static KeyVersion.Builder stamped(long revision, @Nullable RevisionStamp stamp) {
-    KeyVersion.Builder version = KeyVersion.newBuilder().setRevision(revision);
+  static KeyVersion.Builder stamped(
+      long revision, @Nullable RevisionStamp stamp, boolean showsWriter) {
+    KeyVersion.Builder version =
+        KeyVersion.newBuilder().setRevision(revision).setUserHidden(!showsWriter);
     return stamp == null
         ? version
         : version
             .setTimeMillis(stamp.timeMillis())
-            .setUser(stamp.user())
+            .setUser(showsWriter ? stamp.user() : "")
             .setLeaseExpired(stamp.leaseExpiry());
   }
 

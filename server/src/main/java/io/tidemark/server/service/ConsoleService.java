@@ -195,14 +195,15 @@ public record ConsoleService(
       responder.fail(EtcdError.EMPTY_KEY);
       return;
     }
+    HistoryAccess access = new HistoryAccess(new KeyRange(request.getKey(), ByteString.EMPTY), false);
     context.scan(
         request.getLinearizable(),
-        permissionChecker -> permissionChecker.checkRead(request.getKey(), ByteString.EMPTY),
+        access,
         responder,
-        view -> versions(view, request).toByteString());
+        view -> versions(view, request, access.showsWriterOf(request.getKey())).toByteString());
   }
 
-  private HistoryResponse versions(ReadView view, HistoryRequest request) {
+  private HistoryResponse versions(ReadView view, HistoryRequest request, boolean showsWriter) {
     int limit = clampLimit(request.getLimit(), DEFAULT_VERSIONS, MAX_VERSIONS);
     HistoryResponse.Builder response =
         HistoryResponse.newBuilder()
@@ -218,7 +219,7 @@ public record ConsoleService(
             return false;
           }
           KeyVersion.Builder keyVersion =
-              ChangeLister.stamped(version.revision(), StampTable.find(view, version.revision()));
+              ChangeLister.stamped(version.revision(), StampTable.find(view, version.revision()), showsWriter);
           if (version.kv() == null) {
             response.addVersions(keyVersion.setDeleted(true));
           } else {
@@ -262,13 +263,13 @@ public record ConsoleService(
 
   private void listChanges(ChangesRequest request, ChangesCursor from, Responder responder) {
     KeyRange range = new KeyRange(request.getKey(), request.getRangeEnd());
-    ReadableKeys readable = new ReadableKeys(range);
+    HistoryAccess access = new HistoryAccess(range, request.hasUser());
     context.scan(
         request.getLinearizable(),
-        readable,
+        access,
         responder,
         view ->
-            ChangeLister.list(view, readable.within(range), request, from)
+            ChangeLister.list(view, access, request, from)
                 .setHeader(context.header(view.revision()))
                 .build()
                 .toByteString());

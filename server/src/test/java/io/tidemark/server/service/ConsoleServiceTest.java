@@ -472,15 +472,20 @@ class ConsoleServiceTest {
     for (int i = 0; i < 4 * 4 * 4; i++) {
       keys.add("" + "/abc".charAt(i / 16) + "/abc".charAt(i / 4 % 4) + "/abc".charAt(i % 4));
     }
-    keys.forEach(key -> put(key, "v"));
     server.enableAuth();
     Channel root = server.asRoot("r");
+    for (String key : keys) {
+      var unused =
+          KVGrpc.newBlockingStub(root)
+              .put(PutRequest.newBuilder().setKey(bytes(key)).setValue(bytes("v")).build());
+    }
     AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(root);
     Random random = new Random(1);
     for (int round = 0; round < 10; round++) {
       String user = "user" + round;
       auth.userAdd(AuthUserAddRequest.newBuilder().setName(user).setPassword("p").build());
       TreeSet<String> readable = new TreeSet<>();
+      TreeSet<String> writable = new TreeSet<>();
       for (int i = 0; i < 5; i++) {
         int first = random.nextInt(keys.size() - 8);
         int count = random.nextInt(8);
@@ -498,13 +503,47 @@ class ConsoleServiceTest {
                 .build());
         auth.userGrantRole(
             AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(user + i).build());
+        if (type != Permission.Type.READ) {
+          writable.addAll(keys.subList(first, first + Math.max(1, count)));
+        }
         if (type != Permission.Type.WRITE) {
           readable.addAll(keys.subList(first, first + Math.max(1, count)));
         }
       }
       console = ConsoleGrpc.newBlockingStub(server.login(user, "p"));
       assertListsOnly(readable);
+      assertNamesWritersOnlyOf(readable, writable);
     }
+  }
+
+  private void assertNamesWritersOnlyOf(TreeSet<String> readable, TreeSet<String> writable) {
+    ChangesRequest all =
+        ChangesRequest.newBuilder().setKey(bytes("\0")).setRangeEnd(bytes("\0")).build();
+    List<KeyVersion> changes = console.changes(all).getChangesList();
+    assertEquals(readable.size(), changes.size());
+    for (KeyVersion change : changes) {
+      ByteString key = change.getKv().getKey();
+      KeyVersion version =
+          console.history(HistoryRequest.newBuilder().setKey(key).build()).getVersions(0);
+      boolean shown = writable.contains(key.toStringUtf8());
+      for (KeyVersion found : List.of(change, version)) {
+        assertEquals(shown ? "root" : "", found.getUser());
+        assertEquals(!shown, found.getUserHidden());
+      }
+      ChangesRequest guess = ChangesRequest.newBuilder().setKey(key).setUser("root").build();
+      if (!shown) {
+        assertEquals(
+            Status.Code.PERMISSION_DENIED,
+            assertThrows(StatusRuntimeException.class, () -> console.changes(guess))
+                .getStatus()
+                .getCode());
+      }
+    }
+    assertEquals(
+        readable.stream().filter(writable::contains).toList(),
+        console.changes(all.toBuilder().setUser("root").build()).getChangesList().stream()
+            .map(change -> change.getKv().getKey().toStringUtf8())
+            .toList());
   }
 
   private void assertListsOnly(TreeSet<String> readable) {

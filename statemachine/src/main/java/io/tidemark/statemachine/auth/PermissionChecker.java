@@ -96,12 +96,21 @@ public final class PermissionChecker {
    * that the credentials are current.
    */
   public KeyRangeSet readableKeys() {
+    return permittedKeys(false);
+  }
+
+  /** Like {@link #readableKeys}, for writing. */
+  public KeyRangeSet writableKeys() {
+    return permittedKeys(true);
+  }
+
+  private KeyRangeSet permittedKeys(boolean writing) {
     KeyRangeSet keys = new KeyRangeSet();
     User user = state.user(authInfo.user());
     if (checkAdmin() == null) {
       keys.add(KeyRange.ALL);
     } else if (user != null) {
-      state.permittedKeys(user, false).forEach(keys::addAll);
+      state.permittedKeys(user, writing).forEach(keys::addAll);
     }
     return keys;
   }

@@ -182,6 +182,10 @@ public final class HistoryCommand extends CliCommand implements Runnable {
   }
 
   private boolean addIfSelected(KeyVersion.Builder version) {
+    if (user != null && version.getUserHidden()) {
+      throw new CommandException(
+          CommandException.ERROR, "--by needs the permission to write the key; leave it out");
+    }
     if ((user != null && !user.equals(version.getUser()))
         || (since != null && version.getTimeMillis() <= sinceMillis)) {
       return true;
@@ -248,8 +252,15 @@ public final class HistoryCommand extends CliCommand implements Runnable {
     return List.of(
         Long.toString(version.getRevision()),
         version.getTimeMillis() == 0 ? "-" : TimeArgument.format(version.getTimeMillis()),
-        version.getUser().isEmpty() ? "-" : GoFormat.quote(version.getUser()),
+        formatUser(version),
         change,
         GoFormat.quote(version.getKv().getKey()));
+  }
+
+  private static String formatUser(KeyVersion version) {
+    if (version.getUserHidden()) {
+      return "(hidden)";
+    }
+    return version.getUser().isEmpty() ? "-" : GoFormat.quote(version.getUser());
   }
 }
