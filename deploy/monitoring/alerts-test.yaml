@@ -94,10 +94,10 @@ tests:
   - interval: 1m
     input_series:
       - {series: 'tidemark_leader_commit_index{job="a", instance="2"}', values: '1000+100x30'}
-      - {series: 'etcd_server_proposals_applied_total{job="a", instance="1"}', values: '1000+10x30'}
-      - {series: 'etcd_server_proposals_applied_total{job="a", instance="2"}', values: '950+100x30'}
+      - {series: 'tidemark_applied_index{job="a", instance="1"}', values: '1000+10x30'}
+      - {series: 'tidemark_applied_index{job="a", instance="2"}', values: '950+100x30'}
       - {series: 'tidemark_leader_commit_index{job="a", namespace="b", instance="1"}', values: '7x30'}
-      - {series: 'etcd_server_proposals_applied_total{job="a", namespace="b", instance="1"}', values: '7x30'}
+      - {series: 'tidemark_applied_index{job="a", namespace="b", instance="1"}', values: '7x30'}
     alert_rule_test:
       - {alertname: TidemarkMemberLagging, eval_time: 6m, exp_alerts: []}
       - alertname: TidemarkMemberLagging

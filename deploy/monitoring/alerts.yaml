@@ -62,7 +62,7 @@ groups:
       - alert: TidemarkMemberLagging
         expr: |
           max by (cluster, namespace, job) (tidemark_leader_commit_index offset 1m)
-          - on (cluster, namespace, job) group_right () etcd_server_proposals_applied_total > 0
+          - on (cluster, namespace, job) group_right () tidemark_applied_index > 0
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -1,5 +1,6 @@
 package io.tidemark.mvcc;
 
+import io.tidemark.mvcc.rocksdb.BatchedCommandCounter;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.log.LogPosition;
@@ -56,6 +57,7 @@ public final class MvccStore implements AutoCloseable {
   private final Path directory;
   private final MemoryBudget.Heap heap;
   private final RocksDbBackend backend;
+  private final BatchedCommandCounter batchedCommands;
   private final ReadOptions applyReadOptions;
   private final HistoryCompactor compactor;
   private final boolean resumedCompaction;
@@ -101,6 +103,7 @@ public final class MvccStore implements AutoCloseable {
     this.directory = directory;
     this.backend = backend;
     backend.longKeys().load();
+    this.batchedCommands = new BatchedCommandCounter(backend);
     this.state = StoreState.decode(backend.get(ColumnFamily.META, StoreState.key()));
     this.heap = limits.heap();
     this.bucketWriter = new CountBucketWriter(backend, heap.applyBufferBytes());
@@ -599,6 +602,15 @@ public final class MvccStore implements AutoCloseable {
       }
       compactor.schedule(next.compactRevision());
     }
+  }
+
+  /** Returns how many applied commands shared their entry with an earlier one. Thread-safe. */
+  public long batchedCommands() {
+    return batchedCommands.get();
+  }
+
+  BatchedCommandCounter batchedCommandCounter() {
+    return batchedCommands;
   }
 
   void discard(WriteTxn txn) {

@@ -72,6 +72,7 @@ public final class WriteTxn implements AutoCloseable {
   private long supersededBytes;
   private int nextSub;
   private int commands;
+  private int proposals;
   private boolean loadsBackup;
   private boolean done;
 
@@ -369,6 +370,11 @@ public final class WriteTxn implements AutoCloseable {
     keys.compact(revision);
   }
 
+  /** Records how many commands the entry has, for {@link MvccStore#batchedCommands}. */
+  public void countProposals(int count) {
+    proposals = count;
+  }
+
   public @Nullable ByteString tableGet(SystemTable table, ByteString key) {
     return tables.get(table, key);
   }
@@ -410,6 +416,7 @@ public final class WriteTxn implements AutoCloseable {
     writer.writeLatestVersions(keys.changed().entrySet());
     writer.writeCounts(store.bucketWriter(), keys.changed().entrySet());
     tables.writeTo(writer);
+    writer.writeCommandCount(store.batchedCommandCounter(), proposals);
     // A deletion without an earlier version is that of a key which its own revision created.
     // A backup may have the two in different transactions.
     if (loadsBackup

@@ -34,8 +34,12 @@ record MemberGauges(
     scrape.add("etcd_server_version", 1, "server_version", version.server());
     scrape.add(
         "etcd_cluster_version", 1, "cluster_version", version.cluster().replaceFirst("\\.0$", ""));
-    scrape.add("etcd_server_proposals_committed_total", status.commitIndex());
-    scrape.add("etcd_server_proposals_applied_total", status.appliedIndex());
+    // In etcd, each proposal is an entry. Those of an entry are known only once it is applied.
+    long batched = store.batchedCommands();
+    scrape.add("etcd_server_proposals_committed_total", status.commitIndex() + batched);
+    scrape.add("etcd_server_proposals_applied_total", status.appliedIndex() + batched);
+    scrape.add("tidemark_commit_index", status.commitIndex());
+    scrape.add("tidemark_applied_index", status.appliedIndex());
     scrape.add("etcd_server_quota_backend_bytes", config.limits().quotaBackendBytes());
     scrape.add("etcd_mvcc_db_total_size_in_bytes", status.dbSize());
     scrape.add("etcd_mvcc_db_total_size_in_use_in_bytes", status.dbSizeInUse());

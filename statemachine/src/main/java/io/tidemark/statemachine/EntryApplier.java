@@ -196,6 +196,7 @@ public final class EntryApplier {
         return AppliedEntry.unchanged(id, results);
       }
       Set<Long> removed = applier.members().removedIds();
+      txn.countProposals(results.size());
       ProposalDeduplicator.persist(txn, id, results, limits);
       removed.forEach(member -> ProposalDeduplicator.deleteMemberRows(txn, member));
       storeDigest(txn, nextDigest);

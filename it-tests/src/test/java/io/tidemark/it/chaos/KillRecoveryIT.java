@@ -112,7 +112,7 @@ class KillRecoveryIT {
         () -> {
           MemberMetrics metrics = cluster.metrics(member);
           long entriesSinceSnapshot =
-              metrics.get("etcd_server_proposals_applied_total")
+              metrics.get("tidemark_applied_index")
                   - Math.max(0, metrics.get("tidemark_snapshot_index"));
           return entriesSinceSnapshot >= snapshotCount * 6L / 10
               && entriesSinceSnapshot < snapshotCount;

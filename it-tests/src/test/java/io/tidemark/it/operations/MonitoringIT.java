@@ -131,7 +131,7 @@ class MonitoringIT {
 
       // TidemarkMemberLagging looks further back than this test runs, and relies on this equality.
       String caughtUp =
-          "etcd_server_proposals_applied_total == scalar(max(tidemark_leader_commit_index))";
+          "tidemark_applied_index == scalar(max(tidemark_leader_commit_index))";
       Await.until(
           "an idle cluster without lag", TIMEOUT, () -> prometheus.query(caughtUp).size() == 3);
 

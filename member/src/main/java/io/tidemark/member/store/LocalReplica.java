@@ -150,6 +150,11 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
     return store.longKeyBytes();
   }
 
+  @Override
+  public long batchedCommands() {
+    return store.batchedCommands();
+  }
+
   private void logVersionChanges(ClusterVersion before) {
     ClusterVersion after = clusterVersion();
     if (after.level().number() != before.level().number()) {

@@ -42,6 +42,9 @@ public interface LocalStore extends HistorySource {
   /** Returns the bytes of long keys that RocksDB kept in memory a second ago. */
   long longKeyBytes();
 
+  /** Returns how many applied commands shared their log entry with an earlier one. */
+  long batchedCommands();
+
   /** Returns the active alarms as of the last applied entry. */
   ActiveAlarms alarms();
 

@@ -1,5 +1,6 @@
 package io.tidemark.mvcc.txn;
 
+import io.tidemark.mvcc.rocksdb.BatchedCommandCounter;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.count.CountBucketWriter;
@@ -107,6 +108,11 @@ public final class TxnBatchWriter {
     if (backend.attachmentTombstones().covers(tableKey)) {
       backend.attachmentTombstones().onCreate(UnsafeByteOperations.unsafeWrap(tableKey));
     }
+  }
+
+  /** Counts the commands of the entry. */
+  public void writeCommandCount(BatchedCommandCounter counter, int commands) {
+    counter.add(batch, commands);
   }
 
   public void tableDelete(byte[] tableKey) {

@@ -91,7 +91,7 @@ record TopRow(
 
   private static @Nullable Long lag(TopSample current) {
     Double leaderCommit = current.value("tidemark_leader_commit_index");
-    Double applied = current.value("etcd_server_proposals_applied_total");
+    Double applied = current.value("tidemark_applied_index");
     return leaderCommit == null || applied == null
         ? null
         : Math.max(0, (long) (leaderCommit - applied));

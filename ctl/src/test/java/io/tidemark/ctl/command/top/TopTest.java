@@ -49,7 +49,7 @@ class TopTest {
             12,
             "tidemark_write_entry_commands_sum 300\ntidemark_write_commit_seconds_sum 1.5\n"
                 + "tidemark_write_commit_seconds_count 110\ntidemark_leader_commit_index 50\n"
-                + "etcd_server_proposals_applied_total 48\ntidemark_watch_victims 2\n"
+                + "tidemark_applied_index 48\ntidemark_watch_victims 2\n"
                 + "tidemark_leader_commit_age_milliseconds 20\n");
     TopRow row = TopRow.of(before, now);
     assertEquals("leader", row.role());

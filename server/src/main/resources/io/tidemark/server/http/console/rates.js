@@ -17,7 +17,7 @@ const WANTED = new Set([
   CALLS,
   `${HANDLING}_bucket`,
   `${FSYNC}_bucket`,
-  "etcd_server_proposals_applied_total",
+  "tidemark_applied_index",
   "etcd_debugging_mvcc_current_revision",
   "etcd_debugging_mvcc_events_total",
   "etcd_network_client_grpc_sent_bytes_total",
@@ -67,7 +67,7 @@ class Sampler {
       return after === null || earlier === null ? null : Math.max(0, (after - earlier) / seconds);
     };
     const pushRate = (key, name) => this.push(key, rate(() => true, name));
-    pushRate("entries", "etcd_server_proposals_applied_total");
+    pushRate("entries", "tidemark_applied_index");
     pushRate("revisions", "etcd_debugging_mvcc_current_revision");
     pushRate("events", "etcd_debugging_mvcc_events_total");
     pushRate("sent", "etcd_network_client_grpc_sent_bytes_total");
