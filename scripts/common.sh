@@ -60,14 +60,16 @@ jdk_before() { [ "${JDK_VERSION%%.*}" -lt "$1" ]; }
 
 # exec_installed NAME ARGUMENTS: runs a script of the installation in this shell, on find_jdk's JDK.
 exec_installed() {
-  [ -x "$INSTALLATION/bin/$1" ] || die "not built yet; run $ROOT/scripts/cluster build"
+  local installed=$INSTALLATION/bin/$1
+  shift # a script that is sourced without arguments gets those of this function
+  [ -x "$installed" ] || die "not built yet; run $ROOT/scripts/cluster build"
   if [ -z "${TIDEMARK_JAVA_HOME:-}" ]; then
     find_jdk
     export TIDEMARK_JAVA_HOME=$JDK
   fi
   # Sourced, so that it sees the name of the link through which this script was started.
   # shellcheck source=/dev/null
-  . "$INSTALLATION/bin/$1" "${@:2}"
+  . "$installed" "$@"
 }
 
 # exec_devtool chaos|compare JVM_FLAGS... CLASS ARGUMENTS...: builds the installation and that module of devtools, if
