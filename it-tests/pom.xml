@@ -72,6 +72,11 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>org.yaml</groupId>
+      <artifactId>snakeyaml</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <!-- The test kit excludes this dependency. -->
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>

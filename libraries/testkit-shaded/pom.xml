@@ -138,8 +138,8 @@
                   <shadedPattern>io.tidemark.shaded.org.bouncycastle.</shadedPattern>
                 </relocation>
                 <relocation>
-                  <pattern>org.yaml.</pattern>
-                  <shadedPattern>io.tidemark.shaded.org.yaml.</shadedPattern>
+                  <pattern>org.snakeyaml.</pattern>
+                  <shadedPattern>io.tidemark.shaded.org.snakeyaml.</shadedPattern>
                 </relocation>
                 <relocation>
                   <!-- RatisVersion must read these files of the shaded Ratis, and not of the user's. -->
