@@ -149,7 +149,6 @@ public final class Discovery {
       failures.clear();
       boolean complete = members.size() == size;
       LOG.atInfo()
-          .addKeyValue("discovery-token", config.token())
           .addKeyValue("cluster-size", size)
           .addKeyValue("found-peers", members.stream().map(Registration::value).toList())
           .log(

@@ -63,10 +63,25 @@ record JwtKeys(@Nullable JWSSigner signer, @Nullable JWSVerifier verifier) {
     }
   }
 
+  /** The error about a missing file repeats its path, which may be the secret itself. */
+  private static void requirePath(String option, @Nullable Path file) throws IOException {
+    if (file == null || Files.exists(file)) {
+      return;
+    }
+    Path parent = file.getParent();
+    if (parent == null || parent.equals(file.getRoot()) || !Files.isDirectory(parent)) {
+      throw new IOException(
+          "--auth-token: "
+              + option
+              + " names no file; save the key in a file, and give the file's path");
+    }
+  }
+
   private static JwtKeys fromSecret(JwtOptions options) throws IOException, JOSEException {
     Path file =
         Objects.requireNonNull(
             options.privateKey() == null ? options.publicKey() : options.privateKey());
+    requirePath(options.privateKey() == null ? "pub-key" : "priv-key", file);
     byte[] secret = Files.readAllBytes(file);
     if (secret.length == 0) {
       throw new JOSEException("the HMAC secret is empty");
@@ -84,6 +99,8 @@ record JwtKeys(@Nullable JWSSigner signer, @Nullable JWSVerifier verifier) {
   private static JwtKeys fromKeyPair(JwtOptions options)
       throws IOException, GeneralSecurityException, JOSEException {
     Path file = options.privateKey();
+    requirePath("priv-key", file);
+    requirePath("pub-key", options.publicKey());
     PrivateKey privateKey = file == null ? null : KeyFile.readPrivate(file);
     PublicKey publicKey =
         options.publicKey() == null

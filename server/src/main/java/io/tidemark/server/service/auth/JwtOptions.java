@@ -24,6 +24,7 @@ record JwtOptions(
   private static final Logger LOG = LoggerFactory.getLogger(JwtOptions.class);
   private static final Duration DEFAULT_TTL = Duration.ofMinutes(5);
 
+  /** Parses the flag. No message repeats a part of it, where a secret may have been put. */
   static JwtOptions parse(String text) {
     Map<String, String> options = new HashMap<>();
     for (String option : text.split(",", -1)) {
@@ -32,7 +33,7 @@ record JwtOptions(
         options.put(option.substring(0, equals), option.substring(equals + 1));
       } else if (!option.equals(JwtTokenProvider.TOKEN_TYPE)) {
         throw new IllegalArgumentException(
-            "--auth-token: jwt option is not of the form key=value: " + option);
+            "--auth-token: jwt option is not of the form key=value; write jwt,sign-method=ALG,priv-key=FILE");
       }
     }
     String method = options.remove("sign-method");
@@ -43,14 +44,18 @@ record JwtOptions(
     Path privateKey = parsePath(options.remove("priv-key"));
     String ttl = options.remove("ttl");
     if (!options.isEmpty()) {
-      LOG.atWarn().addKeyValue("keys", options.keySet()).log("unknown JWT options");
+      // The name of an option may be a base64 secret, up to its padding.
+      LOG.atWarn()
+          .addKeyValue("known", "sign-method, pub-key, priv-key, ttl")
+          .log("unknown JWT options");
     }
     if (publicKey == null && privateKey == null) {
       throw new IllegalArgumentException("--auth-token: jwt requires pub-key or priv-key");
     }
     JWSAlgorithm algorithm = JWSAlgorithm.parse(method);
     if (!JwtKeys.isSupported(algorithm)) {
-      throw new IllegalArgumentException("--auth-token: unknown sign-method " + method);
+      throw new IllegalArgumentException(
+          "--auth-token: unknown sign-method; use one such as RS256, ES256, EdDSA or HS256");
     }
     return new JwtOptions(
         algorithm,
@@ -66,8 +71,9 @@ record JwtOptions(
   private static Duration parseDuration(String text) {
     Duration ttl =
         GoDuration.parse(text)
-            .orElseThrow(
-                () -> new IllegalArgumentException("--auth-token: ttl is not a duration: " + text));
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    "--auth-token: ttl is not a duration; write it as in ttl=5m"));
     if (ttl.isNegative() || ttl.isZero()) {
       LOG.warn("--auth-token: ttl is not positive, so every token expires at once");
     }

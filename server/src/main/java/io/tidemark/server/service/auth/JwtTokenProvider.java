@@ -81,7 +81,8 @@ final class JwtTokenProvider implements TokenProvider {
   static boolean isSelected(String flag) {
     String type = flag.split(",", -1)[0];
     if (!flag.isEmpty() && !type.equals("simple") && !type.equals(TOKEN_TYPE)) {
-      throw new IllegalArgumentException("--auth-token: unknown token type: " + type);
+      throw new IllegalArgumentException(
+          "--auth-token: unknown token type; start the value with simple or jwt");
     }
     return type.equals(TOKEN_TYPE);
   }

@@ -1,6 +1,7 @@
 package io.tidemark.server.service.auth;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -27,6 +28,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.Base64;
 import java.util.Date;
+import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -242,5 +244,24 @@ final class JwtTokenProviderTest {
     assertEquals(
         "--auth-token: invalid key: key type does not match sign-method ES256",
         assertThrows(IOException.class, () -> JwtKeys.read(mixed)).getMessage());
+  }
+
+  @Test
+  void noErrorRepeatsASecretInTheOptions() {
+    assertFalse(
+        assertThrows(IllegalArgumentException.class, () -> JwtTokenProvider.isSelected("hunter2"))
+            .toString()
+            .contains("hunter2"));
+    for (String options :
+        List.of(
+            "hunter2",
+            "sign-method=HS256;priv-key=hunter2,pub-key=x",
+            "sign-method=HS256,priv-key=x,ttl=hunter2",
+            "sign-method=HS256,priv-key=hunter2",
+            "sign-method=HS256,priv-key=/hunter2",
+            "sign-method=RS256,priv-key=a/hunter2")) {
+      Exception e = assertThrows(Exception.class, () -> JwtTokenProvider.open("jwt," + options));
+      assertFalse(e.toString().contains("hunter2"), e::toString);
+    }
   }
 }
