@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ArchiveConfigReader {
   /** Leaves room for many restores within the 18 digits of a revision in an archive. */
-  private static final long MAX_BUMP_REVISION = 1_000_000_000_000_000L;
+  static final long MAX_BUMP_REVISION = 1_000_000_000_000_000L;
 
   private ArchiveConfigReader() {}
 

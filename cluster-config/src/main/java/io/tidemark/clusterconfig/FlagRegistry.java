@@ -1,5 +1,6 @@
 package io.tidemark.clusterconfig;
 
+import io.tidemark.clusterconfig.model.RestoreConfig;
 import io.tidemark.clusterconfig.Flag.Kind;
 import io.tidemark.clusterconfig.Flag.Support;
 import io.tidemark.clusterconfig.model.MemberLimits;
@@ -196,6 +197,12 @@ final class FlagRegistry {
         "force-new-cluster",
         false,
         "Force a new single-member cluster from this member's data, removing all other members.");
+    integerFlag(
+        "force-new-cluster-bump-revision",
+        "0",
+        "With --force-new-cluster, raise the revision by this amount and mark the earlier revisions"
+            + " as compacted, so that watchers reload. Given together on the command line, both"
+            + " also apply with --config-file. Not an etcd flag.");
   }
 
   private void addDiscoveryFlags() {
@@ -606,7 +613,7 @@ final class FlagRegistry {
         "Revision to restore from --restore-url, or 0 for the latest state. Not an etcd flag.");
     integerFlag(
         "restore-bump-revision",
-        "1000000000",
+        Long.toString(RestoreConfig.DEFAULT_BUMP_REVISION),
         "Start at least this far above every revision in --restore-url, and mark the earlier revisions as compacted. 0 keeps the revision and the history. Not an etcd flag.");
     textFlag(
         "restore-key-file",

@@ -1,5 +1,6 @@
 package io.tidemark.clusterconfig;
 
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -20,6 +21,9 @@ final class FlagValuesLoader {
 
   private static final Set<String> NON_FLAG_ENV_VARS =
       Set.of("ETCD_COMPAT_VERSION", "ETCD_UNSUPPORTED_ARCH");
+
+  private static final Set<String> RECOVERY_FLAGS =
+      Set.of("force-new-cluster", "force-new-cluster-bump-revision");
 
   private final ParsedArgs args;
   private final FlagValues flags = new FlagValues();
@@ -42,7 +46,15 @@ final class FlagValuesLoader {
       flags.setFromFile();
       new ConfigFileParser(file, flags).parse();
       rejectIgnoredRootPassword(env);
-      if (args.values().keySet().stream().anyMatch(name -> !name.equals("config-file"))) {
+      Set<String> ignored = new HashSet<>(args.values().keySet());
+      ignored.remove("config-file");
+      // Lets `recover` leave the file as it is. etcd's flag alone is ignored, as in etcd.
+      if (ignored.containsAll(RECOVERY_FLAGS)) {
+        RECOVERY_FLAGS.forEach(
+            name -> flags.assign(name, Objects.requireNonNull(args.values().get(name)), "flag -" + name));
+        ignored.removeAll(RECOVERY_FLAGS);
+      }
+      if (!ignored.isEmpty()) {
         flags.addWarning(
             "loaded server configuration from "
                 + file

@@ -89,6 +89,7 @@ public record MemberConfig(
             bootstrap.readReplica(),
             bootstrap.instanceId(),
             bootstrap.forceNewCluster(),
+            bootstrap.bumpRevision(),
             bootstrap.srvDomain(),
             bootstrap.srvName());
     return with(changed, limits);

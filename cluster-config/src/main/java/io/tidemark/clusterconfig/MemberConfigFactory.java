@@ -211,6 +211,7 @@ final class MemberConfigFactory {
         flags.bool("read-replica"),
         flags.string("instance-id"),
         flags.bool("force-new-cluster"),
+        flags.longInRange("force-new-cluster-bump-revision", 0, ArchiveConfigReader.MAX_BUMP_REVISION),
         flags.string("discovery-srv"),
         flags.string("discovery-srv-name"));
   }

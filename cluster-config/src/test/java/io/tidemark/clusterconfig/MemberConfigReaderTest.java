@@ -57,6 +57,7 @@ class MemberConfigReaderTest {
             false,
             "",
             false,
+            0,
             "",
             ""),
         config.bootstrap());

@@ -233,8 +233,8 @@ public final class WriteTxn implements AutoCloseable {
     finishCommand();
   }
 
-  /** Ends the current command and sets the revision, for a backup whose history has gaps. */
-  void skipTo(long revision) {
+  /** Ends the current command and sets the revision, for a history that has gaps. */
+  public void skipTo(long revision) {
     finishCommand();
     keys.setRevision(revision);
   }

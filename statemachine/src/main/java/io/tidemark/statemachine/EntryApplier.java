@@ -281,14 +281,20 @@ public final class EntryApplier {
    * must be called before the member replicates anything.
    *
    * @param self the ID and peer URLs of this member, which must not have been removed
+   * @param bumpRevision unless 0, is added to the revision, which is then marked as compacted,
+   *     because watchers may have seen revisions that only the lost members had
    */
-  public void forceNewCluster(long term, long index, Member self) {
+  public void forceNewCluster(long term, long index, Member self, long bumpRevision) {
     try (WriteTxn txn = store.begin(term, index)) {
       bootstrapIfNeeded(txn);
       txn.tableDelete(SystemTable.META, MemberTable.INITIAL_MEMBERS_KEY);
 
       MemberApplier members = new MemberApplier(txn);
       members.removeAllExcept(self);
+      if (bumpRevision > 0) {
+        txn.skipTo(Math.addExact(txn.revision(), bumpRevision));
+        txn.compact(txn.revision());
+      }
       members.removedIds().forEach(member -> ProposalDeduplicator.deleteMemberRows(txn, member));
       txn.commit();
       members.removedIds().forEach(deduplicator::markRemoved);

@@ -214,7 +214,7 @@ final class MemberChangeApplyTest {
     applyOk(readReplica(C, "http://c:2380"));
     applyOk(readReplica(8, "http://d:2380"));
     Member self = member(C, "http://c:2380", false);
-    fixture.stateMachine().forceNewCluster(9, 99, self);
+    fixture.stateMachine().forceNewCluster(9, 99, self, 0);
     assertEquals(List.of(self), members());
     assertEquals(Set.of(), readReplicas());
   }

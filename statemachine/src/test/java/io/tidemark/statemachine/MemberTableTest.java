@@ -125,7 +125,7 @@ final class MemberTableTest {
   void forceNewClusterRemovesOtherMembers() {
     fixture.put("k", "1");
     Member self = Member.newBuilder().setID(5).addPeerURLs("http://other:1").build();
-    fixture.stateMachine().forceNewCluster(1, 7, self);
+    fixture.stateMachine().forceNewCluster(1, 7, self, 0);
     assertEquals(List.of(A), members(), "the existing member row is kept");
     assertEquals(7, fixture.store().applied().index());
     assertEquals(2, fixture.store().revision());
@@ -139,7 +139,7 @@ final class MemberTableTest {
   @Test
   void forceNewClusterPromotesLearner() {
     Member self = Member.newBuilder().setID(6).addPeerURLs("http://c:1").setIsLearner(true).build();
-    fixture.stateMachine().forceNewCluster(1, 1, self);
+    fixture.stateMachine().forceNewCluster(1, 1, self, 0);
     assertEquals(List.of(self.toBuilder().setIsLearner(false).build()), members());
     fixture.reopen();
     assertEquals(List.of(self.toBuilder().setIsLearner(false).build()), members());

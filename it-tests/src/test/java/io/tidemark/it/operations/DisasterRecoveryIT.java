@@ -1,5 +1,6 @@
 package io.tidemark.it.operations;
 
+import java.nio.charset.StandardCharsets;
 import static io.tidemark.tools.process.MemberProcess.REMOVED_LINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -193,11 +194,37 @@ class DisasterRecoveryIT {
     Result result =
         ExternalCommand.of(Product.script("recover").toString())
             .withArgs(member.allFlags().toArray(String[]::new))
-            .withArgs("--log-outputs=" + log)
+            .withArgs("--log-outputs=" + log, "--bump-revision", "0")
             .run(TIMEOUT);
     assertEquals(0, result.exitCode(), result::describe);
     assertTrue(
         Files.readString(log).contains("forced a new single-member cluster"), result::describe);
+  }
+
+  @Test
+  void recoverMakesWatchersReloadAndReadsAConfigurationFileAsSaved() throws IOException {
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "applies only to Tidemark");
+    ProcessCluster cluster = clustersExtension.startEmbedded(ClusterSpec.of(3));
+    cluster.client(0).put("key", "value").orThrow();
+    cluster.kill(0);
+    cluster.client(cluster.awaitLeader(Set.of(1, 2))).put("key", "lost").orThrow();
+    Set.of(1, 2).forEach(cluster::kill);
+
+    MemberSpec spec = cluster.member(0).spec();
+    String yaml =
+        "data-dir:\t%s\t# comment\r\nlisten-client-urls: %s\r\nadvertise-client-urls: %2$s\r\nlisten-peer-urls: %s\r\ninitial-advertise-peer-urls: %3$s\r\n"
+            .formatted(spec.dataDir(), spec.clientUrl(), spec.peerUrl());
+    Path file = Files.writeString(spec.home().resolve("etcd.yml"), yaml, StandardCharsets.UTF_16);
+    assertSucceeds(ExternalCommand.of(Product.script("recover").toString(), "--config-file=" + file));
+
+    cluster.restart(0);
+    RangeResponse read = cluster.client(0).get("key").orThrow();
+    assertEquals("value", read.getKvs(0).getValue().toStringUtf8());
+    assertEquals(1_000_000_002, read.getHeader().getRevision());
+    Result resumed = ctl("--endpoints=" + cluster.endpoint(0), "watch", "key", "--rev=4").run(TIMEOUT);
+    assertTrue(resumed.err().contains("has been compacted"), resumed::describe);
+    assertEquals(
+        1_000_000_003, cluster.client(0).put("key", "new").orThrow().getHeader().getRevision());
   }
 
   /** Recovering an empty data directory would otherwise bootstrap an empty cluster. */

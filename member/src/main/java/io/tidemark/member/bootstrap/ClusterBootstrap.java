@@ -78,15 +78,17 @@ public final class ClusterBootstrap implements AutoCloseable {
    *     its IDs are computed as for a new cluster
    * @param mode how the member finds its cluster at its first start
    * @param force whether {@code --force-new-cluster} is set; it has no effect on an empty directory
+   * @param bumpRevision unless 0, is added to the revision of a forced member, which is then marked
+   *     as compacted
    * @param addressMapper maps peer addresses to the addresses to dial
    * @throws IOException if the member cannot start; the message is etcd's where etcd has one
    */
   public static RaftMemberConfig resolveConfig(
-      RaftMemberConfig flags, StartupMode mode, boolean force, PeerAddressMapper addressMapper)
+      RaftMemberConfig flags, StartupMode mode, boolean force, long bumpRevision, PeerAddressMapper addressMapper)
       throws IOException {
     try (ClusterBootstrap bootstrap =
         new ClusterBootstrap(new StartupPolicy(flags, mode, force), addressMapper)) {
-      return bootstrap.run();
+      return bootstrap.run(bumpRevision);
     }
   }
 
@@ -108,7 +110,7 @@ public final class ClusterBootstrap implements AutoCloseable {
     }
   }
 
-  private RaftMemberConfig run() throws IOException {
+  private RaftMemberConfig run(long bumpRevision) throws IOException {
     PeerResponses peers = PeerResponses.NONE;
     while (true) {
       StartupDecision decision = policy.decide(metadata, peers, null);
@@ -123,7 +125,7 @@ public final class ClusterBootstrap implements AutoCloseable {
           return resume();
         }
         case FORCE -> {
-          return ForceNewCluster.apply(flags, metadata);
+          return ForceNewCluster.apply(flags, metadata, bumpRevision);
         }
         case REFUSE, FENCE -> {
           Files.deleteIfExists(directory.resolve(MetadataFile.PENDING_NAME)); // leaves it empty

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * members are marked as removed, and the cluster begins a new timeline and fences the old one.
  *
  * <p>The whole Raft log is applied, including entries that this member never saw committed, because
- * the lost quorum may have acknowledged them. No data is deleted from the store, and the log is
+ * the lost quorum may have acknowledged them. No key is deleted from the store, and the log is
  * discarded only after it is fully applied, so an interrupted attempt can be repeated.
  *
  * <p>Used once, by the starting thread. Blocks while the log is replayed.
@@ -45,10 +45,11 @@ final class ForceNewCluster {
    *
    * @param flags the configuration from the flags
    * @param metadata the record of the directory, which holds a member
+   * @param bumpRevision unless 0, is added to the revision, which is then marked as compacted
    * @return the configuration to start with
    * @throws IOException if the member is running or was removed, or if its files are unusable
    */
-  static RaftMemberConfig apply(RaftMemberConfig flags, MemberMetadata metadata)
+  static RaftMemberConfig apply(RaftMemberConfig flags, MemberMetadata metadata, long bumpRevision)
       throws IOException {
     Path directory = flags.memberDirectory();
     RaftMemberConfig stored = metadata.override(flags);
@@ -68,7 +69,7 @@ final class ForceNewCluster {
         LocalReplica replica =
             LogReplayer.openStore(
                 directory, stored.initialCluster(), config.mvccLimits(), config.name());
-        replayAndRemovePeers(log, stored, config, replica);
+        replayAndRemovePeers(log, stored, config, replica, bumpRevision);
         log.deleteEntries();
         MetadataFile file = MetadataFile.open(directory);
         file.update(forked -> forked.withIdentity(config).withForceRequired(false));
@@ -90,7 +91,7 @@ final class ForceNewCluster {
 
   /** Applies the log, removes all other members from the store, and closes the replica. */
   private static void replayAndRemovePeers(
-      OfflineLog log, RaftMemberConfig stored, RaftMemberConfig config, LocalReplica replica)
+      OfflineLog log, RaftMemberConfig stored, RaftMemberConfig config, LocalReplica replica, long bumpRevision)
       throws IOException {
     try {
       try (ReadView view = replica.view()) {
@@ -118,7 +119,7 @@ final class ForceNewCluster {
       Files.deleteIfExists(directory.resolve(LeaderHistory.FILE_NAME));
       Files.deleteIfExists(directory.resolve(AppliedPositionFile.FILE_NAME));
       // Use at least term 1 and index 1, so that the position differs from that of a new store.
-      replica.forceNewCluster(Math.max(1, last.term()), Math.max(1, last.index() + 1), self);
+      replica.forceNewCluster(Math.max(1, last.term()), Math.max(1, last.index() + 1), self, bumpRevision);
       LOG.warn(
           "{}: forced a new single-member cluster; applied {} more log entries, removed"
               + " members: {}",

@@ -216,8 +216,8 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
    * Makes {@code self} the only member, at the given term and index; see {@link
    * EntryApplier#forceNewCluster}. Must be called before Ratis starts.
    */
-  public void forceNewCluster(long term, long index, Member self) {
-    stateMachine.forceNewCluster(term, index, self);
+  public void forceNewCluster(long term, long index, Member self, long bumpRevision) {
+    stateMachine.forceNewCluster(term, index, self, bumpRevision);
     loadMembers();
   }
 

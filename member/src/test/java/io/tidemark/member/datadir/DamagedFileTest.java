@@ -248,7 +248,7 @@ final class DamagedFileTest {
   private RaftMember start(RaftMemberConfig config) throws IOException {
     return RaftMember.start(
         ClusterBootstrap.resolveConfig(
-            config, StartupMode.STATIC, false, PeerAddressMapper.ofProcess()),
+            config, StartupMode.STATIC, false, 0, PeerAddressMapper.ofProcess()),
         TestCluster.ENVIRONMENT,
         (name, operation, cause) -> fatalErrors.add(cause),
         () -> {},

@@ -153,7 +153,7 @@ public final class TestCluster extends LocalCluster {
 
   private static RaftMemberConfig resolve(RaftMemberConfig flags, StartupMode mode, boolean force)
       throws IOException {
-    return ClusterBootstrap.resolveConfig(flags, mode, force, ENVIRONMENT.addressMapper());
+    return ClusterBootstrap.resolveConfig(flags, mode, force, 0, ENVIRONMENT.addressMapper());
   }
 
   public MetadataFile metadata(int i) throws IOException {
