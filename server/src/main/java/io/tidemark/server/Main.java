@@ -29,7 +29,6 @@ import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import sun.misc.Signal;
 
 /**
  * The entry point that runs one member as a process.
@@ -70,11 +69,11 @@ public final class Main {
   public static void main(String[] args) {
     setProcessName();
     setDefaultProperties();
-    exitNormallyOnSigterm();
+    ProcessExit.handleSignals();
     Runtime.getRuntime().addShutdownHook(new Thread(LoggingConfigurator::flush, "tidemark-flush"));
     DaemonThreads.create("tidemark-preload", Main::preload).start();
     int status = MemberConfigReader.read(args, System.getenv()).accept(new Launcher());
-    System.exit(status);
+    ProcessExit.exit(status);
   }
 
   /**
@@ -106,15 +105,6 @@ public final class Main {
       Files.writeString(Path.of("/proc/self/comm"), name, StandardOpenOption.WRITE);
     } catch (IOException e) {
       // Only Linux has this file.
-    }
-  }
-
-  /** The JVM would exit with 143, which systemd and container runtimes report as a failure. */
-  private static void exitNormallyOnSigterm() {
-    try {
-      Signal.handle(new Signal("TERM"), signal -> System.exit(0));
-    } catch (IllegalArgumentException e) {
-      // With -Xrs, the signal keeps its default action.
     }
   }
 
@@ -333,7 +323,10 @@ public final class Main {
     }
     if (exitHandler.exiting || !close(member, log)) {
       exitHandler.exiting = true;
-      member.prepareForExit();
+      member.closeAuditLog();
+      LoggingConfigurator.flush();
+      ProcessExit.exitWithoutCleanup();
+      member.cancelBackgroundWork();
     }
     LoggingConfigurator.flush();
   }

@@ -313,15 +313,15 @@ public final class Member implements AutoCloseable {
     termination.onClosed();
   }
 
-  /**
-   * Prepares the exit of a process that has not closed this member: writes the queued audit
-   * records, and cancels the store's background work, which would delay the exit. The member is
-   * unusable afterwards.
-   */
-  void prepareForExit() {
+  /** Writes the queued audit lines, for a process that exits without closing this member. */
+  void closeAuditLog() {
     if (auditWriter != null) {
       auditWriter.close();
     }
+  }
+
+  /** Keeps RocksDB's compactions from delaying the exit of such a process. */
+  void cancelBackgroundWork() {
     raft.cancelBackgroundWork();
   }
 

@@ -1,5 +1,8 @@
 package io.tidemark.it.chaos;
 
+import io.tidemark.tools.chaos.nemesis.StraceInjector;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import java.nio.file.Path;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
@@ -49,5 +52,21 @@ class GracefulStopIT {
     cluster.restart(leader);
     HistoryAssertions.assertHistory(
         new EventLog(ReplicaStates.assertConsistent(cluster).events()), history);
+  }
+
+  /** The store has unflushed writes, and a flush takes many fsyncs. */
+  @Test
+  void exitWaitsForNoMoreThanOneSlowFsync() {
+    assumeTrue(StraceInjector.isAvailable(), "needs strace");
+    ProcessCluster cluster = clustersExtension.start(ClusterSpec.of(1));
+    cluster.client(0).put("key", "value").orThrow();
+    Path trace = cluster.directory().resolve("trace");
+    try (StraceInjector unused =
+        new StraceInjector(cluster.member(0).pid(), "delay_enter=3000000", trace)) {
+      cluster.member(0).terminate();
+      assertEquals(SIGTERM_EXIT_CODE, cluster.member(0).awaitExit(EXIT_TIMEOUT.plusSeconds(3)));
+    }
+    cluster.restart(0);
+    assertEquals(1, cluster.client(0).get("key").orThrow().getCount());
   }
 }
