@@ -155,6 +155,11 @@ final class FlagRegistry {
         "listen-metrics-urls",
         "",
         "Comma-separated additional URLs to listen on for /metrics and the health endpoints.");
+    boolFlag(
+        "metrics-name-users",
+        false,
+        "Give each user its own series on --listen-metrics-urls, which shows the user names to"
+            + " everyone who reaches that port. Not an etcd flag.");
   }
 
   private void addBootstrapFlags() {

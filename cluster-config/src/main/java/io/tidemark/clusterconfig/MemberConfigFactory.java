@@ -410,6 +410,7 @@ final class MemberConfigFactory {
         flags.list("host-whitelist"),
         flags.bool("enable-grpc-gateway"),
         flags.bool("enable-console"),
-        metrics.equals("extensive"));
+        metrics.equals("extensive"),
+        flags.bool("metrics-name-users"));
   }
 }

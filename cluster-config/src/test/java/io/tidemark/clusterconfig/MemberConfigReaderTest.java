@@ -92,7 +92,7 @@ class MemberConfigReaderTest {
         new SecurityConfig(
             plain, plain, List.of(), "TLS1.2", "", 1, "simple", Duration.ofSeconds(300), 10, null),
         config.security());
-    assertEquals(new HttpConfig(List.of("*"), List.of("*"), true, true, false), config.http());
+    assertEquals(new HttpConfig(List.of("*"), List.of("*"), true, true, false, false), config.http());
     assertEquals(
         new LoggingConfig(
             LoggingConfig.Level.INFO, LoggingConfig.Format.JSON, List.of("default"), null, null),

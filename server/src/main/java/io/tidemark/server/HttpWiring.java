@@ -69,13 +69,13 @@ final class HttpWiring {
         resources.add(
             "metrics handler", new MetricsHandler(config.name(), member.metrics(), gauges));
     probeRouter.addGet(
-        "/metrics", metrics.with(scrape -> ClientMetrics.addTo(scrape, methods.clients())));
+        "/metrics", metrics.with(scrape -> ClientMetrics.addTo(scrape, methods.clients(), config.http().metricsNameUsers())));
     clientRouter.addGet(
         "/metrics",
         metrics.with(scrape -> {
-          // The client port must not reveal user names to a client that has not logged in.
+          // The client port must not reveal other clients to one that has not logged in.
           if (!context.authorizer().authState().isEnabled()) {
-            ClientMetrics.addTo(scrape, methods.clients());
+            ClientMetrics.addTo(scrape, methods.clients(), false);
           }
         }));
 

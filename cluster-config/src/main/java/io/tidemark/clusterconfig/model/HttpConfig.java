@@ -10,13 +10,15 @@ import java.util.List;
  * @param gateway whether the gRPC JSON gateway is enabled
  * @param console whether the web console is served, provided that the gateway is enabled
  * @param extensiveMetrics whether gRPC latency histograms are exported
+ * @param metricsNameUsers whether the metrics port shows each user, instead of their sum
  */
 public record HttpConfig(
     List<String> cors,
     List<String> hostWhitelist,
     boolean gateway,
     boolean console,
-    boolean extensiveMetrics) {
+    boolean extensiveMetrics,
+    boolean metricsNameUsers) {
   public HttpConfig {
     cors = List.copyOf(cors);
     hostWhitelist = List.copyOf(hostWhitelist);

@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
 public final class ClientRegistry {
   static final int MAX_GROUPS = 100;
 
+  private static final String USER_PREFIX = "user:";
+
   private final Map<String, ClientAccount> users = new ConcurrentHashMap<>();
 
   @GuardedBy("this")
@@ -106,7 +108,7 @@ public final class ClientRegistry {
       nextUserCheck = Math.max(MAX_GROUPS, 2 * users.size());
     }
     Map<String, Group> groups = userGroups;
-    return users.computeIfAbsent(name, absent -> open("user:" + name, "user:" + name, groups));
+    return users.computeIfAbsent(name, absent -> open(USER_PREFIX + name, USER_PREFIX + name, groups));
   }
 
   private synchronized ClientAccount open(
@@ -155,6 +157,18 @@ public final class ClientRegistry {
     hostGroups.values().forEach(group -> addTo(totals, group, group.closed));
     addTo(totals, other, other.closed);
     open.forEach((account, group) -> addTo(totals, group, account));
+    return List.copyOf(totals.values());
+  }
+
+  /** Like {@link #groupTotals}, with one group named "users" in place of those that name a user. */
+  public List<ClientAccount> totalsWithoutUserNames() {
+    Map<String, ClientAccount> totals = new LinkedHashMap<>();
+    for (ClientAccount group : groupTotals()) {
+      ClientAccount total =
+          totals.computeIfAbsent(
+              group.name().startsWith(USER_PREFIX) ? "users" : group.name(), ClientAccount::new);
+      Usage.ALL.forEach(quantity -> total.add(quantity, group.get(quantity)));
+    }
     return List.copyOf(totals.values());
   }
 

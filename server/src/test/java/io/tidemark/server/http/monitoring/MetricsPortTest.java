@@ -1,5 +1,9 @@
 package io.tidemark.server.http.monitoring;
 
+import com.google.common.util.concurrent.Futures;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -35,12 +39,13 @@ class MetricsPortTest {
   }
 
   /** Access to the metrics port must not give access to the member's data. */
-  @Test
-  void showsMetricsAndHealthAndNothingElse(@TempDir Path data) throws Exception {
+  @ParameterizedTest
+  @CsvSource({"--metrics=basic, users", "--metrics-name-users, user:root"})
+  void showsMetricsAndHealthAndNothingElse(String flag, String label, @TempDir Path data) throws Exception {
     int port = FreePorts.take();
     try (SingleMemberCluster server =
         SingleMemberCluster.start(
-            data, "--bcrypt-cost=4", "--listen-metrics-urls=http://127.0.0.1:" + port)) {
+            data, flag, "--bcrypt-cost=4", "--listen-metrics-urls=http://127.0.0.1:" + port)) {
       assertEquals("{\"health\":\"true\",\"reason\":\"\"}", get(port, "/health").body());
       assertEquals("ok\n", get(port, "/readyz").body());
       assertTrue(get(port, "/metrics").body().contains("\netcd_server_has_leader 1\n"));
@@ -61,7 +66,7 @@ class MetricsPortTest {
       assertTrue(
           get(port, "/metrics")
               .body()
-              .contains("\ntidemark_client_requests_total{client=\"user:root\"} 1\n"));
+              .contains("\ntidemark_client_requests_total{client=\"" + label + "\"} 1\n"));
       long rejections = ClientAccount.totalRejections(Limit.WRITE_SIZE) + 1;
       PutRequest large =
           PutRequest.newBuilder().setKey(ByteString.copyFrom(new byte[1_600_000])).build();
@@ -70,13 +75,44 @@ class MetricsPortTest {
       assertTrue(
           get(port, "/metrics")
               .body()
-              .contains("\ntidemark_client_rejections_total{client=\"user:root\"} 1\n"));
+              .contains("\ntidemark_client_rejections_total{client=\"" + label + "\"} 1\n"));
       String onClientPort = get(clientPort, "/metrics").body();
       assertTrue(
           onClientPort.contains(
               "\ntidemark_rejections_total{limit=\"write_size\"} " + rejections + "\n"));
       assertTrue(onClientPort.contains("\netcd_server_has_leader 1\n"));
       assertFalse(onClientPort.contains("tidemark_client_"));
+      assertEquals(label.contains("root"), get(port, "/metrics").body().contains("root"));
     }
+  }
+
+  @Test
+  void proposalsCountWritesAndSurviveARestart(@TempDir Path data) throws Exception {
+    int writes = 500;
+    long proposals;
+    try (SingleMemberCluster server = SingleMemberCluster.start(data)) {
+      long before = metric(server, "etcd_server_proposals_applied_total");
+      PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
+      KVGrpc.KVFutureStub kv = KVGrpc.newFutureStub(server.channel);
+      Futures.allAsList(Stream.generate(() -> kv.put(put)).limit(writes).toList()).get();
+      var unused = kv.put(put).get(); // the applied index has then passed the earlier entries
+      proposals = metric(server, "etcd_server_proposals_committed_total");
+      assertEquals(writes + 1, proposals - before, 2);
+      assertEquals(proposals, metric(server, "etcd_server_proposals_applied_total"), 1);
+      assertTrue(metric(server, "tidemark_applied_index") < writes);
+    }
+    try (SingleMemberCluster server = SingleMemberCluster.start(data)) {
+      assertTrue(metric(server, "etcd_server_proposals_applied_total") >= proposals);
+    }
+  }
+
+  private static long metric(SingleMemberCluster server, String name) throws Exception {
+    return get(server.member.clientPorts().get(0), "/metrics")
+        .body()
+        .lines()
+        .filter(line -> line.startsWith(name + " "))
+        .mapToLong(line -> (long) Double.parseDouble(line.substring(name.length() + 1)))
+        .findFirst()
+        .orElseThrow();
   }
 }
