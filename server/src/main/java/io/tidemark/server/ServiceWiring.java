@@ -1,5 +1,6 @@
 package io.tidemark.server;
 
+import io.tidemark.server.service.InitialMemberNames;
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.clusterconfig.AuditLogConfig;
 import io.tidemark.clusterconfig.MemberConfig;
@@ -148,7 +149,7 @@ record ServiceWiring(
     new KvService(context, limits.maxRequestBytes()).register(methods);
     new AuthService(context, authManager).register(methods);
     new ClusterService(
-            context, bootstrap.token(), bootstrap.strictReconfigCheck(), limits.maxLearners())
+            context, bootstrap.token(), bootstrap.strictReconfigCheck(), limits.maxLearners(), new InitialMemberNames(raftConfig.initialMembers(), bootstrap.initialCluster()))
         .register(methods);
     new MaintenanceService(
             context,

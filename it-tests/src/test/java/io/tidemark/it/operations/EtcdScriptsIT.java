@@ -1,5 +1,7 @@
 package io.tidemark.it.operations;
 
+import io.tidemark.api.etcdserverpb.Member;
+import java.util.Set;
 import static io.tidemark.tools.process.MemberProcess.READY_LINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -113,5 +115,25 @@ final class EtcdScriptsIT {
     Result result = ExternalCommand.of(command).run(TIMEOUT);
     assertEquals(0, result.exitCode(), result::describe);
     return result;
+  }
+
+  /** Playbooks look a member up by its name, and skip the removal if there is none. */
+  @Test
+  void initialMemberThatNeverStartedHasItsName() {
+    ProcessCluster cluster = clusters.startEmbedded(ClusterSpec.of(3));
+    cluster.all().forEach(cluster::kill);
+    cluster.all().forEach(cluster::eraseData);
+    cluster.restartAll(Set.of(0, 1));
+    List<Member> members = cluster.client(0).memberList().orThrow().getMembersList();
+    assertEquals(List.of("m0", "m1", "m2"), members.stream().map(Member::getName).sorted().toList());
+
+    Member running = members.stream().filter(m -> m.getName().equals("m1")).findAny().orElseThrow();
+    assertEquals(
+        members,
+        cluster.client(0).memberUpdate(running.getID(), running.getPeerURLs(0)).orThrow().getMembersList());
+
+    Member absent = members.stream().filter(m -> m.getName().equals("m2")).findAny().orElseThrow();
+    cluster.client(0).memberRemove(absent.getID()).orThrow();
+    assertEquals(2, cluster.client(0).memberList().orThrow().getMembersCount());
   }
 }

@@ -1,5 +1,10 @@
 package io.tidemark.server.service;
 
+import io.tidemark.api.etcdserverpb.MemberPromoteResponse;
+import io.tidemark.api.etcdserverpb.MemberUpdateResponse;
+import io.tidemark.api.etcdserverpb.MemberRemoveResponse;
+import io.tidemark.api.etcdserverpb.MemberAddResponse;
+import com.google.protobuf.Message;
 import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -36,7 +41,7 @@ import java.util.concurrent.TimeUnit;
  * @param maxLearners the maximum number of learners in the cluster
  */
 public record ClusterService(
-    ServiceContext context, String clusterToken, boolean strictReconfigCheck, int maxLearners) {
+    ServiceContext context, String clusterToken, boolean strictReconfigCheck, int maxLearners, InitialMemberNames names) {
   private static final Metadata.Key<String> READ_REPLICA =
       Metadata.Key.of("tidemark-read-replica", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -48,17 +53,17 @@ public record ClusterService(
             ClusterGrpc.getMemberRemoveMethod(),
             (request, responder) ->
                 changeMembers(
-                    new MemberChange.Remove(request.getID(), strictReconfigCheck), responder))
+                    new MemberChange.Remove(request.getID(), strictReconfigCheck), MemberRemoveResponse.newBuilder(), responder))
         .add(
             ClusterGrpc.getMemberUpdateMethod(),
             (request, responder) ->
                 changeMembers(
-                    new MemberChange.Update(request.getID(), request.getPeerURLsList()), responder))
+                    new MemberChange.Update(request.getID(), request.getPeerURLsList()), MemberUpdateResponse.newBuilder(), responder))
         .add(
             ClusterGrpc.getMemberPromoteMethod(),
             (request, responder) ->
                 changeMembers(
-                    new MemberChange.Promote(request.getID(), strictReconfigCheck), responder));
+                    new MemberChange.Promote(request.getID(), strictReconfigCheck), MemberPromoteResponse.newBuilder(), responder));
   }
 
   private void memberList(MemberListRequest request, Responder responder) {
@@ -72,7 +77,7 @@ public record ClusterService(
   private ByteString memberListResponse(ReadView view) {
     return MemberListResponse.newBuilder()
         .setHeader(context.header(0))
-        .addAllMembers(context.writeHandler().admin().withPendingVoters(MemberTable.members(view)))
+        .addAllMembers(context.writeHandler().admin().withPendingVoters(MemberTable.members(view)).stream().map(names::withName).toList())
         .build()
         .toByteString();
   }
@@ -103,10 +108,10 @@ public record ClusterService(
         readReplica
             ? MemberChange.Add.ofReadReplica(member)
             : new MemberChange.Add(member, strictReconfigCheck, maxLearners),
-        responder);
+        MemberAddResponse.newBuilder(), responder);
   }
 
-  private void changeMembers(MemberChange change, Responder responder) {
-    context.writeHandler().propose(new Command.ChangeMembers(change), responder);
+  private void changeMembers(MemberChange change, Message.Builder response, Responder responder) {
+    context.writeHandler().propose(new Command.ChangeMembers(change), responder, encoded -> names.withNames(encoded, response));
   }
 }
