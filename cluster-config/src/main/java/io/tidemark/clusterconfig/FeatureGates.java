@@ -1,5 +1,13 @@
 package io.tidemark.clusterconfig;
 
+import java.net.UnknownHostException;
+import org.bouncycastle.util.IPAddress;
+import io.tidemark.clusterconfig.types.HostPort;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import java.util.List;
+import java.net.URI;
+import java.net.InetAddress;
 import io.tidemark.clusterconfig.types.GoBool;
 import io.tidemark.clusterconfig.types.Redaction;
 import java.util.HashMap;
@@ -24,13 +32,14 @@ final class FeatureGates {
           "StopGRPCServiceOnDefrag",
           "LeaseCheckpoint",
           "LeaseCheckpointPersist",
-          "SetMemberLocalAddr",
           "PriorityRequest",
           "TxnModeWriteWithSharedBuffer",
           "FastLeaseKeepAlive");
 
   private final FlagValues flags;
   private final Map<String, Boolean> byFlag = new HashMap<>();
+
+  private @Nullable Boolean setMemberLocalAddr;
 
   private FeatureGates(FlagValues flags) {
     this.flags = flags;
@@ -55,7 +64,10 @@ final class FeatureGates {
     String flag = FLAG_BY_GATE.get(name);
     if (flag != null) {
       byFlag.put(flag, enabled.get());
+    } else if (name.equals("SetMemberLocalAddr")) {
+      setMemberLocalAddr = enabled.get();
     } else if (name.equals("AllAlpha")) {
+      setMemberLocalAddr = Objects.requireNonNullElse(setMemberLocalAddr, enabled.get());
       FLAG_BY_GATE.values().forEach(alpha -> byFlag.putIfAbsent(alpha, enabled.get()));
     } else if (IGNORED_GATES.contains(name)) {
       flags.addWarning("feature gate " + name + " is accepted but has no effect");
@@ -78,5 +90,27 @@ final class FeatureGates {
       flags.addWarning("--feature-gates overrides --" + flag);
     }
     return gate;
+  }
+
+  /**
+   * With SetMemberLocalAddr, returns the first advertised IP address that other hosts can reach. A
+   * member with several addresses then dials from the one in its certificate.
+   */
+  @Nullable InetAddress localAddress(List<URI> advertisedPeerUrls) {
+    if (!Boolean.TRUE.equals(setMemberLocalAddr)) {
+      return null;
+    }
+    for (URI url : advertisedPeerUrls) {
+      String host = HostPort.of(url).host();
+      try {
+        InetAddress address = IPAddress.isValid(host) ? InetAddress.getByName(host) : null;
+        if (address != null && !address.isLoopbackAddress() && !address.isAnyLocalAddress()) {
+          return address;
+        }
+      } catch (UnknownHostException e) {
+        flags.addInvalidValue("initial-advertise-peer-urls", host + " is no valid IP address");
+      }
+    }
+    return null;
   }
 }

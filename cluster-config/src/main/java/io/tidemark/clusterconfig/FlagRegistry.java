@@ -479,7 +479,10 @@ final class FlagRegistry {
         "",
         "Comma-separated host names, one of which must match a subject alternative name of a"
             + " peer's certificate (default: any).");
-    ignored("peer-skip-client-san-verification", Kind.BOOL, "false");
+    boolFlag(
+        "peer-skip-client-san-verification",
+        false,
+        "Accept a peer's certificate although it is not for the address that the peer connects from.");
   }
 
   private void addHttpAndLoggingFlags() {
@@ -579,8 +582,8 @@ final class FlagRegistry {
     textFlag(
         "feature-gates",
         "",
-        "Comma-separated NAME=BOOL feature gates. InitialCorruptCheck and"
-            + " CompactHashCheck are supported; etcd's other gates only cause a warning.");
+        "Comma-separated NAME=BOOL feature gates. InitialCorruptCheck, CompactHashCheck and"
+            + " SetMemberLocalAddr are supported; etcd's other gates only cause a warning.");
   }
 
   private void addBackupFlags() {

@@ -1,5 +1,6 @@
 package io.tidemark.clusterconfig;
 
+import java.net.InetAddress;
 import io.tidemark.clusterconfig.model.AutoCompactionConfig;
 import io.tidemark.clusterconfig.model.BootstrapConfig;
 import io.tidemark.clusterconfig.model.CorruptionCheckConfig;
@@ -92,6 +93,7 @@ final class MemberConfigFactory {
             flags.listenUrls("listen-metrics-urls"));
     DiscoveryConfig discovery = DiscoveryConfig.read(flags);
     Path dataDir = dataDir(name);
+    FeatureGates gates = FeatureGates.read(flags);
     return new MemberConfig(
         name,
         dataDir,
@@ -102,12 +104,12 @@ final class MemberConfigFactory {
         raft(),
         limits(),
         compaction(),
-        corruption(),
+        corruption(gates),
         new GrpcKeepaliveConfig(
             flags.duration("grpc-keepalive-min-time"),
             flags.duration("grpc-keepalive-interval"),
             flags.duration("grpc-keepalive-timeout")),
-        security(),
+        security(gates.localAddress(advertisePeer)),
         http(),
         logging(),
         tracing(),
@@ -301,19 +303,18 @@ final class MemberConfigFactory {
     return new AutoCompactionConfig(mode, revisions, Duration.ZERO);
   }
 
-  private CorruptionCheckConfig corruption() {
+  private CorruptionCheckConfig corruption(FeatureGates gates) {
     Duration afterCompaction = flags.duration("compact-hash-check-time");
-    FeatureGates gates = FeatureGates.read(flags);
     return new CorruptionCheckConfig(
         gates.isEnabled("initial-corrupt-check"),
         flags.duration("corrupt-check-time"),
         gates.isEnabled("compact-hash-check-enabled") ? afterCompaction : Duration.ZERO);
   }
 
-  private SecurityConfig security() {
+  private SecurityConfig security(@Nullable InetAddress peerLocalAddress) {
     return new SecurityConfig(
-        tls("", "client-"),
-        tls("peer-", "peer-"),
+        tls("", "client-", null),
+        tls("peer-", "peer-", peerLocalAddress),
         flags.list("cipher-suites"),
         flags.string("tls-min-version"),
         flags.string("tls-max-version"),
@@ -370,7 +371,7 @@ final class MemberConfigFactory {
    * @param prefix "" or "peer-", for flags such as {@code --cert-file} and {@code --peer-cert-file}
    * @param side "client-" or "peer-", for flags such as {@code --client-crl-file}
    */
-  private TlsInfo tls(String prefix, String side) {
+  private TlsInfo tls(String prefix, String side, @Nullable InetAddress localAddress) {
     boolean autoTls = flags.bool(prefix + "auto-tls") && flags.path(prefix + "cert-file") == null;
     boolean hasCa = flags.path(prefix + "trusted-ca-file") != null;
     // With auto TLS, etcd ignores the port's other TLS flags, because no CA has signed the
@@ -384,7 +385,7 @@ final class MemberConfigFactory {
                 .formatted(prefix));
       }
       return new TlsInfo(
-          null, null, null, null, null, false, true, null, List.of(), List.of(), false);
+          null, null, null, null, null, false, true, null, List.of(), List.of(), false, null);
     }
     return new TlsInfo(
         flags.path(prefix + "cert-file"),
@@ -397,7 +398,8 @@ final class MemberConfigFactory {
         flags.path(side + "crl-file"),
         flags.list(side + "cert-allowed-cn"),
         flags.list(side + "cert-allowed-hostname"),
-        flags.bool(side + "skip-client-san-verification"));
+        flags.bool(side + "skip-client-san-verification"),
+        localAddress);
   }
 
   private HttpConfig http() {

@@ -1,5 +1,6 @@
 package io.tidemark.clusterconfig;
 
+import java.net.InetAddress;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -87,7 +88,7 @@ class MemberConfigReaderTest {
         new GrpcKeepaliveConfig(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ofSeconds(20)),
         config.keepalive());
     TlsInfo plain =
-        new TlsInfo(null, null, null, null, null, false, false, null, List.of(), List.of(), false);
+        new TlsInfo(null, null, null, null, null, false, false, null, List.of(), List.of(), false, null);
     assertEquals(
         new SecurityConfig(
             plain, plain, List.of(), "TLS1.2", "", 1, "simple", Duration.ofSeconds(300), 10, null),
@@ -385,5 +386,17 @@ class MemberConfigReaderTest {
         ConfigTestUtils.config(file[0], "--log-rotation-config-json={\"maxsize\":5}")
             .logging()
             .rotation());
+  }
+
+  @Test
+  void setMemberLocalAddrChoosesTheFirstAdvertisedAddressOfTheHost() throws Exception {
+    String urls = "--initial-advertise-peer-urls=http://127.0.0.1:1,http://192.0.2.7:1,http://a:1";
+    assertEquals(null, ConfigTestUtils.config(urls).security().peer().localAddress());
+    assertEquals(
+        InetAddress.getByName("192.0.2.7"),
+        ConfigTestUtils.config(urls, "--feature-gates=SetMemberLocalAddr=true")
+            .security()
+            .peer()
+            .localAddress());
   }
 }

@@ -17,8 +17,8 @@ final class ProcessExit {
   private ProcessExit() {}
 
   /**
-   * Makes SIGTERM exit with 0, and the other signals with their usual status. etcd dies by the
-   * signal, which systemd counts as a clean stop, whereas the JVM's 143 would be a failure.
+   * Makes SIGTERM exit with 0, because systemd and container runtimes report the JVM's 143 as a
+   * failure. The other signals keep their usual status.
    */
   static void handleSignals() {
     try {

@@ -1,5 +1,6 @@
 package io.tidemark.clusterconfig.model;
 
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param allowedHostnames allowed host names; empty allows all
  * @param skipClientSanVerification whether to skip matching the remote address against its
  *     certificate
+ * @param localAddress the source address of outgoing connections; null for any
  */
 public record TlsInfo(
     @Nullable Path certFile,
@@ -33,7 +35,8 @@ public record TlsInfo(
     @Nullable Path crlFile,
     List<String> allowedCommonNames,
     List<String> allowedHostnames,
-    boolean skipClientSanVerification) {
+    boolean skipClientSanVerification,
+    @Nullable InetAddress localAddress) {
   public TlsInfo {
     allowedCommonNames = List.copyOf(allowedCommonNames);
     allowedHostnames = List.copyOf(allowedHostnames);
@@ -57,6 +60,7 @@ public record TlsInfo(
         crlFile,
         allowedCommonNames,
         allowedHostnames,
-        skipClientSanVerification);
+        skipClientSanVerification,
+        localAddress);
   }
 }

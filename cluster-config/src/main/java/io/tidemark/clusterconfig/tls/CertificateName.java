@@ -151,7 +151,7 @@ record CertificateName(GeneralName value) {
         : HexFormat.of().formatHex(ip);
   }
 
-  private String text() {
+  String text() {
     return new String(
         ASN1IA5String.getInstance(value.getName()).getOctets(), StandardCharsets.US_ASCII);
   }

@@ -277,7 +277,7 @@ class CertificateReloaderTest {
             crlFile == null ? null : directory.resolve(crlFile),
             names,
             hosts,
-            false),
+            false, null),
         new CertificateReloader.Listener() {
           @Override
           public void onReloaded() {

@@ -155,6 +155,11 @@ public final class TlsAcceptor {
     return failedHandshakes.sum();
   }
 
+  /** Counts a handshake that the caller has rejected after it finished. */
+  public void countFailedHandshake() {
+    failedHandshakes.increment();
+  }
+
   /**
    * Returns the TLS handler for a new connection. The next handler gets an {@link
    * SslHandshakeCompletionEvent}, and data only after a successful one.

@@ -1,6 +1,6 @@
 package io.tidemark.ctl.client;
 
-import io.tidemark.clusterconfig.types.SrvRecords;
+import io.tidemark.clusterconfig.types.DnsRecords;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
 import java.io.Console;
@@ -187,7 +187,7 @@ public final class GlobalOptions {
     for (String scheme : List.of("https", "http")) {
       try {
         String service = scheme.equals("https") ? "_etcd-client-ssl" : "_etcd-client";
-        SrvRecords.lookUp(scheme, service + suffix).forEach(url -> found.add(url.toString()));
+        DnsRecords.services(scheme, service + suffix).forEach(url -> found.add(url.toString()));
       } catch (IOException e) {
         error = String.valueOf(e.getMessage());
       }

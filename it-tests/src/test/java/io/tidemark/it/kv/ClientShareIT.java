@@ -63,7 +63,7 @@ final class ClientShareIT {
   void userGetsOneShareOverManyConnections(Load load) throws Exception {
     URI metricsUrl = URI.create("http://127.0.0.1:" + PortAllocator.allocate());
     try (ProcessCluster cluster =
-        SMALL_MEMBER.flags("--listen-metrics-urls=" + metricsUrl).start()) {
+        SMALL_MEMBER.flags("--listen-metrics-urls=" + metricsUrl, "--metrics-name-users").start()) {
       FairnessIT.enableAuth(cluster.client(0), Attacker.USER);
       String token = FairnessIT.login(cluster.client(0), Attacker.USER);
       try (Attack noisy = new Attack(cluster.member(0).spec().clientPort(), 200, token)) {

@@ -1,5 +1,7 @@
 package io.tidemark.it.security;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import io.tidemark.tools.process.ExternalCommand;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -99,6 +101,35 @@ class PeerTlsIT {
     cluster.restart(victim);
     write(cluster, "after");
     ReplicaStates.assertConsistent(cluster);
+  }
+
+  /** The certificate is for 127.0.0.1 and localhost. */
+  @Test
+  void answersACertificateOnlyAtItsOwnAddressUnlessToldToSkipThat() {
+    TestCertificateAuthority.Identity peer = ca.issue("member");
+    assertTrue(describesCluster(cluster, peer, "127.0.0.1"));
+    assertFalse(describesCluster(cluster, peer, "127.0.0.9"));
+
+    ProcessCluster lenient =
+        CLUSTERS.startEmbedded(
+            ClusterSpec.of(1)
+                .withPeerTls()
+                .flags(flags(ca, peer).toArray(String[]::new))
+                .flags("--peer-skip-client-san-verification"));
+    assertTrue(describesCluster(lenient, peer, "127.0.0.9"));
+  }
+
+  /** Without a request message, gRPC's own error is the sign that the call got through. */
+  private static boolean describesCluster(
+      ProcessCluster target, TestCertificateAuthority.Identity identity, String source) {
+    return ExternalCommand.of("curl", "-si", "--http2", "--noproxy", "*", "--interface", source)
+        .withArgs("--cacert", ca.certificate().toString(), "--data", "")
+        .withArgs("--cert", identity.certificate().toString(), "--key", identity.key().toString())
+        .withArgs("-H", "content-type: application/grpc", "-H", "te: trailers")
+        .withArgs(target.member(0).spec().peerUrl() + "/tidemark.peer.v1.Discovery/DescribeCluster")
+        .run(TIMEOUT)
+        .out()
+        .contains("grpc-status");
   }
 
   @Test

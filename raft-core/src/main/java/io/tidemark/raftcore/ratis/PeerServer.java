@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.ratis;
 
+import io.tidemark.raftcore.ratis.transport.PeerTls;
 import io.grpc.DecompressorRegistry;
 import io.grpc.Metadata;
 import io.grpc.Server;
@@ -169,11 +170,11 @@ final class PeerServer implements GrpcServices.Customizer, AutoCloseable {
    * uses TLS, a listener accepts plaintext only if its address is that of a plaintext URL and of no
    * TLS URL.
    */
-  private Function<SocketAddress, Optional<TlsAcceptor>> tlsByListener(PeerTransport transport) {
-    Map<SocketAddress, Optional<TlsAcceptor>> byAddress = new HashMap<>();
+  private Function<SocketAddress, Optional<PeerTls>> tlsByListener(PeerTransport transport) {
+    Map<SocketAddress, Optional<PeerTls>> byAddress = new HashMap<>();
     List<URI> tlsLast = urls.stream().sorted(Comparator.comparing(Urls::isTls)).toList();
     tlsLast.forEach(url -> byAddress.put(normalize(address(url)), transport.serverTls(url)));
-    Optional<TlsAcceptor> strictest = transport.serverTls(tlsLast.get(urls.size() - 1));
+    Optional<PeerTls> strictest = transport.serverTls(tlsLast.get(urls.size() - 1));
     return listener -> byAddress.getOrDefault(normalize(listener), strictest);
   }
 

@@ -5,7 +5,7 @@ import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.model.BootstrapConfig;
 import io.tidemark.clusterconfig.model.TlsInfo;
 import io.tidemark.clusterconfig.types.PeerUrlMatcher;
-import io.tidemark.clusterconfig.types.SrvRecords;
+import io.tidemark.clusterconfig.types.DnsRecords;
 import io.tidemark.clusterconfig.types.Urls;
 import java.io.IOException;
 import java.net.URI;
@@ -41,7 +41,7 @@ public final class SrvDiscovery {
         (bootstrap.srvName().isEmpty() ? "" : "-" + bootstrap.srvName())
             + "._tcp."
             + bootstrap.srvDomain();
-    List<URI> urls = new ArrayList<>(SrvRecords.lookUp("https", "_etcd-server-ssl" + suffix));
+    List<URI> urls = new ArrayList<>(DnsRecords.services("https", "_etcd-server-ssl" + suffix));
     TlsInfo tls = config.security().peer();
     if (tls.trustedCaFile() == null
         && !tls.autoTls()
@@ -51,7 +51,7 @@ public final class SrvDiscovery {
           "--discovery-srv found https peer URLs outside its domain, which need"
               + " --peer-trusted-ca-file");
     }
-    Set<URI> plaintext = SrvRecords.lookUp("http", "_etcd-server" + suffix);
+    Set<URI> plaintext = DnsRecords.services("http", "_etcd-server" + suffix);
     if (!plaintext.isEmpty() && config.urls().advertisePeer().stream().allMatch(Urls::isTls)) {
       // A forged record could add a member that needs no certificate.
       throw new IOException(

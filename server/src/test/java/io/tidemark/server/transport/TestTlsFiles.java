@@ -49,7 +49,7 @@ final class TestTlsFiles {
         null,
         List.of(),
         List.of(),
-        false);
+        false, null);
   }
 
   /** Returns a client context that trusts the CA of the server certificates. */

@@ -1,5 +1,7 @@
 package io.tidemark.raftcore.ratis.transport;
 
+import io.grpc.Attributes;
+import java.net.SocketAddress;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ConnectivityState;
@@ -132,6 +134,14 @@ final class PeerChannel extends ManagedChannel {
             .eventLoopGroup(eventLoop)
             .channelFactory(() -> transport.sockets().add(newSocket(scheme)))
             .proxyDetector(address -> null)
+            .localSocketPicker(
+                new NettyChannelBuilder.LocalSocketPicker() {
+                  @Override
+                  public @Nullable SocketAddress createSocketAddress(
+                      SocketAddress remote, Attributes attributes) {
+                    return transport.localAddressFor(remote);
+                  }
+                })
             .disableRetry()
             .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(PING_SECONDS, TimeUnit.SECONDS)

@@ -39,7 +39,7 @@ import java.util.function.Function;
 public final class PeerConnectionLimiter {
   private static final int MAX_STREAMS = 4096;
 
-  private final Function<SocketAddress, Optional<TlsAcceptor>> tls;
+  private final Function<SocketAddress, Optional<PeerTls>> tls;
   private final ConnectionQuota quota;
   private final SocketGroup sockets;
   private final Set<Connection> connections = new HashSet<>();
@@ -51,7 +51,7 @@ public final class PeerConnectionLimiter {
    * @param sockets receives each connection
    */
   public PeerConnectionLimiter(
-      Function<SocketAddress, Optional<TlsAcceptor>> tls,
+      Function<SocketAddress, Optional<PeerTls>> tls,
       ConnectionQuota quota,
       SocketGroup sockets) {
     this.sockets = sockets;
@@ -86,7 +86,7 @@ public final class PeerConnectionLimiter {
       public void handlerAdded(ChannelHandlerContext ctx) {
         Connection connection = new Connection(sockets.add(ctx.channel()));
         ChannelHandler plaintext = InternalProtocolNegotiators.serverPlaintext().newHandler(grpc);
-        Optional<TlsAcceptor> acceptor = tls.apply(ctx.channel().parent().localAddress());
+        Optional<PeerTls> acceptor = tls.apply(ctx.channel().parent().localAddress());
         ChannelHandler next =
             acceptor.isPresent() ? new PeerTlsHandler(acceptor.get(), plaintext) : plaintext;
         ctx.pipeline().addFirst(connection).replace(this, null, next);

@@ -17,21 +17,25 @@ import org.jspecify.annotations.Nullable;
  * event loop.
  */
 final class PeerTlsHandler extends ChannelInboundHandlerAdapter {
-  private final TlsAcceptor acceptor;
+  private final PeerTls tls;
   private final ChannelHandler plaintext;
 
   /** gRPC's signal to start the negotiation, which is passed on after the handshake. */
   private @Nullable Object negotiationEvent;
 
   /** Creates the handler, which gRPC's {@code plaintext} handler replaces after the handshake. */
-  PeerTlsHandler(TlsAcceptor acceptor, ChannelHandler plaintext) {
-    this.acceptor = acceptor;
+  PeerTlsHandler(PeerTls tls, ChannelHandler plaintext) {
+    this.tls = tls;
     this.plaintext = plaintext;
   }
 
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
-    ctx.pipeline().addBefore(ctx.name(), null, acceptor.newHandler(ctx.channel()));
+    ctx.pipeline().addBefore(ctx.name(), null, tls.acceptor().newHandler(ctx.channel()));
+    if (tls.verifiesAddress()) {
+      ctx.pipeline()
+          .addBefore(ctx.name(), null, new PeerAddressHandler(tls.acceptor()::countFailedHandshake));
+    }
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.tidemark.raftcore.ratis.transport;
 
+import java.net.SocketAddress;
+import java.net.InetAddress;
 import io.grpc.DecompressorRegistry;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
@@ -51,7 +53,8 @@ import org.slf4j.LoggerFactory;
  * on the peer port can delay a leader's heartbeats and acknowledgements.
  *
  * <p>With TLS, the dialing member verifies the peer's certificate against the trusted CAs and the
- * host of the peer URL, and presents its own certificate. Thread-safe.
+ * host of the peer URL, and presents its own certificate, which the peer compares with the address
+ * that the connection comes from. Thread-safe.
  */
 public final class PeerTransport implements AutoCloseable {
   /** The limit of a message on the peer port. Ratis requires 1 MiB more than its largest record. */
@@ -66,6 +69,8 @@ public final class PeerTransport implements AutoCloseable {
 
   private final @Nullable SslContext clientContext;
   private final @Nullable TlsAcceptor acceptor;
+  private final boolean verifiesAddress;
+  private final @Nullable InetAddress localAddress;
   private final EventLoopGroup eventLoops;
   private final Set<PeerChannel> channels = ConcurrentHashMap.newKeySet();
   private final SocketGroup sockets = new SocketGroup();
@@ -84,6 +89,12 @@ public final class PeerTransport implements AutoCloseable {
                 "tidemark-" + name + "-peer-tls",
                 tls.files(),
                 new LoggingReloadListener("peer port"));
+    this.verifiesAddress =
+        tls != null
+            && certificates != null
+            && certificates.requiresClientCert()
+            && !tls.files().skipClientSanVerification();
+    this.localAddress = tls == null ? null : tls.files().localAddress();
     try {
       this.clientContext = tls == null ? null : newClientContext(certificates, tls);
       this.acceptor =
@@ -143,14 +154,23 @@ public final class PeerTransport implements AutoCloseable {
         : new TlsStats(certificates.validity(Instant.now()), acceptor.failedHandshakes());
   }
 
+  /** Returns the address from which to dial a peer, or null to leave that to the kernel. */
+  @Nullable SocketAddress localAddressFor(SocketAddress remote) {
+    return localAddress != null
+            && remote instanceof InetSocketAddress inet
+            && localAddress.getClass().isInstance(inet.getAddress())
+        ? new InetSocketAddress(localAddress, 0)
+        : null;
+  }
+
   void onShutdown(PeerChannel channel) {
     channels.remove(channel);
   }
 
   /** Returns the TLS acceptor for incoming connections to a listen URL, or none for plaintext. */
-  public Optional<TlsAcceptor> serverTls(URI listenUrl) {
+  public Optional<PeerTls> serverTls(URI listenUrl) {
     return Urls.isTls(listenUrl)
-        ? Optional.of(Objects.requireNonNull(acceptor, "peer certificate"))
+        ? Optional.of(new PeerTls(Objects.requireNonNull(acceptor, "peer certificate"), verifiesAddress))
         : Optional.empty();
   }
 
@@ -160,7 +180,7 @@ public final class PeerTransport implements AutoCloseable {
    */
   public NettyServerBuilder newBootstrapServer(URI listenUrl, InetSocketAddress address) {
     EventLoopGroup eventLoop = eventLoops.next();
-    Optional<TlsAcceptor> tls = serverTls(listenUrl);
+    Optional<PeerTls> tls = serverTls(listenUrl);
     ConnectionQuota quota =
         new ConnectionQuota("peer", FileDescriptorLimits.ofProcess().peerConnections());
     return new PeerConnectionLimiter(listener -> tls, quota, sockets)
