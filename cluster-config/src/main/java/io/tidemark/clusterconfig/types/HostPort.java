@@ -22,7 +22,8 @@ public record HostPort(String host, int port) {
     int colon = authority.endsWith("]") ? -1 : authority.lastIndexOf(':');
     String host = colon < 0 ? authority : authority.substring(0, colon);
     if (host.startsWith("[") && host.endsWith("]")) {
-      host = host.substring(1, host.length() - 1);
+      // The zone of an IPv6 address follows an escaped percent sign (RFC 6874).
+      host = host.substring(1, host.length() - 1).replaceFirst("%25(?=.)", "%");
     }
     return new HostPort(host, colon < 0 ? -1 : parsePort(authority.substring(colon + 1)));
   }

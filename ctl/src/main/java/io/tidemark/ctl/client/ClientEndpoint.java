@@ -48,7 +48,7 @@ public record ClientEndpoint(String text, String host, int port, boolean tls, bo
     if (port == 0 || port > MAX_PORT) {
       throw CommandException.badArguments("endpoint \"" + text + "\" has no valid port");
     }
-    String host = tcp.group(2) != null ? tcp.group(2) : tcp.group(3);
+    String host = tcp.group(2) != null ? tcp.group(2).replaceFirst("%25(?=.)", "%") : tcp.group(3);
     return new ClientEndpoint(
         text,
         host.isEmpty() ? "localhost" : host,

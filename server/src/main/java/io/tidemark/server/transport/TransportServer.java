@@ -1,5 +1,6 @@
 package io.tidemark.server.transport;
 
+import io.tidemark.clusterconfig.types.HostPort;
 import com.google.common.base.Throwables;
 import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
@@ -362,6 +363,6 @@ public final class TransportServer implements AutoCloseable {
   }
 
   private static SocketAddress address(URI url) throws IOException {
-    return new InetSocketAddress(InetAddress.getByName(url.getHost()), url.getPort());
+    return new InetSocketAddress(InetAddress.getByName(HostPort.of(url).host()), url.getPort());
   }
 }
