@@ -95,7 +95,9 @@ final class EtcdWal implements Closeable {
     return scan(Channels.newInputStream(last.position(0)), index, firstWrite) != NONE;
   }
 
-  /** Returns the index of the first write after {@code applied}, given that of the earlier files. */
+  /**
+   * Returns the index of the first write after {@code applied}, given that of the earlier files.
+   */
   private static long scan(InputStream file, long applied, long earlier) throws IOException {
     InputStream in = new BufferedInputStream(file);
     long firstWrite = earlier;

@@ -24,8 +24,8 @@ final class EtcdWalTest {
   @TempDir Path directory;
 
   /**
-   * A record is p for a put, l for a login, e for an empty entry or s for a snapshot, and its index.
-   * A slash begins a file. The database has applied entry 5.
+   * A record is p for a put, l for a login, e for an empty entry or s for a snapshot, and its
+   * index. A slash begins a file. The database has applied entry 5.
    */
   @ParameterizedTest
   @CsvSource({

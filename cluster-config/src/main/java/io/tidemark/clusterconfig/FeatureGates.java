@@ -1,19 +1,19 @@
 package io.tidemark.clusterconfig;
 
-import java.net.UnknownHostException;
-import org.bouncycastle.util.IPAddress;
-import io.tidemark.clusterconfig.types.HostPort;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import java.util.List;
-import java.net.URI;
-import java.net.InetAddress;
 import io.tidemark.clusterconfig.types.GoBool;
+import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.clusterconfig.types.Redaction;
+import java.net.InetAddress;
+import java.net.URI;
+import java.net.UnknownHostException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import org.bouncycastle.util.IPAddress;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Parses {@code --feature-gates}. Two of etcd's gates are aliases for flags; the others control

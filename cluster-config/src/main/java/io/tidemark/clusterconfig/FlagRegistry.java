@@ -1,9 +1,9 @@
 package io.tidemark.clusterconfig;
 
-import io.tidemark.clusterconfig.model.RestoreConfig;
 import io.tidemark.clusterconfig.Flag.Kind;
 import io.tidemark.clusterconfig.Flag.Support;
 import io.tidemark.clusterconfig.model.MemberLimits;
+import io.tidemark.clusterconfig.model.RestoreConfig;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -50,8 +50,8 @@ final class FlagValuesLoader {
       ignored.remove("config-file");
       // Lets `recover` leave the file as it is. etcd's flag alone is ignored, as in etcd.
       if (ignored.containsAll(RECOVERY_FLAGS)) {
-        RECOVERY_FLAGS.forEach(
-            name -> flags.assign(name, Objects.requireNonNull(args.values().get(name)), "flag -" + name));
+        RECOVERY_FLAGS.forEach(name ->
+            flags.assign(name, Objects.requireNonNull(args.values().get(name)), "flag -" + name));
         ignored.removeAll(RECOVERY_FLAGS);
       }
       if (!ignored.isEmpty()) {

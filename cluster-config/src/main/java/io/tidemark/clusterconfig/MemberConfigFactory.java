@@ -1,6 +1,5 @@
 package io.tidemark.clusterconfig;
 
-import java.net.InetAddress;
 import io.tidemark.clusterconfig.model.AutoCompactionConfig;
 import io.tidemark.clusterconfig.model.BootstrapConfig;
 import io.tidemark.clusterconfig.model.CorruptionCheckConfig;
@@ -18,6 +17,7 @@ import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.clusterconfig.types.Redaction;
 import io.tidemark.clusterconfig.types.Urls;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -213,7 +213,8 @@ final class MemberConfigFactory {
         flags.bool("read-replica"),
         flags.string("instance-id"),
         flags.bool("force-new-cluster"),
-        flags.longInRange("force-new-cluster-bump-revision", 0, ArchiveConfigReader.MAX_BUMP_REVISION),
+        flags.longInRange(
+            "force-new-cluster-bump-revision", 0, ArchiveConfigReader.MAX_BUMP_REVISION),
         flags.string("discovery-srv"),
         flags.string("discovery-srv-name"));
   }

@@ -112,7 +112,8 @@ class ConfigFileParserTest {
             null,
             List.of(),
             List.of(),
-            false, null),
+            false,
+            null),
         config.security().client());
     assertEquals(
         new TlsInfo(
@@ -126,7 +127,8 @@ class ConfigFileParserTest {
             null,
             List.of("node"),
             List.of(),
-            false, null),
+            false,
+            null),
         config.security().peer());
     assertEquals(
         List.of("TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"), config.security().cipherSuites());

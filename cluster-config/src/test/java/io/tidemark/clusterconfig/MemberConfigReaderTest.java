@@ -1,6 +1,5 @@
 package io.tidemark.clusterconfig;
 
-import java.net.InetAddress;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -18,6 +17,7 @@ import io.tidemark.clusterconfig.model.SecurityConfig;
 import io.tidemark.clusterconfig.model.TlsInfo;
 import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.clusterconfig.types.MemberIds;
+import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -88,12 +88,14 @@ class MemberConfigReaderTest {
         new GrpcKeepaliveConfig(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ofSeconds(20)),
         config.keepalive());
     TlsInfo plain =
-        new TlsInfo(null, null, null, null, null, false, false, null, List.of(), List.of(), false, null);
+        new TlsInfo(
+            null, null, null, null, null, false, false, null, List.of(), List.of(), false, null);
     assertEquals(
         new SecurityConfig(
             plain, plain, List.of(), "TLS1.2", "", 1, "simple", Duration.ofSeconds(300), 10, null),
         config.security());
-    assertEquals(new HttpConfig(List.of("*"), List.of("*"), true, true, false, false), config.http());
+    assertEquals(
+        new HttpConfig(List.of("*"), List.of("*"), true, true, false, false), config.http());
     assertEquals(
         new LoggingConfig(
             LoggingConfig.Level.INFO, LoggingConfig.Format.JSON, List.of("default"), null, null),

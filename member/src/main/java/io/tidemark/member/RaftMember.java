@@ -1,6 +1,5 @@
 package io.tidemark.member;
 
-import io.tidemark.member.monitor.ArchiveMemory;
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.clusterconfig.tls.TlsStats;
@@ -24,6 +23,7 @@ import io.tidemark.member.maintenance.BackgroundTasks;
 import io.tidemark.member.membership.ClusterAdmin;
 import io.tidemark.member.membership.MemberChangeProposer;
 import io.tidemark.member.membership.MembershipManager;
+import io.tidemark.member.monitor.ArchiveMemory;
 import io.tidemark.member.monitor.LeaderContactMonitor;
 import io.tidemark.member.monitor.PeerProber;
 import io.tidemark.member.monitor.StatusReporter;

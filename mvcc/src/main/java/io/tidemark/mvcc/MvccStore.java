@@ -1,6 +1,5 @@
 package io.tidemark.mvcc;
 
-import io.tidemark.mvcc.rocksdb.BatchedCommandCounter;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.log.LogPosition;
@@ -13,6 +12,7 @@ import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.model.StorageStats;
 import io.tidemark.mvcc.read.SharedSnapshot;
 import io.tidemark.mvcc.read.StoreReader;
+import io.tidemark.mvcc.rocksdb.BatchedCommandCounter;
 import io.tidemark.mvcc.rocksdb.FlushScheduler;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.rocksdb.StoreMetadata;

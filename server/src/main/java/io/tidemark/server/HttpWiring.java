@@ -69,7 +69,9 @@ final class HttpWiring {
         resources.add(
             "metrics handler", new MetricsHandler(config.name(), member.metrics(), gauges));
     probeRouter.addGet(
-        "/metrics", metrics.with(scrape -> ClientMetrics.addTo(scrape, methods.clients(), config.http().metricsNameUsers())));
+        "/metrics",
+        metrics.with(scrape ->
+            ClientMetrics.addTo(scrape, methods.clients(), config.http().metricsNameUsers())));
     clientRouter.addGet(
         "/metrics",
         metrics.with(scrape -> {

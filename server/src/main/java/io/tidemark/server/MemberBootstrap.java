@@ -123,7 +123,11 @@ final class MemberBootstrap {
           .log("--force-new-cluster is ignored: the data directory holds no member");
     }
     return ClusterBootstrap.resolveConfig(
-        configured, bootstrapMode(config), force, config.bootstrap().bumpRevision(), environment.addressMapper());
+        configured,
+        bootstrapMode(config),
+        force,
+        config.bootstrap().bumpRevision(),
+        environment.addressMapper());
   }
 
   private static StartupMode bootstrapMode(MemberConfig config) {

@@ -1,7 +1,7 @@
 package io.tidemark.server;
 
-import java.lang.reflect.Array;
 import java.lang.invoke.MethodHandle;
+import java.lang.reflect.Array;
 import java.util.Optional;
 import sun.misc.Signal;
 
@@ -37,9 +37,9 @@ final class ProcessExit {
   }
 
   /**
-   * Exits at once, from a shutdown hook. Even {@link Runtime#halt} runs RocksDB's destructors, which
-   * wait for a flush with its many fsyncs. Returns only on a JDK without {@code java.lang.foreign},
-   * which is also why that is called by reflection.
+   * Exits at once, from a shutdown hook. Even {@link Runtime#halt} runs RocksDB's destructors,
+   * which wait for a flush with its many fsyncs. Returns only on a JDK without {@code
+   * java.lang.foreign}, which is also why that is called by reflection.
    */
   static void exitWithoutCleanup() {
     try {
@@ -47,7 +47,8 @@ final class ProcessExit {
       Object linker = linkerType.getMethod("nativeLinker").invoke(null);
       Object libc = linkerType.getMethod("defaultLookup").invoke(linker);
       Optional<?> symbol =
-          (Optional<?>) foreign("SymbolLookup").getMethod("find", String.class).invoke(libc, "_exit");
+          (Optional<?>)
+              foreign("SymbolLookup").getMethod("find", String.class).invoke(libc, "_exit");
       Object parameters = Array.newInstance(foreign("MemoryLayout"), 1);
       Array.set(parameters, 0, foreign("ValueLayout").getField("JAVA_INT").get(null));
       Class<?> descriptorType = foreign("FunctionDescriptor");
@@ -56,7 +57,8 @@ final class ProcessExit {
       Object options = Array.newInstance(foreign("Linker$Option"), 0);
       Object exit =
           linkerType
-              .getMethod("downcallHandle", foreign("MemorySegment"), descriptorType, options.getClass())
+              .getMethod(
+                  "downcallHandle", foreign("MemorySegment"), descriptorType, options.getClass())
               .invoke(linker, symbol.orElseThrow(), descriptor, options);
       ((MethodHandle) exit).invokeExact(status);
     } catch (Throwable unavailable) {

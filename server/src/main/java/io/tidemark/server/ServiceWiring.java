@@ -1,6 +1,5 @@
 package io.tidemark.server;
 
-import io.tidemark.server.service.InitialMemberNames;
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.clusterconfig.AuditLogConfig;
 import io.tidemark.clusterconfig.MemberConfig;
@@ -37,6 +36,7 @@ import io.tidemark.server.service.ClientUsageSampler;
 import io.tidemark.server.service.ClusterService;
 import io.tidemark.server.service.ConsoleService;
 import io.tidemark.server.service.HealthService;
+import io.tidemark.server.service.InitialMemberNames;
 import io.tidemark.server.service.KvService;
 import io.tidemark.server.service.auth.AuthService;
 import io.tidemark.server.service.auth.AuthenticationManager;
@@ -149,7 +149,11 @@ record ServiceWiring(
     new KvService(context, limits.maxRequestBytes()).register(methods);
     new AuthService(context, authManager).register(methods);
     new ClusterService(
-            context, bootstrap.token(), bootstrap.strictReconfigCheck(), limits.maxLearners(), new InitialMemberNames(raftConfig.initialMembers(), bootstrap.initialCluster()))
+            context,
+            bootstrap.token(),
+            bootstrap.strictReconfigCheck(),
+            limits.maxLearners(),
+            new InitialMemberNames(raftConfig.initialMembers(), bootstrap.initialCluster()))
         .register(methods);
     new MaintenanceService(
             context,

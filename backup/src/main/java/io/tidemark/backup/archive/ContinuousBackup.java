@@ -1,6 +1,5 @@
 package io.tidemark.backup.archive;
 
-import io.tidemark.member.monitor.ArchiveMemory;
 import io.tidemark.api.tidemarkpb.BackupStatus;
 import io.tidemark.backup.BackupThrottle;
 import io.tidemark.backup.SnapshotFileWriter;
@@ -9,6 +8,7 @@ import io.tidemark.backup.archive.TimelineWriter.Start;
 import io.tidemark.clusterconfig.model.BackupConfig;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.common.concurrent.DaemonThreads;
+import io.tidemark.member.monitor.ArchiveMemory;
 import io.tidemark.mvcc.ReadView;
 import java.io.IOException;
 import java.time.Duration;
@@ -112,7 +112,12 @@ public final class ContinuousBackup implements AutoCloseable {
    *
    * @param name the member's name, used in thread names
    */
-  public ContinuousBackup(String name, Archive archive, BackupConfig config, BackupSource member, ArchiveMemory memory) {
+  public ContinuousBackup(
+      String name,
+      Archive archive,
+      BackupConfig config,
+      BackupSource member,
+      ArchiveMemory memory) {
     this.archive = archive;
     this.memory = memory;
     this.config = config;

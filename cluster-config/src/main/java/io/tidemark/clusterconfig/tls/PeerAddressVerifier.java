@@ -1,6 +1,5 @@
 package io.tidemark.clusterconfig.tls;
 
-import java.util.Locale;
 import io.tidemark.clusterconfig.types.DnsRecords;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -9,6 +8,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;

@@ -1,11 +1,11 @@
 package io.tidemark.clusterconfig.types;
 
-import java.net.InetAddress;
-import java.util.ArrayList;
-import java.util.List;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.URI;
+import java.util.ArrayList;
 import java.util.Hashtable;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;

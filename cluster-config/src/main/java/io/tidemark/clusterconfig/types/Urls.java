@@ -48,7 +48,12 @@ public final class Urls {
       int colon = Math.max(0, text.indexOf(':'));
       url = new URI(text.substring(0, colon).toLowerCase(Locale.ROOT) + text.substring(colon));
     } catch (URISyntaxException e) {
-      errors.add("parse \"" + shown + "\": " + e.getReason() + (text.contains("%25") ? "; give an IPv6 zone as the index of its interface" : ""));
+      errors.add(
+          "parse \""
+              + shown
+              + "\": "
+              + e.getReason()
+              + (text.contains("%25") ? "; give an IPv6 zone as the index of its interface" : ""));
       return null;
     }
     String scheme = url.getScheme();
@@ -137,7 +142,9 @@ public final class Urls {
    */
   public static String serverName(URI url) {
     String host = HostPort.of(url).host();
-    return isUnix(url) && host.isEmpty() ? "localhost" : host.replaceFirst("%.*", ""); // certificates have no zones
+    return isUnix(url) && host.isEmpty()
+        ? "localhost"
+        : host.replaceFirst("%.*", ""); // certificates have no zones
   }
 
   /** Returns whether the scheme is {@code unix} or {@code unixs}. */

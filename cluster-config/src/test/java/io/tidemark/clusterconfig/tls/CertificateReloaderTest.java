@@ -277,7 +277,8 @@ class CertificateReloaderTest {
             crlFile == null ? null : directory.resolve(crlFile),
             names,
             hosts,
-            false, null),
+            false,
+            null),
         new CertificateReloader.Listener() {
           @Override
           public void onReloaded() {

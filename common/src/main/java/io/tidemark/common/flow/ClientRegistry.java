@@ -108,7 +108,8 @@ public final class ClientRegistry {
       nextUserCheck = Math.max(MAX_GROUPS, 2 * users.size());
     }
     Map<String, Group> groups = userGroups;
-    return users.computeIfAbsent(name, absent -> open(USER_PREFIX + name, USER_PREFIX + name, groups));
+    return users.computeIfAbsent(
+        name, absent -> open(USER_PREFIX + name, USER_PREFIX + name, groups));
   }
 
   private synchronized ClientAccount open(

@@ -111,7 +111,8 @@ public record ArchiveFixture(String url, Path keyFile, Path scratch) {
     Result result =
         run(
             "restore",
-            Stream.concat(Stream.of("--data-dir=" + dataDir, "--bump-revision=0"), Stream.of(arguments))
+            Stream.concat(
+                    Stream.of("--data-dir=" + dataDir, "--bump-revision=0"), Stream.of(arguments))
                 .toArray(String[]::new));
     assertEquals(0, result.exitCode(), result::describe);
     try (MvccStore store =

@@ -1,6 +1,5 @@
 package io.tidemark.it.backup;
 
-import io.tidemark.backup.SnapshotRestore;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -12,6 +11,7 @@ import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseTimeToLiveRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.PutResponse;
+import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.it.backup.ArchiveFixture.Hash;
 import io.tidemark.it.backup.ArchiveFixture.Range;
 import io.tidemark.it.support.ClustersExtension;

@@ -42,7 +42,8 @@ final class EtcdImportIT {
     List<Consumer<MemberClient>> writes =
         List.of(
             client -> client.put("key", "value").orThrow(),
-            client -> client.lease().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build()));
+            client ->
+                client.lease().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build()));
     for (Consumer<MemberClient> write : writes) {
       write.accept(etcd.client(0));
       etcd.kill(0);

@@ -1,19 +1,19 @@
 package io.tidemark.it.chaos;
 
-import io.tidemark.tools.chaos.nemesis.StraceInjector;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-import java.nio.file.Path;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidemark.checker.EventLog;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.HistoryAssertions;
 import io.tidemark.tools.chaos.history.KvOperation;
 import io.tidemark.tools.chaos.history.KvWorkload;
+import io.tidemark.tools.chaos.nemesis.StraceInjector;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.harness.ReplicaStates;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

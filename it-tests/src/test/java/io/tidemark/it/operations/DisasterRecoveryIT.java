@@ -1,6 +1,5 @@
 package io.tidemark.it.operations;
 
-import java.nio.charset.StandardCharsets;
 import static io.tidemark.tools.process.MemberProcess.REMOVED_LINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -24,6 +23,7 @@ import io.tidemark.tools.process.PortAllocator;
 import io.tidemark.tools.process.Product;
 import io.tidemark.tools.process.TimeoutScale;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -215,13 +215,15 @@ class DisasterRecoveryIT {
         "data-dir:\t%s\t# comment\r\nlisten-client-urls: %s\r\nadvertise-client-urls: %2$s\r\nlisten-peer-urls: %s\r\ninitial-advertise-peer-urls: %3$s\r\n"
             .formatted(spec.dataDir(), spec.clientUrl(), spec.peerUrl());
     Path file = Files.writeString(spec.home().resolve("etcd.yml"), yaml, StandardCharsets.UTF_16);
-    assertSucceeds(ExternalCommand.of(Product.script("recover").toString(), "--config-file=" + file));
+    assertSucceeds(
+        ExternalCommand.of(Product.script("recover").toString(), "--config-file=" + file));
 
     cluster.restart(0);
     RangeResponse read = cluster.client(0).get("key").orThrow();
     assertEquals("value", read.getKvs(0).getValue().toStringUtf8());
     assertEquals(1_000_000_002, read.getHeader().getRevision());
-    Result resumed = ctl("--endpoints=" + cluster.endpoint(0), "watch", "key", "--rev=4").run(TIMEOUT);
+    Result resumed =
+        ctl("--endpoints=" + cluster.endpoint(0), "watch", "key", "--rev=4").run(TIMEOUT);
     assertTrue(resumed.err().contains("has been compacted"), resumed::describe);
     assertEquals(
         1_000_000_003, cluster.client(0).put("key", "new").orThrow().getHeader().getRevision());

@@ -64,7 +64,11 @@ class EtcdDataDirImportIT {
 
   @Test
   void printedCommandImportsEtcdDataDir() throws IOException {
-    assertSucceeds(ExternalCommand.of("sh", "-c", startAndExpectImportHint(etcd.dataDir(), "--wal-dir=" + directory.resolve("wal"))));
+    assertSucceeds(
+        ExternalCommand.of(
+            "sh",
+            "-c",
+            startAndExpectImportHint(etcd.dataDir(), "--wal-dir=" + directory.resolve("wal"))));
     assertServesKey(etcd.home().resolve("m0.tidemark"));
   }
 

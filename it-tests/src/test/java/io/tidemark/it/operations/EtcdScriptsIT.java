@@ -1,13 +1,12 @@
 package io.tidemark.it.operations;
 
-import io.tidemark.api.etcdserverpb.Member;
-import java.util.Set;
 import static io.tidemark.tools.process.MemberProcess.READY_LINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.RequiresEtcd37;
 import io.tidemark.tools.harness.ClusterSpec;
@@ -25,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -125,12 +125,17 @@ final class EtcdScriptsIT {
     cluster.all().forEach(cluster::eraseData);
     cluster.restartAll(Set.of(0, 1));
     List<Member> members = cluster.client(0).memberList().orThrow().getMembersList();
-    assertEquals(List.of("m0", "m1", "m2"), members.stream().map(Member::getName).sorted().toList());
+    assertEquals(
+        List.of("m0", "m1", "m2"), members.stream().map(Member::getName).sorted().toList());
 
     Member running = members.stream().filter(m -> m.getName().equals("m1")).findAny().orElseThrow();
     assertEquals(
         members,
-        cluster.client(0).memberUpdate(running.getID(), running.getPeerURLs(0)).orThrow().getMembersList());
+        cluster
+            .client(0)
+            .memberUpdate(running.getID(), running.getPeerURLs(0))
+            .orThrow()
+            .getMembersList());
 
     Member absent = members.stream().filter(m -> m.getName().equals("m2")).findAny().orElseThrow();
     cluster.client(0).memberRemove(absent.getID()).orThrow();

@@ -130,8 +130,7 @@ class MonitoringIT {
       awaitUnderLoad(cluster, () -> rulesNotInactiveSince(complete, prometheus));
 
       // TidemarkMemberLagging looks further back than this test runs, and relies on this equality.
-      String caughtUp =
-          "tidemark_applied_index == scalar(max(tidemark_leader_commit_index))";
+      String caughtUp = "tidemark_applied_index == scalar(max(tidemark_leader_commit_index))";
       Await.until(
           "an idle cluster without lag", TIMEOUT, () -> prometheus.query(caughtUp).size() == 3);
 

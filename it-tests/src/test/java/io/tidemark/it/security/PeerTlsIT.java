@@ -1,8 +1,7 @@
 package io.tidemark.it.security;
 
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import io.tidemark.tools.process.ExternalCommand;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -16,6 +15,7 @@ import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.harness.ReplicaStates;
 import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.OutputLog;
 import io.tidemark.tools.process.Product;

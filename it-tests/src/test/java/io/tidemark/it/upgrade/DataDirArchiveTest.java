@@ -75,7 +75,9 @@ final class DataDirArchiveTest {
   private static void assertReads(byte[] archive, Path directory) throws Exception {
     unzip(archive, directory);
     Path dataDir = directory.resolve("restored");
-    Result restored = backupIn(directory).run("restore", "--latest", "--bump-revision=0", "--data-dir=" + dataDir);
+    Result restored =
+        backupIn(directory)
+            .run("restore", "--latest", "--bump-revision=0", "--data-dir=" + dataDir);
     assertEquals(0, restored.exitCode(), restored::describe);
     assertServesTheRecordedState(dataDir);
     assertServesTheRecordedState(directory);

@@ -84,7 +84,11 @@ public final class ClusterBootstrap implements AutoCloseable {
    * @throws IOException if the member cannot start; the message is etcd's where etcd has one
    */
   public static RaftMemberConfig resolveConfig(
-      RaftMemberConfig flags, StartupMode mode, boolean force, long bumpRevision, PeerAddressMapper addressMapper)
+      RaftMemberConfig flags,
+      StartupMode mode,
+      boolean force,
+      long bumpRevision,
+      PeerAddressMapper addressMapper)
       throws IOException {
     try (ClusterBootstrap bootstrap =
         new ClusterBootstrap(new StartupPolicy(flags, mode, force), addressMapper)) {

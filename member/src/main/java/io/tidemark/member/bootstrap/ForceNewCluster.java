@@ -91,7 +91,11 @@ final class ForceNewCluster {
 
   /** Applies the log, removes all other members from the store, and closes the replica. */
   private static void replayAndRemovePeers(
-      OfflineLog log, RaftMemberConfig stored, RaftMemberConfig config, LocalReplica replica, long bumpRevision)
+      OfflineLog log,
+      RaftMemberConfig stored,
+      RaftMemberConfig config,
+      LocalReplica replica,
+      long bumpRevision)
       throws IOException {
     try {
       try (ReadView view = replica.view()) {
@@ -119,7 +123,8 @@ final class ForceNewCluster {
       Files.deleteIfExists(directory.resolve(LeaderHistory.FILE_NAME));
       Files.deleteIfExists(directory.resolve(AppliedPositionFile.FILE_NAME));
       // Use at least term 1 and index 1, so that the position differs from that of a new store.
-      replica.forceNewCluster(Math.max(1, last.term()), Math.max(1, last.index() + 1), self, bumpRevision);
+      replica.forceNewCluster(
+          Math.max(1, last.term()), Math.max(1, last.index() + 1), self, bumpRevision);
       LOG.warn(
           "{}: forced a new single-member cluster; applied {} more log entries, removed"
               + " members: {}",

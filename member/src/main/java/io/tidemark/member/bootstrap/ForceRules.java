@@ -43,7 +43,8 @@ record ForceRules(MemberMetadata metadata, List<String> localUrls, List<PeerView
     }
     for (DescribeClusterResponse peer : cluster) {
       if (peer.getHasLeader()) {
-        return refusal("the member at " + String.join(",", peer.getPeerUrlsList()) + " has a leader");
+        return refusal(
+            "the member at " + String.join(",", peer.getPeerUrlsList()) + " has a leader");
       }
       List<Member> voters = peer.getMembersList().stream().filter(m -> !m.getIsLearner()).toList();
       if (2 * voters.stream().filter(m -> running.contains(m.getID())).count() > voters.size()) {

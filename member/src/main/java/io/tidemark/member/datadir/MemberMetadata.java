@@ -1,8 +1,8 @@
 package io.tidemark.member.datadir;
 
-import io.tidemark.api.peerpb.ArchiveMark;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.metadatapb.MetadataRecord;
+import io.tidemark.api.peerpb.ArchiveMark;
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.member.config.RaftMemberConfig;

@@ -1,7 +1,5 @@
 package io.tidemark.member.bootstrap;
 
-import io.tidemark.member.config.RaftMemberConfig;
-import org.junit.jupiter.api.function.Executable;
 import static io.tidemark.member.membership.ClusterMembershipTest.addUnchecked;
 import static io.tidemark.member.membership.ClusterMembershipTest.applyChange;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -11,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.config.DirectoryIdentity;
+import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.testing.TestCluster;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftLimits;
@@ -29,6 +28,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests which real members {@code --force-new-cluster} stops, and that they stay stopped. */
@@ -167,8 +167,8 @@ final class FenceTest {
       cluster.putSync(0, "k", "new");
       RaftMemberConfig flags = cluster.initialMemberConfig(2);
       List<PeerInfo> onlyItself = cluster.initialMembers().subList(2, 3);
-      assertRefused(
-          () -> TestCluster.force(flags.withIdentity(flags.clusterId(), flags.memberId(), onlyItself)));
+      assertRefused(() ->
+          TestCluster.force(flags.withIdentity(flags.clusterId(), flags.memberId(), onlyItself)));
 
       assertTrue(cluster.start(2).awaitReady(READY));
       assertEquals("new", cluster.read(2, "k"));

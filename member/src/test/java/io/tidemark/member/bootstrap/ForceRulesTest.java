@@ -36,7 +36,9 @@ final class ForceRulesTest {
     return "http://m" + id + ":2380";
   }
 
-  /** A peer is its ID, then L if it has a leader, R if it knows 1 as removed, X if it is foreign. */
+  /**
+   * A peer is its ID, then L if it has a leader, R if it knows 1 as removed, X if it is foreign.
+   */
   private static ForceRules rules(int localUrl, String peers) {
     return new ForceRules(
         LOCAL,

@@ -1,15 +1,15 @@
 package io.tidemark.mvcc.rocksdb;
 
 import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.model.SystemTable;
-import io.tidemark.mvcc.schema.KeyCodec;
 import io.tidemark.common.io.DurableFiles;
 import io.tidemark.common.io.Volumes;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.model.StorageStats;
+import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CountIndexConfig;
+import io.tidemark.mvcc.schema.KeyCodec;
 import io.tidemark.mvcc.schema.StoreState;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,7 +22,6 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyDescriptor;

@@ -225,8 +225,8 @@ final class RocksDbOptions implements AutoCloseable {
 
   /**
    * Returns a copy that compacts long runs of tombstones, which scans would have to pass. {@link
-   * TombstoneIndex} knows only those of keys and their attachments to leases, and not after a restart. RocksJava has the
-   * setter only in {@link Options}.
+   * TombstoneIndex} knows only those of keys and their attachments to leases, and not after a
+   * restart. RocksJava has the setter only in {@link Options}.
    */
   private ColumnFamilyOptions compactingTombstones(ColumnFamilyOptions options) {
     Options combined = register(new Options(register(new DBOptions()), options));

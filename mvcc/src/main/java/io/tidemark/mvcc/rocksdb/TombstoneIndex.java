@@ -1,10 +1,8 @@
 package io.tidemark.mvcc.rocksdb;
 
-import java.util.concurrent.ConcurrentHashMap;
-import org.rocksdb.Snapshot;
-import io.tidemark.mvcc.schema.KeyCodec;
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.schema.ColumnFamily;
+import io.tidemark.mvcc.schema.KeyCodec;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -14,21 +12,23 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
+import org.rocksdb.Snapshot;
 import org.rocksdb.Status;
 
 /**
- * Remembers the key ranges that contain only RocksDB tombstones, so that a {@link RowIterator} seeks
- * past them. There is one index for {@code keys}, and one for the keys that are attached to leases.
- * Otherwise, each read of a queue or a lock would step over every key that was deleted there, and
- * each permission check of a lease over every key that it has had, since the last RocksDB
- * compaction. RocksDB's own remedies do not bound
- * this cost: its range tombstones do not skip entries of the same memtable, and a flush after every
- * few deletions would write thousands of files.
+ * Remembers the key ranges that contain only RocksDB tombstones, so that a {@link RowIterator}
+ * seeks past them. There is one index for {@code keys}, and one for the keys that are attached to
+ * leases. Otherwise, each read of a queue or a lock would step over every key that was deleted
+ * there, and each permission check of a lease over every key that it has had, since the last
+ * RocksDB compaction. RocksDB's own remedies do not bound this cost: its range tombstones do not
+ * skip entries of the same memtable, and a flush after every few deletions would write thousands of
+ * files.
  *
  * <p>A deleted key that borders on a range, and a sample of the others, is expanded to the range
  * between the neighboring keys. A created key splits its range. Each range starts directly after an
@@ -92,7 +92,10 @@ public final class TombstoneIndex {
   boolean covers(ColumnFamily other, byte @Nullable [] from, byte @Nullable [] end) {
     return other == family
         && (prefixEnd == null
-            || (from != null && end != null && covers(from) && !TombstoneRange.isBelow(prefixEnd, end)));
+            || (from != null
+                && end != null
+                && covers(from)
+                && !TombstoneRange.isBelow(prefixEnd, end)));
   }
 
   /** Returns whether a row of the index's column family is in the index. */

@@ -1,10 +1,10 @@
 package io.tidemark.mvcc.txn;
 
-import io.tidemark.mvcc.rocksdb.BatchedCommandCounter;
-import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.mvcc.count.CountBucketWriter;
 import io.tidemark.mvcc.count.KeyCountDeltas;
+import io.tidemark.mvcc.rocksdb.BatchedCommandCounter;
 import io.tidemark.mvcc.rocksdb.LongKeyCounter;
 import io.tidemark.mvcc.rocksdb.RocksDbBackend;
 import io.tidemark.mvcc.rocksdb.RowBatch;

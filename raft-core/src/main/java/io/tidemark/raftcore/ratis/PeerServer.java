@@ -1,6 +1,5 @@
 package io.tidemark.raftcore.ratis;
 
-import io.tidemark.raftcore.ratis.transport.PeerTls;
 import io.grpc.DecompressorRegistry;
 import io.grpc.Metadata;
 import io.grpc.Server;
@@ -19,11 +18,11 @@ import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.net.ConnectionQuota;
 import io.tidemark.common.net.EventLoops;
 import io.tidemark.common.net.SocketGroup;
-import io.tidemark.common.net.TlsAcceptor;
 import io.tidemark.raftcore.config.RaftNodeConfig;
 import io.tidemark.raftcore.ratis.handler.RaftService;
 import io.tidemark.raftcore.ratis.rpc.PeerCompression;
 import io.tidemark.raftcore.ratis.transport.PeerConnectionLimiter;
+import io.tidemark.raftcore.ratis.transport.PeerTls;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import java.io.IOException;
 import java.io.UncheckedIOException;

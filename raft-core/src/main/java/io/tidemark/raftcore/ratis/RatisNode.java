@@ -1,6 +1,5 @@
 package io.tidemark.raftcore.ratis;
 
-import io.tidemark.raftcore.ratis.workaround.LogWorkerDrain;
 import com.google.common.base.Suppliers;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
@@ -58,6 +57,7 @@ import io.tidemark.raftcore.ratis.workaround.ConfigurationPurger;
 import io.tidemark.raftcore.ratis.workaround.ElectionControl;
 import io.tidemark.raftcore.ratis.workaround.FlushIndexGuard;
 import io.tidemark.raftcore.ratis.workaround.HardStateWriter;
+import io.tidemark.raftcore.ratis.workaround.LogWorkerDrain;
 import io.tidemark.raftcore.ratis.workaround.RatisServerCloser;
 import io.tidemark.raftcore.ratis.workaround.SegmentChannel;
 import io.tidemark.raftcore.ratis.workaround.StateMachineUpdaterFix;

@@ -40,7 +40,8 @@ public final class ClientMetrics {
 
   /** Adds the usage of each host, and of each user or of all users together. */
   public static void addTo(Scrape scrape, ClientRegistry clients, boolean namesUsers) {
-    for (ClientAccount group : namesUsers ? clients.groupTotals() : clients.totalsWithoutUserNames()) {
+    for (ClientAccount group :
+        namesUsers ? clients.groupTotals() : clients.totalsWithoutUserNames()) {
       String name = group.name();
       QUANTITIES.forEach(
           (metric, usage) -> scrape.add(metric, (double) group.get(usage), LABEL, name));

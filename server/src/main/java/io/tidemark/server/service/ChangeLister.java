@@ -42,7 +42,10 @@ final class ChangeLister implements EventFilter {
     this.access = access;
     KeyRangeSet excluded = new KeyRangeSet();
     request.getExcludedPrefixesList().forEach(prefix -> excluded.add(KeyRange.prefix(prefix)));
-    this.ranges = access.listedRanges().stream().flatMap(part -> excluded.complementIn(part).stream()).toList();
+    this.ranges =
+        access.listedRanges().stream()
+            .flatMap(part -> excluded.complementIn(part).stream())
+            .toList();
     ranges.forEach(keys::add);
   }
 
@@ -129,7 +132,9 @@ final class ChangeLister implements EventFilter {
 
   private KeyVersion describe(Change change, @Nullable RevisionStamp stamp) {
     KeyValue kv = change.current();
-    KeyVersion.Builder version = stamped(kv.getModRevision(), stamp, access.showsWriterOf(kv.getKey())).setDeleted(change.deletion());
+    KeyVersion.Builder version =
+        stamped(kv.getModRevision(), stamp, access.showsWriterOf(kv.getKey()))
+            .setDeleted(change.deletion());
     if (!request.getValues()) {
       return version.setKv(kv.toBuilder().clearValue()).build();
     }

@@ -1,19 +1,19 @@
 package io.tidemark.server.service;
 
-import io.tidemark.api.etcdserverpb.MemberPromoteResponse;
-import io.tidemark.api.etcdserverpb.MemberUpdateResponse;
-import io.tidemark.api.etcdserverpb.MemberRemoveResponse;
-import io.tidemark.api.etcdserverpb.MemberAddResponse;
-import com.google.protobuf.Message;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.ClusterGrpc;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.MemberAddRequest;
+import io.tidemark.api.etcdserverpb.MemberAddResponse;
 import io.tidemark.api.etcdserverpb.MemberListRequest;
 import io.tidemark.api.etcdserverpb.MemberListResponse;
+import io.tidemark.api.etcdserverpb.MemberPromoteResponse;
+import io.tidemark.api.etcdserverpb.MemberRemoveResponse;
+import io.tidemark.api.etcdserverpb.MemberUpdateResponse;
 import io.tidemark.clusterconfig.types.MemberIds;
 import io.tidemark.clusterconfig.types.PeerUrls;
 import io.tidemark.mvcc.ReadView;
@@ -41,7 +41,11 @@ import java.util.concurrent.TimeUnit;
  * @param maxLearners the maximum number of learners in the cluster
  */
 public record ClusterService(
-    ServiceContext context, String clusterToken, boolean strictReconfigCheck, int maxLearners, InitialMemberNames names) {
+    ServiceContext context,
+    String clusterToken,
+    boolean strictReconfigCheck,
+    int maxLearners,
+    InitialMemberNames names) {
   private static final Metadata.Key<String> READ_REPLICA =
       Metadata.Key.of("tidemark-read-replica", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -53,17 +57,23 @@ public record ClusterService(
             ClusterGrpc.getMemberRemoveMethod(),
             (request, responder) ->
                 changeMembers(
-                    new MemberChange.Remove(request.getID(), strictReconfigCheck), MemberRemoveResponse.newBuilder(), responder))
+                    new MemberChange.Remove(request.getID(), strictReconfigCheck),
+                    MemberRemoveResponse.newBuilder(),
+                    responder))
         .add(
             ClusterGrpc.getMemberUpdateMethod(),
             (request, responder) ->
                 changeMembers(
-                    new MemberChange.Update(request.getID(), request.getPeerURLsList()), MemberUpdateResponse.newBuilder(), responder))
+                    new MemberChange.Update(request.getID(), request.getPeerURLsList()),
+                    MemberUpdateResponse.newBuilder(),
+                    responder))
         .add(
             ClusterGrpc.getMemberPromoteMethod(),
             (request, responder) ->
                 changeMembers(
-                    new MemberChange.Promote(request.getID(), strictReconfigCheck), MemberPromoteResponse.newBuilder(), responder));
+                    new MemberChange.Promote(request.getID(), strictReconfigCheck),
+                    MemberPromoteResponse.newBuilder(),
+                    responder));
   }
 
   private void memberList(MemberListRequest request, Responder responder) {
@@ -77,7 +87,10 @@ public record ClusterService(
   private ByteString memberListResponse(ReadView view) {
     return MemberListResponse.newBuilder()
         .setHeader(context.header(0))
-        .addAllMembers(context.writeHandler().admin().withPendingVoters(MemberTable.members(view)).stream().map(names::withName).toList())
+        .addAllMembers(
+            context.writeHandler().admin().withPendingVoters(MemberTable.members(view)).stream()
+                .map(names::withName)
+                .toList())
         .build()
         .toByteString();
   }
@@ -108,10 +121,16 @@ public record ClusterService(
         readReplica
             ? MemberChange.Add.ofReadReplica(member)
             : new MemberChange.Add(member, strictReconfigCheck, maxLearners),
-        MemberAddResponse.newBuilder(), responder);
+        MemberAddResponse.newBuilder(),
+        responder);
   }
 
   private void changeMembers(MemberChange change, Message.Builder response, Responder responder) {
-    context.writeHandler().propose(new Command.ChangeMembers(change), responder, encoded -> names.withNames(encoded, response));
+    context
+        .writeHandler()
+        .propose(
+            new Command.ChangeMembers(change),
+            responder,
+            encoded -> names.withNames(encoded, response));
   }
 }

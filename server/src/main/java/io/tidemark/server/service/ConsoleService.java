@@ -195,7 +195,8 @@ public record ConsoleService(
       responder.fail(EtcdError.EMPTY_KEY);
       return;
     }
-    HistoryAccess access = new HistoryAccess(new KeyRange(request.getKey(), ByteString.EMPTY), false);
+    HistoryAccess access =
+        new HistoryAccess(new KeyRange(request.getKey(), ByteString.EMPTY), false);
     context.scan(
         request.getLinearizable(),
         access,
@@ -219,7 +220,8 @@ public record ConsoleService(
             return false;
           }
           KeyVersion.Builder keyVersion =
-              ChangeLister.stamped(version.revision(), StampTable.find(view, version.revision()), showsWriter);
+              ChangeLister.stamped(
+                  version.revision(), StampTable.find(view, version.revision()), showsWriter);
           if (version.kv() == null) {
             response.addVersions(keyVersion.setDeleted(true));
           } else {

@@ -14,8 +14,8 @@ import java.util.Map;
 
 /**
  * Names the initial members that have never started, as etcd does, because scripts find a member by
- * its name. The member table gets a name only from the member itself, and its absence tells that the
- * member has not voted yet. Immutable.
+ * its name. The member table gets a name only from the member itself, and its absence tells that
+ * the member has not voted yet. Immutable.
  */
 public final class InitialMemberNames {
   private final Map<Long, String> names = new HashMap<>();
@@ -50,7 +50,8 @@ public final class InitialMemberNames {
     }
     FieldDescriptor members = response.getDescriptorForType().findFieldByName("members");
     for (int i = 0; i < response.getRepeatedFieldCount(members); i++) {
-      response.setRepeatedField(members, i, withName((Member) response.getRepeatedField(members, i)));
+      response.setRepeatedField(
+          members, i, withName((Member) response.getRepeatedField(members, i)));
     }
     return response.build().toByteString();
   }

@@ -1,6 +1,5 @@
 package io.tidemark.server.transport;
 
-import io.tidemark.clusterconfig.types.HostPort;
 import com.google.common.base.Throwables;
 import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
@@ -19,6 +18,7 @@ import io.tidemark.clusterconfig.tls.CertificateReloader;
 import io.tidemark.clusterconfig.tls.LoggingReloadListener;
 import io.tidemark.clusterconfig.tls.TlsConfig;
 import io.tidemark.clusterconfig.tls.TlsStats;
+import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.common.net.ConnectionQuota;
 import io.tidemark.common.net.EventLoops;

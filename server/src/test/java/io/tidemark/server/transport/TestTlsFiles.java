@@ -49,7 +49,8 @@ final class TestTlsFiles {
         null,
         List.of(),
         List.of(),
-        false, null);
+        false,
+        null);
   }
 
   /** Returns a client context that trusts the CA of the server certificates. */

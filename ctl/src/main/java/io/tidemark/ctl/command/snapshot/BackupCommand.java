@@ -1,7 +1,5 @@
 package io.tidemark.ctl.command.snapshot;
 
-import io.tidemark.clusterconfig.model.RestoreConfig;
-import java.nio.file.LinkOption;
 import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.backup.archive.Archive;
 import io.tidemark.backup.archive.ArchiveListener;
@@ -9,6 +7,7 @@ import io.tidemark.backup.archive.ArchiveRestorer;
 import io.tidemark.backup.archive.ArchiveVerifier;
 import io.tidemark.backup.archive.Catalog;
 import io.tidemark.backup.archive.RestorePoint;
+import io.tidemark.clusterconfig.model.RestoreConfig;
 import io.tidemark.common.io.JsonText;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
@@ -21,6 +20,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;

@@ -1,15 +1,14 @@
 package io.tidemark.ctl.command.snapshot;
 
-import picocli.CommandLine.Option;
-import org.jspecify.annotations.Nullable;
-import java.io.IOException;
 import io.tidemark.backup.EtcdDatabase;
 import io.tidemark.ctl.command.CliCommand;
-import java.nio.file.Files;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**

@@ -1,6 +1,5 @@
 package io.tidemark.ctl.command.snapshot;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.command.CliContext;
@@ -8,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**

@@ -1,6 +1,5 @@
 package io.tidemark.raftcore.ratis.handler;
 
-import io.tidemark.raftcore.ratis.workaround.LogWorkerDrain;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -9,6 +8,7 @@ import io.tidemark.raftcore.ratis.replication.DivergenceDetector;
 import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
 import io.tidemark.raftcore.ratis.rpc.TermFence;
 import io.tidemark.raftcore.ratis.workaround.CommitNotifications;
+import io.tidemark.raftcore.ratis.workaround.LogWorkerDrain;
 import java.util.function.ObjLongConsumer;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;

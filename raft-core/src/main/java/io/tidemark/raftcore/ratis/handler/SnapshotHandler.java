@@ -1,11 +1,11 @@
 package io.tidemark.raftcore.ratis.handler;
 
-import io.grpc.Status;
-import io.tidemark.raftcore.ratis.workaround.LogWorkerDrain;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
+import io.grpc.Status;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.raftcore.ratis.rpc.TermFence;
+import io.tidemark.raftcore.ratis.workaround.LogWorkerDrain;
 import io.tidemark.raftcore.snapshot.SnapshotReceiver;
 import java.util.function.LongConsumer;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;

@@ -42,6 +42,10 @@ final class BrokenFiles {
     CRC32C checksum = new CRC32C();
     checksum.update(content);
     return segment.resolveSibling(
-        "cut-" + segment.getFileName() + "-" + offset + "-%08x.broken".formatted(checksum.getValue()));
+        "cut-"
+            + segment.getFileName()
+            + "-"
+            + offset
+            + "-%08x.broken".formatted(checksum.getValue()));
   }
 }

@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
  * <p>After a power failure, any sector of the records that were waiting for an fsync may read as
  * zeros. Ratis fails to open such a log because of the checksum, although none of these records was
  * acknowledged. Conversely, it silently drops acknowledged records that are all zeros or run past
- * the end of the file. This class runs before Ratis opens the log: it moves a torn write to {@link BrokenFiles} and
- * rejects any other damage.
+ * the end of the file. This class runs before Ratis opens the log: it moves a torn write to {@link
+ * BrokenFiles} and rejects any other damage.
  *
  * <p>As in etcd's WAL, the first invalid record counts as torn only if it contains a sector of
  * zeros or runs past the end of the file. Unlike in etcd, it must also be newer than the {@link

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Holds back a finished handshake until the {@link PeerAddressVerifier} has accepted the peer, and
- * then removes itself. It stops reading meanwhile, so it holds the data of one read at most. Runs on
- * the peer port's event loop.
+ * then removes itself. It stops reading meanwhile, so it holds the data of one read at most. Runs
+ * on the peer port's event loop.
  */
 final class PeerAddressHandler extends ChannelInboundHandlerAdapter {
   /** Beyond this many lookups at once, a peer is rejected, and connects again. */

@@ -1,7 +1,6 @@
 package io.tidemark.raftcore.ratis.transport;
 
 import io.grpc.Attributes;
-import java.net.SocketAddress;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ConnectivityState;
@@ -20,6 +19,7 @@ import io.netty.handler.ssl.SslContext;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.raftcore.ratis.rpc.PeerCompression;
 import io.tidemark.raftcore.ratis.rpc.RaftMarshaller;
+import java.net.SocketAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -13,7 +13,6 @@ import io.netty.util.AsciiString;
 import io.tidemark.common.net.ConnectionQuota;
 import io.tidemark.common.net.EventLoops;
 import io.tidemark.common.net.SocketGroup;
-import io.tidemark.common.net.TlsAcceptor;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.Collections;
@@ -51,9 +50,7 @@ public final class PeerConnectionLimiter {
    * @param sockets receives each connection
    */
   public PeerConnectionLimiter(
-      Function<SocketAddress, Optional<PeerTls>> tls,
-      ConnectionQuota quota,
-      SocketGroup sockets) {
+      Function<SocketAddress, Optional<PeerTls>> tls, ConnectionQuota quota, SocketGroup sockets) {
     this.sockets = sockets;
     this.tls = tls;
     this.quota = quota;

@@ -34,7 +34,8 @@ final class PeerTlsHandler extends ChannelInboundHandlerAdapter {
     ctx.pipeline().addBefore(ctx.name(), null, tls.acceptor().newHandler(ctx.channel()));
     if (tls.verifiesAddress()) {
       ctx.pipeline()
-          .addBefore(ctx.name(), null, new PeerAddressHandler(tls.acceptor()::countFailedHandshake));
+          .addBefore(
+              ctx.name(), null, new PeerAddressHandler(tls.acceptor()::countFailedHandshake));
     }
   }
 

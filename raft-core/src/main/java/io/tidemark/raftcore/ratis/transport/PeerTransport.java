@@ -1,7 +1,5 @@
 package io.tidemark.raftcore.ratis.transport;
 
-import java.net.SocketAddress;
-import java.net.InetAddress;
 import io.grpc.DecompressorRegistry;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
@@ -29,7 +27,9 @@ import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.peer.PeerRpcMethods;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.net.URI;
 import java.security.GeneralSecurityException;
 import java.time.Instant;
@@ -170,7 +170,8 @@ public final class PeerTransport implements AutoCloseable {
   /** Returns the TLS acceptor for incoming connections to a listen URL, or none for plaintext. */
   public Optional<PeerTls> serverTls(URI listenUrl) {
     return Urls.isTls(listenUrl)
-        ? Optional.of(new PeerTls(Objects.requireNonNull(acceptor, "peer certificate"), verifiesAddress))
+        ? Optional.of(
+            new PeerTls(Objects.requireNonNull(acceptor, "peer certificate"), verifiesAddress))
         : Optional.empty();
   }
 

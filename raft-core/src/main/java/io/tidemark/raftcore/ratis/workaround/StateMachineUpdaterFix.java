@@ -1,8 +1,8 @@
 package io.tidemark.raftcore.ratis.workaround;
 
-import java.util.concurrent.atomic.AtomicReference;
 import com.google.common.reflect.Reflection;
 import java.io.IOException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Protects the apply thread ({@code StateMachineUpdater}) from the installation of a snapshot,
- * which Ratis does not synchronize with it, finds the cause of its failed write, and ends it after a failure. Thread-safe.
+ * which Ratis does not synchronize with it, finds the cause of its failed write, and ends it after
+ * a failure. Thread-safe.
  */
 public final class StateMachineUpdaterFix {
   private final RaftServer.Division division;

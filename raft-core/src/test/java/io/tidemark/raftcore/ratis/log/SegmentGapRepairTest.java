@@ -1,7 +1,6 @@
 package io.tidemark.raftcore.ratis.log;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
-import java.nio.file.DirectoryStream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,6 +10,7 @@ import io.tidemark.raftcore.testing.EmptyRaftStorage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

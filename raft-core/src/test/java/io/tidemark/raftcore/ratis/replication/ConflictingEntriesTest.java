@@ -1,13 +1,12 @@
 package io.tidemark.raftcore.ratis.replication;
 
-import java.util.stream.Stream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.raftcore.ratis.workaround.LogWorkerDrain;
 import io.tidemark.raftcore.fixtures.FakeRaftPeer;
 import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.ratis.workaround.LogWorkerDrain;
 import io.tidemark.raftcore.testing.ToyCluster;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -16,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Tag;

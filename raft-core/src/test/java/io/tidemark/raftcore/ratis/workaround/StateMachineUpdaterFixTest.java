@@ -1,8 +1,5 @@
 package io.tidemark.raftcore.ratis.workaround;
 
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import static io.tidemark.raftcore.fixtures.LocalCluster.await;
 import static io.tidemark.raftcore.ratis.workaround.RatisInternals.field;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -16,6 +13,9 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.ratis.server.RaftServer;
 import org.junit.jupiter.api.AfterEach;

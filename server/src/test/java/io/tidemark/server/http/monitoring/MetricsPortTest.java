@@ -1,14 +1,11 @@
 package io.tidemark.server.http.monitoring;
 
-import com.google.common.util.concurrent.Futures;
-import java.util.stream.Stream;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.util.concurrent.Futures;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.api.etcdserverpb.KVGrpc;
@@ -23,10 +20,13 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(60)
 @Tag("slow")
@@ -41,7 +41,8 @@ class MetricsPortTest {
   /** Access to the metrics port must not give access to the member's data. */
   @ParameterizedTest
   @CsvSource({"--metrics=basic, users", "--metrics-name-users, user:root"})
-  void showsMetricsAndHealthAndNothingElse(String flag, String label, @TempDir Path data) throws Exception {
+  void showsMetricsAndHealthAndNothingElse(String flag, String label, @TempDir Path data)
+      throws Exception {
     int port = FreePorts.take();
     try (SingleMemberCluster server =
         SingleMemberCluster.start(
