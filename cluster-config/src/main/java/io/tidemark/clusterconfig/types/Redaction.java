@@ -8,7 +8,8 @@ public final class Redaction {
 
   private static final Pattern USER_INFO =
       Pattern.compile("://(?:(?!://)[^\\s@])*+(?:@(?:(?!://)[^\\s@])*+(?=@))*+@");
-  private static final Pattern QUERY = Pattern.compile("(://[^\\s,?#]*[?#])[^\\s,]+");
+  private static final Pattern QUERY =
+      Pattern.compile("((?:http|unix)s?://(?:(?!://)[^\\s,?#])*+[?#])[^\\s,]+");
 
   /** A lost line break or quote makes a secret's assignment part of the previous value. */
   private static final Pattern ASSIGNMENT =
@@ -17,8 +18,11 @@ public final class Redaction {
 
   private Redaction() {}
 
-  /** Masks the user info, query and fragment of each well-formed URL in the text. */
+  /** Masks the user info of each URL in the text, and the query and fragment of a member's URL. */
   public static String urls(String text) {
+    if (!text.contains("://")) {
+      return text;
+    }
     String withoutUser = USER_INFO.matcher(text).replaceAll("://" + MASK + "@");
     return QUERY.matcher(withoutUser).replaceAll("$1" + MASK);
   }

@@ -41,6 +41,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the launcher script and {@code java -jar}, as a service manager runs them. */
 @Tag("operations")
@@ -460,6 +462,44 @@ class LauncherIT {
       assertTrue(
           member.process().waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS), "the member must exit");
       assertEquals(0, member.process().exitValue());
+    }
+  }
+
+  /** Units for etcd give no arguments, and all settings in an environment file. */
+  @ParameterizedTest
+  @ValueSource(strings = {"json", "console"})
+  void startsFromVariablesAloneAndLogsNoSecret(String format) throws Exception {
+    List<Integer> ports = PortAllocator.allocate(2);
+    String client = "http://user:hunter2@127.0.0.1:" + ports.get(0);
+    String peer = "http://user:hunter2@127.0.0.1:" + ports.get(1);
+    Path log = directory.resolve("member.log");
+    Map<String, String> variables =
+        Map.of(
+            "ETCD_DATA_DIR",
+            directory.resolve("data").toString(),
+            "ETCD_LISTEN_CLIENT_URLS",
+            client,
+            "ETCD_ADVERTISE_CLIENT_URLS",
+            client + "?key=hunter2",
+            "ETCD_LISTEN_PEER_URLS",
+            peer,
+            "ETCD_INITIAL_ADVERTISE_PEER_URLS",
+            peer,
+            "ETCD_INITIAL_CLUSTER_TOKEN",
+            "hunter2",
+            "ETCD_ROOT_PASSWORD",
+            "hunter2",
+            "ETCD_ROOT_PASSWD",
+            "hunter2",
+            "ETCD_LOG_LEVEL",
+            "debug",
+            "ETCD_LOG_FORMAT",
+            format);
+    try (Running member = tidemark().env(variables).start(log)) {
+      member.output().awaitLine("ready", line -> line.contains(READY_LINE), TIMEOUT);
+      assertEquals(
+          List.of(),
+          Files.readAllLines(log).stream().filter(line -> line.contains("hunter2")).toList());
     }
   }
 

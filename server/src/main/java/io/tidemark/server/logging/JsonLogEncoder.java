@@ -5,6 +5,7 @@ import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
 import com.google.gson.stream.JsonWriter;
+import io.tidemark.clusterconfig.types.Redaction;
 import io.tidemark.common.io.JsonText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -17,7 +18,7 @@ import org.slf4j.event.KeyValuePair;
 
 /**
  * Encodes a log event as one line of JSON, with the field names of etcd's log: level, ts, caller
- * and msg.
+ * and msg. Masks the credentials in URLs, which any component may log as a member's address.
  */
 final class JsonLogEncoder extends EncoderBase<ILoggingEvent> {
   private static final DateTimeFormatter TIMESTAMP_FORMAT =
@@ -44,7 +45,7 @@ final class JsonLogEncoder extends EncoderBase<ILoggingEvent> {
     json.name("level").value(event.getLevel().toString().toLowerCase(Locale.ROOT));
     json.name("ts").value(TIMESTAMP_FORMAT.format(event.getInstant()));
     json.name("caller").value(caller(event.getLoggerName()));
-    json.name("msg").value(String.valueOf(event.getFormattedMessage()));
+    writeValue(json.name("msg"), event.getFormattedMessage());
     if (event.getKeyValuePairs() != null) {
       for (KeyValuePair pair : event.getKeyValuePairs()) {
         writeValue(json.name(pair.key), pair.value);
@@ -54,9 +55,9 @@ final class JsonLogEncoder extends EncoderBase<ILoggingEvent> {
       IThrowableProxy thrown = event.getThrowableProxy();
       if (event.getKeyValuePairs() == null
           || event.getKeyValuePairs().stream().noneMatch(pair -> pair.key.equals("error"))) {
-        json.name("error").value(thrown.getClassName() + ": " + thrown.getMessage());
+        writeValue(json.name("error"), thrown.getClassName() + ": " + thrown.getMessage());
       }
-      json.name("stacktrace").value(ThrowableProxyUtil.asString(thrown));
+      writeValue(json.name("stacktrace"), ThrowableProxyUtil.asString(thrown));
     }
   }
 
@@ -81,7 +82,7 @@ final class JsonLogEncoder extends EncoderBase<ILoggingEvent> {
       }
       json.endArray();
     } else {
-      json.value(String.valueOf(value));
+      json.value(Redaction.urls(String.valueOf(value)));
     }
   }
 }

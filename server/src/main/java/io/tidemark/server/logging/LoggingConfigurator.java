@@ -2,7 +2,6 @@ package io.tidemark.server.logging;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
-import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.FileAppender;
 import ch.qos.logback.core.encoder.EchoEncoder;
@@ -192,9 +191,8 @@ public final class LoggingConfigurator {
       json.start();
       return json;
     }
-    PatternLayoutEncoder plain = new PatternLayoutEncoder();
+    ConsoleLogEncoder plain = new ConsoleLogEncoder();
     plain.setContext(context);
-    plain.setPattern("%d{ISO8601}\t%level\t%logger{0}\t%msg\t%kvp%n%ex");
     plain.start();
     return plain;
   }
