@@ -361,8 +361,10 @@ public final class RocksDbBackend {
       byte[] from,
       byte @Nullable [] end,
       boolean fillCache) {
+    // Only a scan within one system table can use that table's index of tombstones.
+    byte[] lowerBound = family == ColumnFamily.SYSTEM ? from : null;
     RowIterator iterator =
-        open(family, snapshot, new ReadOptions().setFillCache(fillCache), null, end);
+        open(family, snapshot, new ReadOptions().setFillCache(fillCache), lowerBound, end);
     iterator.seek(from);
     return iterator;
   }
