@@ -79,6 +79,9 @@ public final class CtlMain {
     // Try the next endpoint while a frozen member holds up the handshake (gRFC A61).
     System.setProperty("GRPC_EXPERIMENTAL_ENABLE_NEW_PICK_FIRST", "true");
     System.setProperty("GRPC_PF_USE_HAPPY_EYEBALLS", "true");
+    // Makes the AWS SDK's credential providers trust the same CAs as the backup's S3 client.
+    System.setProperty(
+        "software.amazon.awssdk.http.service.impl", "io.tidemark.backups3.S3HttpService");
     // A command may wait for a host name that does not exist yet.
     Security.setProperty("networkaddress.cache.negative.ttl", "1");
     PrintStream out =

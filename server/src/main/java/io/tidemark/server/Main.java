@@ -92,6 +92,8 @@ public final class Main {
     // Ignore SNI, which the server does not need, because the JDK fails a TLS handshake whose
     // server name contains an underscore.
     setDefault("jdk.tls.server.disableExtensions", "server_name");
+    // Makes the AWS SDK's credential providers trust the same CAs as the backup's S3 client.
+    setDefault("software.amazon.awssdk.http.service.impl", "io.tidemark.backups3.S3HttpService");
     shortenDnsCaches();
   }
 
