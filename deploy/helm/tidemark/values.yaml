@@ -106,6 +106,8 @@ recovery:
   pod: ""
   # A word that this release has not used before, such as today's date.
   id: ""
+  # Raises the revision and ends the history, so that watchers that saw lost writes reload. 0 keeps both.
+  bumpRevision: 1000000000
 
 # The access to backup.url and restore.url.
 s3:

@@ -102,7 +102,7 @@ spec:
               if [ "$POD_NAME" = {{ .Values.recovery.pod }} ] && [ -z "$RECOVERED" ] && [ ! -e "$marker" ]; then
                 touch "$marker"
                 sync "$marker" /var/lib/etcd
-                exec "$@" --force-new-cluster
+                exec "$@" --force-new-cluster --force-new-cluster-bump-revision={{ int64 (dig "bumpRevision" 1000000000 .Values.recovery) }}
               fi
               exec "$@"
             - recover
@@ -124,6 +124,10 @@ spec:
             - --peer-key-file=/etc/tidemark/peer/tls.key
             - --peer-trusted-ca-file=/etc/tidemark/peer/ca.crt
             - --peer-client-cert-auth
+            {{- if not $tls.peerSecret }}
+            {{- /* Only this release has such a certificate, and DNS learns a new pod's address late. */}}
+            - --peer-skip-client-san-verification
+            {{- end }}
             {{- if and $tls.issuerRef (not $tls.peerSecret) }}
             {{- /* The issuer also signs the certificates of clients. */}}
             - --peer-cert-allowed-cn={{ $name }}-peer

@@ -158,6 +158,8 @@ final class HelmRecoveryIT {
     release.awaitReady();
     Set<String> ids = memberIds(3);
     assertValue("kept", 3);
+    String fields = run(etcdctl(0, "get", "key", "-w", "fields"));
+    assertTrue(fields.contains("\"Revision\" : 1000000002"), fields);
 
     // Before the record job has run, only the file on the volume prevents a second recovery.
     release.restartContainer(1);

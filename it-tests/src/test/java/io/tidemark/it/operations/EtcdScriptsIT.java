@@ -19,6 +19,7 @@ import io.tidemark.tools.process.MemberProcess;
 import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -133,7 +134,7 @@ final class EtcdScriptsIT {
         members,
         cluster
             .client(0)
-            .memberUpdate(running.getID(), running.getPeerURLs(0))
+            .memberUpdate(running.getID(), URI.create(running.getPeerURLs(0)))
             .orThrow()
             .getMembersList());
 
