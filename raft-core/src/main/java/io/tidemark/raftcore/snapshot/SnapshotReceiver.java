@@ -119,6 +119,9 @@ public final class SnapshotReceiver {
 
     private int unsyncedChunks;
 
+    /** Whether Ratis has stored a chunk of this call. */
+    private boolean started;
+
     private Transfer() {}
 
     /**
@@ -152,7 +155,7 @@ public final class SnapshotReceiver {
         if (snapshotChunk.getDone()) {
           Failpoint.BEFORE_SAVE_SNAPSHOT.hit();
         }
-        handleChunk(snapshotChunk, tempDir, ratis);
+        started = handleChunk(snapshotChunk, tempDir, started, ratis);
         if (snapshotChunk.getDone()) {
           Failpoint.AFTER_SAVE_SNAPSHOT.hit();
         }
@@ -188,13 +191,22 @@ public final class SnapshotReceiver {
   /**
    * Passes a chunk to Ratis and cleans up afterwards. Synchronized, like Ratis's handler, because
    * another call may be starting a new transfer.
+   *
+   * @param started whether Ratis has stored an earlier chunk of this transfer
+   * @return whether it holds chunks of this transfer now
    */
-  private synchronized void handleChunk(
-      SnapshotChunkProto snapshotChunk, Path tempDir, Runnable delegate) throws IOException {
+  private synchronized boolean handleChunk(
+      SnapshotChunkProto snapshotChunk, Path tempDir, boolean started, Runnable delegate)
+      throws IOException {
+    // Ratis checks only the number of a chunk. It would take the last one of an abandoned transfer
+    // for that of the newer one, and install a snapshot that lacks all other files.
+    if (started && snapshotChunk.getRequestIndex() > 0 && !Files.exists(tempDir)) {
+      throw new IOException("a newer transfer has replaced this one");
+    }
     int pausesBefore = pauseCount.getAsInt();
     delegate.run();
     if (!Files.exists(tempDir)) {
-      return; // the chunk was rejected, or the snapshot was moved into place
+      return false; // the chunk was rejected, or the snapshot was moved into place
     }
     if (snapshotChunk.getRequestIndex() == 0) {
       SnapshotStorage.deleteOtherTransfers(tempDir);
@@ -203,6 +215,7 @@ public final class SnapshotReceiver {
       onFatalError.accept(
           new IOException("failed to move the snapshot in " + tempDir + " into place"));
     }
+    return true;
   }
 
   private List<Path> chunkFiles(SnapshotChunkProto snapshotChunk, Path tempDir) {

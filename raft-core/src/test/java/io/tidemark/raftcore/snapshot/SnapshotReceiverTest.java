@@ -20,6 +20,8 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the fsync, backpressure and cleanup of incoming snapshots. A snapshot must never be
@@ -35,6 +37,25 @@ class SnapshotReceiverTest {
   private int pauses;
   private Runnable ratis = () -> {};
   private Executor fsyncExecutor = Runnable::run;
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void rejectsALateChunkOfAReplacedTransfer(boolean isLast) throws IOException {
+    Consumer<InstallSnapshotRequestProto> abandoned = call();
+    Files.createDirectories(groupDir.resolve("tmp/snapshot-id"));
+    abandoned.accept(chunkOf("a"));
+
+    InstallSnapshotRequestProto.Builder newer = chunkOf("a").toBuilder();
+    newer.getSnapshotChunkBuilder().setRequestId("newer");
+    Files.createDirectories(groupDir.resolve("tmp/snapshot-newer"));
+    call().accept(newer.build());
+
+    InstallSnapshotRequestProto.Builder late = chunkOf("b").toBuilder();
+    late.getSnapshotChunkBuilder().setRequestIndex(1).setDone(isLast);
+    assertThrows(UncheckedIOException.class, () -> abandoned.accept(late.build()));
+    assertEquals(List.of(chunkOf("a"), newer.build()), forwarded);
+    assertEquals(List.of(), fatalErrors);
+  }
 
   @Test
   void dropsChunksAfterFailedFsync() throws IOException {
