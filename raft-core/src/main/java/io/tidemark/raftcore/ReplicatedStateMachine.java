@@ -33,4 +33,12 @@ public interface ReplicatedStateMachine {
    * be applied would stop every member. Called on an event loop; must not block.
    */
   boolean accepts(ByteString entry);
+
+  /**
+   * Returns the entry that the leader appends for a proposal, which may have been under way for
+   * long. Called on an event loop; must not block.
+   */
+  default ByteString beforeAppend(ByteString entry) {
+    return entry;
+  }
 }

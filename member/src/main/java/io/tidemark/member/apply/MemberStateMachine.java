@@ -2,11 +2,13 @@ package io.tidemark.member.apply;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.common.concurrent.StepoutClock;
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.member.store.LocalReplica;
 import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.ReplicatedStateMachine;
 import io.tidemark.statemachine.AppliedEntry;
+import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.watch.WatchableStore;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
@@ -22,6 +24,9 @@ import org.slf4j.LoggerFactory;
  * <p>Ratis calls it on the apply thread. Compare etcd's {@code applyAll}.
  */
 public final class MemberStateMachine implements ReplicatedStateMachine {
+  /** Well within what the state machine evens out. Another time costs a copy of the entry. */
+  private static final long MAX_TIME_ERROR_MILLIS = 250;
+
   private static final Logger LOG = LoggerFactory.getLogger(MemberStateMachine.class);
 
   private final LocalReplica store;
@@ -98,5 +103,18 @@ public final class MemberStateMachine implements ReplicatedStateMachine {
   @Override
   public boolean accepts(ByteString entry) {
     return ForwardedEntryValidator.accepts(entry);
+  }
+
+  /**
+   * An entry that was delayed or sent again would otherwise have an earlier time than those before
+   * it, which makes the times in between ambiguous.
+   */
+  @Override
+  public ByteString beforeAppend(ByteString entry) {
+    long proposed = EntryCodec.peekTimeMillis(entry);
+    long now = StepoutClock.nowMillis();
+    return proposed == 0 || Math.abs(now - proposed) <= MAX_TIME_ERROR_MILLIS
+        ? entry
+        : EntryCodec.withTime(entry, now);
   }
 }

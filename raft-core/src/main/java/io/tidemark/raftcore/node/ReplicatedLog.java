@@ -37,6 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /**
  * One member's end of the replicated log, like the {@code Node} of etcd's Raft library. It routes
@@ -65,6 +66,7 @@ public final class ReplicatedLog implements AutoCloseable {
   private final ReverseStreamDialer reverseDialer;
   private final OnDemandTimer readIndexTimer;
   private volatile Predicate<String> isRemoved = peerId -> false;
+  private volatile UnaryOperator<ByteString> beforeAppend = UnaryOperator.identity();
 
   /**
    * Builds the log without opening it or binding the peer port.
@@ -124,6 +126,7 @@ public final class ReplicatedLog implements AutoCloseable {
       PeerServices services)
       throws IOException {
     isRemoved = id -> PeerIds.isWellFormed(id) && services.isRemoved().test(PeerIds.memberId(id));
+    beforeAppend = stateMachine::beforeAppend;
     List<PeerHandler<?, ?>> leaderMethods = new ArrayList<>();
     leaderMethods.add(
         new PeerHandler<>(methods.forward, request -> onForward(stateMachine, request)));
@@ -164,7 +167,7 @@ public final class ReplicatedLog implements AutoCloseable {
   public CompletableFuture<SubmitResult> propose(
       String leader, ByteString entry, long timeoutNanos) {
     return leader.equals(node.id())
-        ? node.submit(entry)
+        ? node.submit(beforeAppend.apply(entry))
         : peers.forward(leader, entry, timeoutNanos);
   }
 
@@ -251,7 +254,7 @@ public final class ReplicatedLog implements AutoCloseable {
   private CompletableFuture<ForwardResponse> onForward(
       ReplicatedStateMachine stateMachine, ForwardRequest request) {
     return stateMachine.accepts(request.getEntry())
-        ? node.submit(request.getEntry()).thenApply(SubmitResult::toProto)
+        ? node.submit(beforeAppend.apply(request.getEntry())).thenApply(SubmitResult::toProto)
         : CompletableFuture.completedFuture(SubmitResult.REJECTED.toProto());
   }
 

@@ -146,6 +146,11 @@ public final class EntryCodec {
     return new BatchId(header.getMemberId(), header.getIncarnation(), header.getSequence());
   }
 
+  /** Returns an entry with another time, in milliseconds since the epoch. Copies no commands. */
+  public static ByteString withTime(ByteString entry, long timeMillis) {
+    return header(peekId(entry), timeMillis).concat(entry.substring(HEADER_BYTES));
+  }
+
   /**
    * Returns the time at which the entry was proposed, in milliseconds since the epoch on the
    * proposing member's clock, or 0 if the entry has none.
