@@ -4,25 +4,53 @@ import com.github.difflib.DiffUtils;
 import com.github.difflib.algorithm.myers.MyersDiffWithLinearSpace;
 import com.github.difflib.patch.AbstractDelta;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiPredicate;
+import java.util.function.Function;
 
-/** Finds the edits between two lists with Myers' algorithm, in bounded time. */
+/**
+ * Finds the edits between lists with Myers' algorithm. Its time can be quadratic, so the lists of
+ * one diff share a budget, after which they count as replaced. Not thread-safe.
+ */
 final class Edits {
-  /** The algorithm's time can be quadratic. After this many steps, the lists count as replaced. */
+  private static final int MIN_COMPARISONS = 100_000;
+  private static final int COMPARISONS_PER_BYTE = 16;
   private static final int MAX_COMPARISONS = 20_000_000;
+  private static final int COMPARISONS_PER_REPORT = 1024;
+
+  private final Meter meter;
+  private long remainingComparisons;
 
   private static final class TooManyDifferencesException extends RuntimeException {
     private static final long serialVersionUID = 1L;
+
+    TooManyDifferencesException() {
+      super(null, null, false, false); // a value can have thousands of lists
+    }
   }
 
-  private Edits() {}
+  /** Creates the finder for two values that have {@code bytes} together. */
+  Edits(Meter meter, long bytes) {
+    this.meter = meter;
+    this.remainingComparisons =
+        Math.min(MAX_COMPARISONS, MIN_COMPARISONS + COMPARISONS_PER_BYTE * bytes);
+  }
 
   /** The elements {@code [from, to)} of the old list are replaced by {@code [newFrom, newTo)}. */
   record Edit(int from, int to, int newFrom, int newTo) {}
 
   /** Returns the edits in ascending order. Equal elements lie between any two. */
-  static <T> List<Edit> between(List<T> before, List<T> after) {
+  List<Edit> betweenLines(List<String> before, List<String> after) {
+    Map<String, Integer> ids = new HashMap<>();
+    Function<String, Integer> id = line -> ids.computeIfAbsent(line, added -> ids.size());
+    return between(before.stream().map(id).toList(), after.stream().map(id).toList());
+  }
+
+  /** Like {@link #betweenLines}. Elements are numbers, so that each comparison is one step. */
+  List<Edit> between(List<Integer> before, List<Integer> after) {
+    meter.work(before.size() + after.size());
     int shorter = Math.min(before.size(), after.size());
     int head = 0;
     while (head < shorter && before.get(head).equals(after.get(head))) {
@@ -34,14 +62,14 @@ final class Edits {
       end--;
       newEnd--;
     }
-    List<AbstractDelta<T>> deltas;
+    List<AbstractDelta<Integer>> deltas;
     try {
       deltas = deltas(before.subList(head, end), after.subList(head, newEnd));
     } catch (TooManyDifferencesException e) {
       return List.of(new Edit(head, end, head, newEnd));
     }
     List<Edit> edits = new ArrayList<>();
-    for (AbstractDelta<T> delta : deltas) {
+    for (AbstractDelta<Integer> delta : deltas) {
       int from = head + delta.getSource().getPosition();
       int newFrom = head + delta.getTarget().getPosition();
       Edit edit =
@@ -57,12 +85,14 @@ final class Edits {
     return edits;
   }
 
-  private static <T> List<AbstractDelta<T>> deltas(List<T> before, List<T> after) {
-    int[] comparisons = {0};
-    BiPredicate<T, T> equalizer =
+  private List<AbstractDelta<Integer>> deltas(List<Integer> before, List<Integer> after) {
+    BiPredicate<Integer, Integer> equalizer =
         (a, b) -> {
-          if (++comparisons[0] > MAX_COMPARISONS) {
+          if (--remainingComparisons < 0) {
             throw new TooManyDifferencesException();
+          }
+          if (remainingComparisons % COMPARISONS_PER_REPORT == 0) {
+            meter.work(COMPARISONS_PER_REPORT);
           }
           return a.equals(b);
         };

@@ -5,6 +5,7 @@ import io.tidemark.values.Line.Kind;
 import io.tidemark.values.Node.Fields;
 import io.tidemark.values.Node.Items;
 import io.tidemark.values.Node.Text;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedSet;
@@ -13,7 +14,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Compares structured values. It prints the changed fields, and the path that leads to each. */
-record FieldDiff(Lines out) {
+record FieldDiff(Lines out, Edits edits, NodeIds ids) {
   /** Compares two nodes that have no name. */
   void compare(String indent, Node before, Node after) {
     if (before instanceof Fields a && after instanceof Fields b) {
@@ -31,7 +32,7 @@ record FieldDiff(Lines out) {
 
   private void compareField(
       String indent, String name, @Nullable Node before, @Nullable Node after) {
-    if (Objects.equals(before, after)) {
+    if (before != null && after != null && ids.of(before) == ids.of(after)) {
       return;
     }
     String label = indent + YamlPrinter.label(name);
@@ -60,7 +61,7 @@ record FieldDiff(Lines out) {
   private boolean compareScalars(String start, String indent, Node before, Node after) {
     if (before instanceof Text a && after instanceof Text b && (a.hasLines() || b.hasLines())) {
       out.add(Kind.UNCHANGED, start + "|");
-      TextDiff.compare(TextDiff.split(a.text()), TextDiff.split(b.text()), indent, out);
+      TextDiff.compare(TextDiff.split(a.text()), TextDiff.split(b.text()), indent, edits, out);
       return true;
     }
     if (YamlPrinter.isScalar(before) && YamlPrinter.isScalar(after)) {
@@ -74,7 +75,7 @@ record FieldDiff(Lines out) {
   private void compareItems(String indent, List<Node> before, List<Node> after) {
     int next = 0;
     int offset = 0;
-    for (Edit edit : Edits.between(identities(before), identities(after))) {
+    for (Edit edit : edits.between(identities(before), identities(after))) {
       boolean isInPlace = edit.to() - edit.from() == edit.newTo() - edit.newFrom();
       for (; next < (isInPlace ? edit.to() : edit.from()); next++) {
         compareItem(indent, next + offset, before.get(next), after.get(next + offset));
@@ -96,7 +97,7 @@ record FieldDiff(Lines out) {
   }
 
   private void compareItem(String indent, int index, Node before, Node after) {
-    if (before.equals(after)) {
+    if (ids.of(before) == ids.of(after)) {
       return;
     }
     String identity = identity(after);
@@ -110,10 +111,13 @@ record FieldDiff(Lines out) {
   }
 
   /** Items with the same name are the same item, whatever else has changed in it. */
-  private static List<Object> identities(List<Node> items) {
-    return items.stream()
-        .map(item -> Objects.<Object>requireNonNullElse(identity(item), item))
-        .toList();
+  private List<Integer> identities(List<Node> items) {
+    List<Integer> identities = new ArrayList<>(items.size());
+    for (Node item : items) {
+      String identity = identity(item);
+      identities.add(identity == null ? ids.of(item) : ids.of("K" + identity));
+    }
+    return identities;
   }
 
   /** Returns the field by which Kubernetes tells containers, ports or conditions apart, if any. */

@@ -27,7 +27,8 @@ final class Lines {
       int half = MAX_LINE_CHARS / 2;
       String cut = " ... (" + (text.length() - MAX_LINE_CHARS) + " more characters) ... ";
       lines.add(
-          new Line(kind, text.substring(0, half) + cut + text.substring(text.length() - half)));
+          new Line(
+              kind, part(text, 0, half) + cut + part(text, text.length() - half, text.length())));
     } else {
       lines.add(new Line(kind, text));
     }
@@ -59,9 +60,9 @@ final class Lines {
       for (;
           text.length() - start > MAX_LINE_CHARS && lines.size() + 1 < limit;
           start += MAX_LINE_CHARS) {
-        lines.add(new Line(kind, text.substring(start, start + MAX_LINE_CHARS) + "\\"));
+        lines.add(new Line(kind, part(text, start, start + MAX_LINE_CHARS) + "\\"));
       }
-      add(kind, text.substring(start));
+      add(kind, part(text, start, text.length()));
     }
     return 0;
   }
@@ -90,9 +91,20 @@ final class Lines {
   private static String cutMiddle(String text) {
     return text.length() <= 3 * CONTEXT_CHARS
         ? text
-        : text.substring(0, CONTEXT_CHARS)
+        : part(text, 0, CONTEXT_CHARS)
             + " ... "
-            + text.substring(text.length() - CONTEXT_CHARS);
+            + part(text, text.length() - CONTEXT_CHARS, text.length());
+  }
+
+  /** Like {@link String#substring}, but moves a bound that is inside a character behind it. */
+  private static String part(String text, int from, int to) {
+    return text.substring(boundary(text, from), boundary(text, to));
+  }
+
+  private static int boundary(String text, int index) {
+    return index > 0 && index < text.length() && Character.isLowSurrogate(text.charAt(index))
+        ? index + 1
+        : index;
   }
 
   boolean isEmpty() {

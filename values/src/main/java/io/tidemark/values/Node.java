@@ -21,6 +21,9 @@ sealed interface Node {
     }
   }
 
+  /** Is compared like its content, but not printed. */
+  record Hidden(Node content) implements Node {}
+
   record Items(List<Node> items) implements Node {}
 
   record Fields(SortedMap<String, Node> fields) implements Node {
@@ -29,7 +32,11 @@ sealed interface Node {
     }
   }
 
+  /** A field number has at most nine digits, and a comparison must not read a longer name. */
   private static boolean isNumber(String name) {
+    if (name.length() > 9) {
+      return false;
+    }
     for (int i = 0; i < name.length(); i++) {
       if (name.charAt(i) < '0' || name.charAt(i) > '9') {
         return false;

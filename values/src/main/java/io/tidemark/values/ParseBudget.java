@@ -1,7 +1,6 @@
 package io.tidemark.values;
 
 import java.io.IOException;
-import java.util.function.LongConsumer;
 
 /** Limits the size and the depth of the {@link Node}s of one value. Not thread-safe. */
 final class ParseBudget {
@@ -11,11 +10,11 @@ final class ParseBudget {
   /** A node with its name, or a line, takes about this much heap. */
   static final int NODE_BYTES = 160;
 
-  private final LongConsumer reserveHeap;
+  private final Meter meter;
   private int nodes;
 
-  ParseBudget(LongConsumer reserveHeap) {
-    this.reserveHeap = reserveHeap;
+  ParseBudget(Meter meter) {
+    this.meter = meter;
   }
 
   /**
@@ -27,6 +26,7 @@ final class ParseBudget {
     if (++nodes > MAX_NODES || depth > MAX_DEPTH) {
       throw new IOException("too many fields");
     }
-    reserveHeap.accept(NODE_BYTES);
+    meter.reserveHeap(NODE_BYTES);
+    meter.work(1);
   }
 }

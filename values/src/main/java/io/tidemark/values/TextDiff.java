@@ -28,8 +28,9 @@ final class TextDiff {
   }
 
   /** Adds the changed lines and those around them, with an indentation. */
-  static void compare(List<String> before, List<String> after, String indent, Lines out) {
-    List<Edit> edits = Edits.between(before, after);
+  static void compare(
+      List<String> before, List<String> after, String indent, Edits finder, Lines out) {
+    List<Edit> edits = finder.betweenLines(before, after);
     int shown = 0;
     for (int i = 0; i < edits.size(); i++) {
       Edit edit = edits.get(i);

@@ -5,8 +5,8 @@ import io.tidemark.values.Line.Kind;
 import io.tidemark.values.Node.Fields;
 import io.tidemark.values.Node.Items;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,16 +17,37 @@ public final class Values {
   /** Followed by the provider's name and a colon. */
   private static final ByteString ENCRYPTED = ByteString.copyFromUtf8("k8s:enc:");
 
-  private final LongConsumer reserveHeap;
+  private static final String HIDDEN = "the value is a Kubernetes Secret, and is hidden";
+
+  private final Meter meter;
+  private final boolean showsSecrets;
 
   /**
-   * Creates an instance that reports the memory that it needs.
+   * Creates an instance. The work and the memory of each method are at most proportional to the
+   * size of its values.
    *
-   * @param reserveHeap receives an estimate, in bytes, of each part of the heap that a method is
-   *     about to use. An exception that it throws reaches that method's caller.
+   * @param showsSecrets whether the data of a Kubernetes Secret is shown
    */
-  public Values(LongConsumer reserveHeap) {
-    this.reserveHeap = reserveHeap;
+  public Values(Meter meter, boolean showsSecrets) {
+    this.meter = meter;
+    this.showsSecrets = showsSecrets;
+  }
+
+  /** Returns whether a value is a Kubernetes Secret, whose bytes reveal its data. */
+  public boolean isSecret(ByteString value) {
+    // Only JSON can have its kind elsewhere, and few values are worth parsing for that.
+    return Secrets.hasPrefix(value)
+        || (!value.startsWith(KubernetesDecoder.MAGIC)
+            && value.toString(StandardCharsets.ISO_8859_1).contains("\"Secret\"")
+            && parse(value) instanceof Fields object
+            && Secrets.isSecret(object));
+  }
+
+  /** Returns whether a value must not be shown as text or bytes. */
+  private boolean isHidden(ByteString value, @Nullable Node parsed) {
+    return !showsSecrets
+        && (Secrets.hasPrefix(value)
+            || (parsed instanceof Fields object && Secrets.isSecret(object)));
   }
 
   /**
@@ -79,7 +100,7 @@ public final class Values {
       byte next = bytes.nextByte();
       lines += next == '\n' || next == '\\' ? 1 : 0;
     }
-    reserveHeap.accept(
+    meter.reserveHeap(
         8L * value.size() + (long) ParseBudget.NODE_BYTES * Math.min(lines, ParseBudget.MAX_NODES));
   }
 
@@ -91,6 +112,8 @@ public final class Values {
       out.add(Kind.NOTE, describeEncrypted(value));
     } else if (node != null) {
       new YamlPrinter(out, kind).print("", node);
+    } else if (isHidden(value, null)) {
+      out.add(Kind.NOTE, HIDDEN);
     } else if (isText(value)) {
       TextDiff.splitWhole(value.toStringUtf8()).forEach(line -> out.add(kind, line));
     } else if (kind == Kind.ADDED) {
@@ -110,9 +133,10 @@ public final class Values {
       return;
     }
     Node oldNode = parse(before);
-    Node newNode = oldNode == null ? null : parse(after);
+    Node newNode = parse(after);
+    Edits edits = new Edits(meter, (long) before.size() + after.size());
     if (oldNode != null && newNode != null) {
-      new FieldDiff(out).compare("", oldNode, newNode);
+      new FieldDiff(out, edits, new NodeIds(meter)).compare("", oldNode, newNode);
       if (out.isEmpty()) {
         out.add(
             Kind.NOTE,
@@ -120,8 +144,10 @@ public final class Values {
                 ? "only managedFields or empty fields have changed"
                 : "only the formatting or the order of fields has changed");
       }
+    } else if (isHidden(before, oldNode) || isHidden(after, newNode)) {
+      out.add(Kind.NOTE, HIDDEN);
     } else if (isText(before) && isText(after)) {
-      TextDiff.compare(lines(before), lines(after), "", out);
+      TextDiff.compare(lines(before), lines(after), "", edits, out);
     } else {
       TextDiff.compareBytes(before, after, out);
     }
@@ -140,7 +166,7 @@ public final class Values {
 
   /** Returns a Kubernetes object, or a JSON object or array, or else null. */
   private @Nullable Node parse(ByteString value) {
-    ParseBudget budget = new ParseBudget(reserveHeap);
+    ParseBudget budget = new ParseBudget(meter);
     Node node;
     try {
       node =
@@ -155,6 +181,9 @@ public final class Values {
         && isKubernetesObject(object)
         && object.fields().get("metadata") instanceof Fields metadata) {
       metadata.fields().remove(KubernetesDecoder.MANAGED_FIELDS);
+    }
+    if (!showsSecrets && node instanceof Fields object && Secrets.isSecret(object)) {
+      Secrets.hide(object);
     }
     return node instanceof Fields || node instanceof Items ? node : null;
   }

@@ -70,6 +70,9 @@ record YamlPrinter(Lines out, Kind kind) {
 
   /** Returns a node for which {@link #isScalar} holds, on one line. */
   static String scalar(Node node) {
+    if (node instanceof Node.Hidden) {
+      return "(hidden)";
+    }
     if (node instanceof Text text) {
       return LITERAL.matcher(text.text()).matches() ? quote(text.text()) : quoteIfOdd(text.text());
     }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 final class ValuesTest {
   private static final int MAX_LINES = 400;
-  private static final Values VALUES = new Values(heapBytes -> {});
+  private static final Values VALUES = new Values(Meter.NONE, true);
 
   /** The files are the value that kube-apiserver 1.34 stored, and what kubectl then printed. */
   @Test
@@ -230,7 +230,15 @@ final class ValuesTest {
   @Test
   void theHeapEstimateDependsOnTheNumberOfFields() {
     long[] reserved = {0};
-    Values counting = new Values(heapBytes -> reserved[0] += heapBytes);
+    Values counting =
+        new Values(
+            new Meter() {
+              @Override
+              public void reserveHeap(long bytes) {
+                reserved[0] += bytes;
+              }
+            },
+            true);
     ByteString value = text("{\"a\":\"" + "x".repeat(99_992) + "\"}");
     assertEquals(1, counting.diff(null, value, MAX_LINES).size());
     assertEquals(8 * 100_000 + 2 * ParseBudget.NODE_BYTES, reserved[0]);
@@ -245,7 +253,7 @@ final class ValuesTest {
       List<Integer> after = random.ints(random.nextInt(12), 0, 4).boxed().toList();
       List<Integer> result = new ArrayList<>();
       int next = 0;
-      for (Edits.Edit edit : Edits.between(before, after)) {
+      for (Edits.Edit edit : new Edits(Meter.NONE, Integer.MAX_VALUE).between(before, after)) {
         result.addAll(before.subList(next, edit.from()));
         assertEquals(edit.newFrom(), result.size());
         result.addAll(after.subList(edit.newFrom(), edit.newTo()));

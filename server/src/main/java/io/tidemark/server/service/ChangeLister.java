@@ -72,7 +72,7 @@ final class ChangeLister implements EventFilter {
     if (!lister.ranges.isEmpty() && lister.readPage(cursor)) {
       lister.response.setCursor(cursor);
     }
-    return lister.response;
+    return lister.response.setOnlyDeletedKeys(request.getOnlyDeletedKeys());
   }
 
   /** Advances the cursor, and returns whether there may be further changes. */
@@ -116,12 +116,28 @@ final class ChangeLister implements EventFilter {
     RevisionStamp stamp = StampTable.find(view, batch.revision());
     if (isSelected(stamp)) {
       for (Change change : batch.changes()) {
+        if (request.getOnlyDeletedKeys() && exists(change.current().getKey())) {
+          continue;
+        }
         KeyVersion version = describe(change, stamp);
         view.reserveResponseBytes(2L * version.getSerializedSize()); // as read and as sent
         bytes += version.getUser().length();
         response.addChanges(version);
       }
     }
+  }
+
+  private boolean exists(ByteString key) {
+    boolean[] exists = {false};
+    view.forEachVersion(
+        key,
+        0,
+        latest -> {
+          exists[0] = latest.kv() != null;
+          bytes += latest.kv() == null ? 0 : latest.kv().getSerializedSize();
+          return false;
+        });
+    return exists[0];
   }
 
   private boolean isSelected(@Nullable RevisionStamp stamp) {

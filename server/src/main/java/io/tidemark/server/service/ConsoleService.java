@@ -287,7 +287,7 @@ public record ConsoleService(
         permissionChecker -> permissionChecker.checkRead(request.getKey(), ByteString.EMPTY),
         responder,
         view ->
-            VersionFormatter.format(view, request)
+            VersionFormatter.format(view, request, responder::isDone)
                 .setHeader(context.header(view.revision()))
                 .build()
                 .toByteString());
