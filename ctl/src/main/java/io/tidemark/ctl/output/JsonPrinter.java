@@ -12,6 +12,7 @@ import io.tidemark.backup.SnapshotFileReader.FileStatus;
 import io.tidemark.common.io.JsonText;
 import io.tidemark.ctl.cli.GoFormat;
 import java.io.PrintStream;
+import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -54,6 +55,23 @@ public record JsonPrinter(PrintStream out) implements Printer {
     print(
         new Snapshot(
             file.hash(), file.revision(), file.totalKeys(), file.totalSize(), file.version()));
+  }
+
+  /** Returns a message as {@link #other} prints it, without the line feed. */
+  public static String toJson(Message message) {
+    return GSON.toJson(toMap(message));
+  }
+
+  /** Returns an object whose fields are messages, bytes or strings, for output that is streamed. */
+  public static String toJson(Map<String, Object> fields) {
+    Map<String, Object> converted = new LinkedHashMap<>(fields);
+    converted.replaceAll((name, value) -> {
+      if (value instanceof ByteString bytes) {
+        return Base64.getEncoder().encodeToString(bytes.toByteArray());
+      }
+      return value instanceof Message message ? toMap(message) : value;
+    });
+    return GSON.toJson(converted);
   }
 
   private void print(Object value) {

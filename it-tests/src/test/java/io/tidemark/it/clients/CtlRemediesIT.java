@@ -85,7 +85,7 @@ class CtlRemediesIT {
           LC_ALL=C $JAVA_CTL put text $(printf '\\303\\251') ¦ set LC_ALL=C.UTF-8 ¦ LC_ALL=C.UTF-8 $JAVA_CTL put text $(printf '\\303\\251') && tidemarkctl get text ¦ text.é.$
           tidemarkctl watch --interactive ¦ run one 'watch KEY' command ¦ ! tidemarkctl watch key --rev=3 -- false ¦ ^PUT.key.value.$
           tidemarkctl history key --limit=1 ¦ raise --limit to see them ¦ tidemarkctl history key --limit=2 ¦ - old. +[+] value.*created +"key". +[+] old
-          tidemarkctl revert key ¦ a positive --to-revision or a positive --revision ¦ tidemarkctl revert key --to-revision=2 --dry-run ¦ ^update "key". +- value. +[+] old
+          tidemarkctl revert key ¦ a positive --from-revision, --to-revision or --revision ¦ tidemarkctl revert key --to-revision=2 --dry-run ¦ ^update "key". +- value. +[+] old
           tidemarkctl member retain http://127.0.0.1:1 ¦ see `member list` ¦ tidemarkctl member retain $(tidemarkctl member list | cut -d, -f4) && tidemarkctl member list ¦ started, m0
           tidemarkctl downgrade ¦ validate, enable or cancel ¦ tidemarkctl downgrade validate 0.5 ¦ validate success
           tidemarkctl snapshot save saved.db --data-dir=m0 ¦ use --endpoints instead of --data-dir ¦ unset TIDEMARKCTL_ENDPOINTS; tidemarkctl snapshot save saved.db --endpoints=$AT ¦ Snapshot saved

@@ -2,9 +2,12 @@ package io.tidemark.it.clients;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
@@ -33,11 +36,14 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -189,7 +195,7 @@ final class HistoryIT {
             " --to-revision 2 --to-time 1m",
             " --revision 2 --to-revision 1")) {
       assertEquals(
-          "128 Error: give either --to-time, a positive --to-revision or a positive --revision",
+          "128 Error: give one of --since, --to-time, or a positive --from-revision, --to-revision or --revision",
           error("revert /" + options));
     }
     for (String options : List.of("--to-revision 2", "--prefix --revision 2")) {
@@ -263,7 +269,7 @@ final class HistoryIT {
           ctl("revert /t/d --dry-run --revision " + deletion));
       assertEquals(
           new Result(
-              0,
+              1,
               """
               skip "/t/b": it has changed since
               skip "/t/c": it has changed since
@@ -274,10 +280,14 @@ final class HistoryIT {
               Revision 11: 2 keys to change, 2 skipped
               Reverted 2 keys
               """,
-              "To discard the later changes of a key as well, run: revert KEY --to-revision 10\n"),
+              "To discard the later changes of a key as well, run: revert KEY --to-revision 10\n"
+                  + "Error: 2 keys had to be skipped; see the lines that start with \"skip\"\n"),
           run("revert --revision " + deletion));
       assertEquals("1\n2\n1\n2\n", ctl("get --prefix /t/ --print-value-only"));
-      assertTrue(ctl("revert --revision " + deletion).endsWith("0 keys to change, 4 skipped\n"));
+      assertTrue(
+          run("revert --revision " + deletion).out().endsWith("0 keys to change, 2 skipped\n"));
+      assertTrue(
+          ctl("revert /t/a --revision " + deletion).endsWith("0 keys to change, 0 skipped\n"));
 
       ctl("compaction " + deletion);
       assertEquals(
@@ -291,6 +301,122 @@ final class HistoryIT {
       assertEquals(
           "1 Error: etcdserver: mvcc: required revision is a future revision",
           error("revert --revision 99"));
+    }
+  }
+
+  /** Runs random changes and selections against a model, which reads the listing of history. */
+  @Test
+  void revertUndoesWhatHistoryLists() {
+    long seed = Long.getLong("it.seed", 1);
+    Random random = new Random(seed);
+    try (TidemarkCluster cluster = TidemarkCluster.builder().start()) {
+      MemberClient client = use(cluster.member(0));
+      for (int round = 0; round < 25; round++) {
+        long first = client.put("/other", "").orThrow().getHeader().getRevision() + 1;
+        for (int i = 0; i < 12; i++) {
+          String key = "/r/" + "ab".charAt(random.nextInt(2)) + "/" + random.nextInt(4);
+          if (random.nextInt(3) == 0) {
+            ctl("del " + key);
+          } else {
+            client.put(key, round + "." + i).orThrow();
+          }
+        }
+        String selection =
+            "--prefix /r/ --from-revision "
+                + (first + random.nextInt(3))
+                + (random.nextBoolean()
+                    ? " --until-revision " + (first + 2 + random.nextInt(9))
+                    : "")
+                + (random.nextInt(3) == 0 ? " --exclude /r/a/" : "")
+                + (random.nextInt(3) == 0 ? " --match [13]$" : "")
+                + (random.nextInt(3) == 0 ? " --deleted" : "");
+        Map<String, String> expected = contents("");
+        Set<String> listed = new HashSet<>();
+        for (String row : ctl("history --keys-only " + selection).lines().skip(1).toList()) {
+          String key = row.split("\"", -1)[1];
+          assertTrue(!selection.contains("--deleted") || !contents("").containsKey(key), row);
+          if (listed.add(key)) {
+            long before = Long.parseLong(row.split(" ", -1)[0]) - 1;
+            expected.compute(key, (same, now) -> contents(" --rev " + before).get(key));
+          }
+        }
+        ctl("revert " + selection);
+        assertEquals(expected, contents(""), "seed " + seed + ": " + selection);
+      }
+    }
+  }
+
+  private Map<String, String> contents(String options) {
+    List<String> lines = ctl("get --prefix /r/" + options).lines().toList();
+    Map<String, String> contents = new TreeMap<>();
+    for (int i = 0; i < lines.size(); i += 2) {
+      contents.put(lines.get(i), lines.get(i + 1));
+    }
+    return contents;
+  }
+
+  @Test
+  void keysReturnInTheOrderOfTheirCreationAndSecretsStayHidden() {
+    try (TidemarkCluster cluster = TidemarkCluster.builder().start()) {
+      MemberClient client = use(cluster.member(0));
+      String secret = "{\"kind\":\"Secret\",\"apiVersion\":\"v1\",\"data\":{\"a\":\"PRIVATE\"}}";
+      List.of("put /z owner", "put /m " + secret, "put /a dependent", "put /z changed")
+          .forEach(this::ctl);
+      String since = mark();
+      List.of("del /a", "del /m", "put /z terminating", "del /z").forEach(this::ctl);
+      String until = mark();
+      ctl("put /unrelated 1");
+
+      String selection = " --prefix / --since " + since + " --until " + until;
+      String encoded = Base64.getEncoder().encodeToString(secret.getBytes(UTF_8));
+      for (String command : List.of("history", "revert --dry-run")) {
+        assertFalse(ctl(command + selection).contains("PRIVATE"));
+        assertFalse(ctl(command + selection + " -w json").contains(encoded));
+        assertTrue(ctl(command + selection + " --show-secrets").contains("PRIVATE"));
+        assertTrue(ctl(command + selection + " --show-secrets -w json").contains(encoded));
+      }
+      JsonObject listing =
+          JsonParser.parseString(ctl("history -w json" + selection)).getAsJsonObject();
+      assertEquals(4, listing.getAsJsonArray("versions").size());
+      JsonObject plan =
+          JsonParser.parseString(ctl("revert --dry-run -w json" + selection)).getAsJsonObject();
+      assertEquals(3, plan.get("to_change").getAsInt());
+      assertEquals(
+          "L3o=", plan.getAsJsonArray("changes").get(0).getAsJsonObject().get("key").getAsString());
+
+      try (WatchProbe watch = client.watch().create("/", "0", 11)) {
+        ctl("revert" + selection);
+        assertEquals(
+            List.of("PUT /z changed 0", "PUT /m " + secret + " 0", "PUT /a dependent 0"),
+            watch.awaitEvents(watch.awaitCreated(0).getWatchId(), 3).stream()
+                .map(HistoryIT::describe)
+                .toList());
+      }
+      assertEquals("1\n", ctl("get /unrelated --print-value-only"));
+
+      List.of("del /a", "put /z 2", "put /y 1", "compaction 14").forEach(this::ctl);
+      for (String key : List.of("/a", "/z")) {
+        assertTrue(
+            error("history " + key)
+                .startsWith("0 The changes before revision 14 have been compacted."));
+      }
+      assertEquals("0 ", error("history /y"));
+      assertEquals(1, run("revert --prefix / --deleted --from-revision 12").exitCode());
+    }
+  }
+
+  @Test
+  void returnToARevisionCreatesNoKeyWhoseDeletionACompactionMayHide() {
+    try (TidemarkCluster cluster = TidemarkCluster.builder().start()) {
+      use(cluster.member(0));
+      List.of("put /a 1", "put /b 1", "del --prefix /").forEach(this::ctl);
+      List<String> writes = List.of("put /b other", "del /b", "put /c 1", "compaction 7");
+      String revert = "revert --prefix / --to-revision 3";
+      Result result =
+          runWithConcurrentWrites(revert, Map.of("to change", () -> writes.forEach(this::ctl)));
+      assertEquals(1, result.exitCode());
+      assertTrue(result.err().endsWith("--to-revision 3 --force\n"), result::describe);
+      assertEquals("/c\n1\n", ctl("get --prefix /"));
     }
   }
 
@@ -355,7 +481,7 @@ final class HistoryIT {
         target = client.put("/a/" + i, "old").orThrow().getHeader().getRevision();
       }
       String before = ctl("get --prefix /a/");
-      String revert = "revert --prefix /a/ --to-time " + mark();
+      String revert = "revert --force --prefix /a/ --to-time " + mark();
       ctl("del /a/100 /a/390");
       List.of("/a/0", "/a/101", "/a/399", "/a/new").forEach(key -> ctl("put " + key + " new"));
 
@@ -400,7 +526,7 @@ final class HistoryIT {
       assertTrue(
           ctl(revert + " --dry-run")
               .endsWith(" to " + target + ": 293 keys to change, 0 skipped\n"));
-      Result resumed = run("revert --prefix /a/ --to-revision " + target);
+      Result resumed = run("revert --force --prefix /a/ --to-revision " + target);
       assertEquals(1, resumed.exitCode());
       assertTrue(
           resumed
@@ -604,7 +730,7 @@ final class HistoryIT {
                   not reverted "/a/raced": changed by another client
                   Reverted 3 keys
                   """,
-              "Error: 1 key could not be reverted; see the lines that start with \"not reverted\"\n"),
+              "Error: 2 keys had to be skipped; see the lines that start with \"skip\"; 1 key could not be reverted; see the lines that start with \"not reverted\"\n"),
           result);
       ctl("put /end 1");
       assertEquals(

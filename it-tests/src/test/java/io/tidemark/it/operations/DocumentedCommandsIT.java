@@ -25,6 +25,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -112,10 +113,17 @@ class DocumentedCommandsIT {
     assumeTrue(Browser.isInstalled(), "Chromium is not installed");
     List<CodeBlock> blocks = blocksOf("guides/history.md");
     try {
-      String output = run("", blocks.subList(0, blocks.size() - 1)).out();
+      int namespace =
+          IntStream.range(0, blocks.size())
+              .filter(i -> blocks.get(i).script().contains("kube-controller-manager"))
+              .findFirst()
+              .orElseThrow();
+      String output = run("", blocks.subList(0, namespace)).out();
       assertTrue(
           output.contains("\nreplicas: 3\n") && output.contains("    +   replicas: 0\n"), output);
       findTheChangeInTheConsole();
+      output = run("", blocks.subList(namespace, blocks.size() - 1)).out();
+      assertTrue(output.contains("\nthe same 3 pods are back\n"), output);
     } finally {
       run("", blocks.subList(blocks.size() - 1, blocks.size()));
     }

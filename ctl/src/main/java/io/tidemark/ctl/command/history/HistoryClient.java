@@ -68,6 +68,9 @@ public final class HistoryClient {
     ChangesResponse page;
     do {
       page = call(connection, stub -> stub.changes(request.build()));
+      if (first.getOnlyDeletedKeys() && !page.getOnlyDeletedKeys()) {
+        throw CommandException.badFeature("--deleted needs a member of Tidemark 0.6 or later");
+      }
       request.setCursor(page.getCursor());
     } while (visitor.test(page) && page.hasCursor());
   }

@@ -2,20 +2,17 @@ package io.tidemark.ctl.command.history;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.tidemarkpb.ChangesRequest;
-import io.tidemark.api.tidemarkpb.ChangesResponse;
 import io.tidemark.api.tidemarkpb.HistoryRequest;
 import io.tidemark.api.tidemarkpb.HistoryResponse;
 import io.tidemark.api.tidemarkpb.KeyVersion;
-import io.tidemark.ctl.cli.ArgumentBytes;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.ConsistencyOption;
 import io.tidemark.ctl.cli.GoFormat;
-import io.tidemark.ctl.cli.KeyRangeArgument;
 import io.tidemark.ctl.cli.TimeArgument;
 import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.ctl.command.CliCommand;
+import io.tidemark.ctl.output.JsonPrinter;
 import io.tidemark.ctl.output.TextTable;
-import io.tidemark.mvcc.model.KeyRange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -23,7 +20,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** The {@code history KEY} and {@code history --prefix PREFIX} commands. */
 @Command(
@@ -38,26 +34,8 @@ public final class HistoryCommand extends CliCommand implements Runnable {
 
   private static final int DEFAULT_VERSIONS = 100;
 
-  @Parameters(paramLabel = "KEY")
-  String key = "";
-
-  @Option(names = "--prefix", description = "List the changes of all keys with this prefix.")
-  boolean prefix;
-
-  @Option(
-      names = "--since",
-      paramLabel = "TIME",
-      description = "Only the changes after this time: RFC 3339, or a duration ago such as 10m.")
-  @Nullable String since;
-
-  @Option(names = "--by", paramLabel = "USER", description = "Only the changes of this user.")
-  @Nullable String user;
-
-  @Option(
-      names = "--exclude",
-      paramLabel = "PREFIX",
-      description = "With --prefix, leave out the keys with this prefix. May be repeated.")
-  List<String> excluded = new ArrayList<>();
+  @Mixin ChangeSelection selection = new ChangeSelection();
+  @Mixin DiffPrinter diffs = new DiffPrinter();
 
   @Option(names = "--keys-only", description = "Leave out the diffs.")
   boolean keysOnly;
@@ -70,12 +48,16 @@ public final class HistoryCommand extends CliCommand implements Runnable {
 
   @Mixin ConsistencyOption consistency = new ConsistencyOption();
 
-  /** The changes for the formats that print all at once. */
-  private final HistoryResponse.Builder all = HistoryResponse.newBuilder();
+  /** What the responses say apart from the changes. */
+  private final HistoryResponse.Builder summary = HistoryResponse.newBuilder();
+
+  /** A table needs all rows for the widths of its columns. */
+  private final List<List<String>> rows = new ArrayList<>();
 
   private long remaining;
   private long sinceMillis;
-  private boolean printedHeadings;
+  private long untilMillis;
+  private boolean printedAny;
   private boolean anyWithoutTime;
 
   @Override
@@ -83,81 +65,83 @@ public final class HistoryCommand extends CliCommand implements Runnable {
     if (!List.of("simple", "table", "json").contains(context().format())) {
       throw CommandException.unsupportedFormat(context().options().writeOut);
     }
-    if (!prefix && !excluded.isEmpty()) {
-      throw CommandException.badArguments("--exclude needs --prefix");
-    }
-    int wanted = limit != null ? limit : prefix ? 0 : DEFAULT_VERSIONS;
+    selection.validate();
+    int wanted = limit != null ? limit : selection.isSingleKey() ? DEFAULT_VERSIONS : 0;
     remaining = wanted > 0 ? wanted : Long.MAX_VALUE;
-    sinceMillis = since == null ? 0 : Math.max(1, TimeArgument.parse(since).toEpochMilli());
+    sinceMillis =
+        selection.since == null
+            ? 0
+            : Math.max(1, TimeArgument.parse(selection.since).toEpochMilli());
+    untilMillis =
+        selection.until == null
+            ? Long.MAX_VALUE
+            : TimeArgument.parse(selection.until).toEpochMilli();
     try (ClusterConnection connection = context().connect()) {
-      if (prefix) {
-        listPrefix(connection);
-      } else {
+      if (selection.isSingleKey()) {
         listKey(connection);
+      } else {
+        listPrefix(connection);
       }
     }
-    if (context().format().equals("table")) {
-      out()
-          .print(
-              TextTable.render(
-                  HEADINGS, all.getVersionsList().stream().map(HistoryCommand::cells).toList()));
-    } else {
-      context().printMessage(all.build(), headings());
-    }
+    out().print(ending());
     out().flush();
     if (anyWithoutTime) {
       err().println("Revisions before the compact revision or from etcd have no time and no user.");
     }
-    if (all.getMore()) {
+    if (summary.getMore()) {
       err()
           .println(
               "There are "
-                  + (prefix ? "later changes" : "older versions")
+                  + (selection.isSingleKey() ? "older versions" : "later changes")
                   + "; raise --limit to see them.");
     }
   }
 
   private void listPrefix(ClusterConnection connection) {
-    KeyRange range = KeyRangeArgument.of(key, "", true, false);
     ChangesRequest.Builder request =
-        ChangesRequest.newBuilder()
-            .setKey(range.key())
-            .setRangeEnd(range.rangeEnd())
+        selection
+            .toRequest()
             .setSinceMillis(sinceMillis)
             .setValues(showsValues())
             .setLinearizable(!consistency.isSerializable());
-    excluded.forEach(text -> request.addExcludedPrefixes(ArgumentBytes.encode(text)));
-    if (user != null) {
-      request.setUser(user);
+    if (selection.firstRevision() > 0) {
+      request.getCursorBuilder().setRevision(selection.firstRevision());
     }
     HistoryClient.forEachPage(
         connection,
         request.build(),
         page -> {
-          all.setHeader(page.getHeader());
-          warnIfCompacted(page);
-          return page.getChangesList().stream().allMatch(this::add);
+          summary.setHeader(page.getHeader());
+          if (page.getCompactRevision() > 0) {
+            warnOfCompaction(page.getCompactRevision(), page.getOldestTimeMillis());
+          }
+          for (KeyVersion change : page.getChangesList()) {
+            if (isAfterTheEnd(change)
+                || (selection.matches(change.getKv().getKey()) && !add(change))) {
+              return false;
+            }
+          }
+          return page.getCursor().getRevision() <= selection.lastRevision();
         });
   }
 
-  private void warnIfCompacted(ChangesResponse page) {
-    if (page.getCompactRevision() > 0) {
-      all.setCompactRevision(page.getCompactRevision());
-      out().flush();
-      err()
-          .println(
-              "The changes before revision %d%s have been compacted."
-                  .formatted(
-                      page.getCompactRevision(),
-                      page.getOldestTimeMillis() == 0
-                          ? ""
-                          : " (" + TimeArgument.format(page.getOldestTimeMillis()) + ")"));
-    }
+  private boolean isAfterTheEnd(KeyVersion change) {
+    return change.getRevision() > selection.lastRevision() || change.getTimeMillis() > untilMillis;
+  }
+
+  private void warnOfCompaction(long revision, long timeMillis) {
+    summary.setCompactRevision(revision);
+    out().flush();
+    err()
+        .println(
+            "The changes before revision %d%s have been compacted."
+                .formatted(
+                    revision, timeMillis == 0 ? "" : " (" + TimeArgument.format(timeMillis) + ")"));
   }
 
   /** A version is printed once the one before it is known, which is the next to be read. */
   private void listKey(ClusterConnection connection) {
-    ByteString bytes = ArgumentBytes.encode(key);
+    ByteString bytes = selection.range().key();
     HistoryRequest.Builder request =
         HistoryRequest.newBuilder().setKey(bytes).setLinearizable(!consistency.isSerializable());
     KeyVersion.Builder newer = null;
@@ -165,8 +149,12 @@ public final class HistoryCommand extends CliCommand implements Runnable {
     do {
       request.setLimit((int) Math.min(remaining, DEFAULT_VERSIONS) + 1);
       page = HistoryClient.call(connection, stub -> stub.history(request.build()));
-      all.setHeader(page.getHeader()).setCompactRevision(page.getCompactRevision());
+      summary.setHeader(page.getHeader()).setCompactRevision(page.getCompactRevision());
       for (KeyVersion version : page.getVersionsList()) {
+        if (newer == null
+            && (!selection.matches(bytes) || (selection.deleted && !version.getDeleted()))) {
+          return;
+        }
         if (newer != null
             && !addIfSelected(version.hasKv() ? newer.setPrevKv(version.getKv()) : newer)) {
           return;
@@ -176,18 +164,24 @@ public final class HistoryCommand extends CliCommand implements Runnable {
         request.setBefore(version.getRevision());
       }
     } while (page.getMore());
-    if (newer != null) {
-      addIfSelected(newer);
+    // An oldest version that created the key is where a reader expects the history to end.
+    if ((newer == null || (addIfSelected(newer) && !isCreation(newer.build())))
+        && page.getCompactRevision() > Math.max(1, selection.firstRevision())) {
+      warnOfCompaction(page.getCompactRevision(), 0);
     }
   }
 
   private boolean addIfSelected(KeyVersion.Builder version) {
+    String user = selection.user;
     if (user != null && version.getUserHidden()) {
-      throw new CommandException(
-          CommandException.ERROR, "--by needs the permission to write the key; leave it out");
+      throw CommandException.failure("--by needs the permission to write the key; leave it out");
+    }
+    if (version.getRevision() < selection.firstRevision()) {
+      return false;
     }
     if ((user != null && !user.equals(version.getUser()))
-        || (since != null && version.getTimeMillis() <= sinceMillis)) {
+        || (sinceMillis > 0 && version.getTimeMillis() <= sinceMillis)
+        || isAfterTheEnd(version.build())) {
       return true;
     }
     if (!showsValues()) {
@@ -203,39 +197,68 @@ public final class HistoryCommand extends CliCommand implements Runnable {
   /** Adds a change to the output, or returns false if the limit has been reached. */
   private boolean add(KeyVersion version) {
     if (remaining == 0) {
-      all.setMore(true);
+      summary.setMore(true);
       return false;
     }
     remaining--;
     anyWithoutTime |= version.getTimeMillis() == 0;
-    if (context().format().equals("simple")) {
-      out()
-          .print(
-              headings()
-                  + ROW.formatted(cells(version).toArray())
-                  + (keysOnly ? "" : diff(version)));
-    } else {
-      all.addVersions(version);
+    switch (context().format()) {
+      case "table" -> rows.add(cells(version));
+      case "json" ->
+          out()
+              .print(
+                  (printedAny ? "," : jsonStart() + ",\"versions\":[")
+                      + JsonPrinter.toJson(withoutSecrets(version)));
+      default ->
+          out()
+              .print(
+                  headings()
+                      + ROW.formatted(cells(version).toArray())
+                      + (keysOnly ? "" : diff(version)));
     }
+    printedAny = true;
     return true;
   }
 
-  /** Returns the headings at the first call, and nothing afterwards. */
-  private String headings() {
-    String line = printedHeadings ? "" : ROW.formatted(HEADINGS.toArray()).toUpperCase(Locale.ROOT);
-    printedHeadings = true;
-    return line;
+  /** The JSON is that of one {@link HistoryResponse}, but no more than a page is held at a time. */
+  private String jsonStart() {
+    return "{\"header\":" + JsonPrinter.toJson(summary.getHeader());
   }
 
-  private static String diff(KeyVersion version) {
+  private String ending() {
+    return switch (context().format()) {
+      case "table" -> TextTable.render(HEADINGS, rows);
+      case "json" ->
+          (printedAny ? "]" : jsonStart())
+              + (summary.getMore() ? ",\"more\":true" : "")
+              + (summary.getCompactRevision() == 0
+                  ? ""
+                  : ",\"compact_revision\":" + summary.getCompactRevision())
+              + "}\n";
+      default -> headings();
+    };
+  }
+
+  private KeyVersion withoutSecrets(KeyVersion version) {
+    KeyVersion.Builder shown = version.toBuilder().setKv(diffs.withoutSecret(version.getKv()));
+    return (version.hasPrevKv() ? shown.setPrevKv(diffs.withoutSecret(version.getPrevKv())) : shown)
+        .build();
+  }
+
+  /** Returns the headings, unless a row has been printed. */
+  private String headings() {
+    return printedAny ? "" : ROW.formatted(HEADINGS.toArray()).toUpperCase(Locale.ROOT);
+  }
+
+  private String diff(KeyVersion version) {
     if (isCreation(version)) {
-      return DiffPrinter.format(null, version.getKv());
+      return diffs.format(null, version.getKv());
     }
     if (version.hasPrevKv()) {
-      return DiffPrinter.format(version.getPrevKv(), version.getDeleted() ? null : version.getKv());
+      return diffs.format(version.getPrevKv(), version.getDeleted() ? null : version.getKv());
     }
     return DiffPrinter.note("the previous version has been compacted")
-        + (version.getDeleted() ? "" : DiffPrinter.format(null, version.getKv()));
+        + (version.getDeleted() ? "" : diffs.format(null, version.getKv()));
   }
 
   private static boolean isCreation(KeyVersion version) {

@@ -7,7 +7,6 @@ import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.api.tidemarkpb.CompareTargetExtension;
-import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.mvcc.model.KeyComparator;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -124,14 +123,12 @@ record KeyRevert(
     return op.build();
   }
 
-  /** Returns the key's lines in the preview. */
-  String describe() {
-    String action = target == null ? "delete" : current == null ? "create" : "update";
-    return action + " " + GoFormat.quote(key) + "\n" + DiffPrinter.format(current, target);
+  String action() {
+    return target == null ? "delete" : current == null ? "create" : "update";
   }
 
-  /** Returns the line that replaces {@link #describe()} if the lease has expired or was revoked. */
-  String describeSkipped() {
-    return "skip %s: lease %016x no longer exists".formatted(GoFormat.quote(key), lease());
+  /** Returns why the key is skipped if its lease has expired or was revoked. */
+  String describeEndedLease() {
+    return "lease %016x no longer exists".formatted(lease());
   }
 }

@@ -1,5 +1,7 @@
 package io.tidemark.ctl.command.history;
 
+import static io.tidemark.ctl.command.history.RevertPreview.keys;
+
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -7,14 +9,9 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.LeaseTimeToLiveRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
-import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.api.tidemarkpb.ChangesCursor;
-import io.tidemark.api.tidemarkpb.ChangesRequest;
-import io.tidemark.api.tidemarkpb.KeyVersion;
 import io.tidemark.api.tidemarkpb.RevisionTimeRequest;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
-import io.tidemark.ctl.cli.KeyRangeArgument;
 import io.tidemark.ctl.cli.RpcErrorFormatter;
 import io.tidemark.ctl.cli.TimeArgument;
 import io.tidemark.ctl.client.ClusterConnection;
@@ -24,67 +21,53 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /**
  * The {@code revert} command. It saves the changes to make as a {@link RevertPlan}, and then prints
- * and writes them from there. It thus needs no history after its first write, and its memory does
- * not grow with the number of keys.
+ * and writes them from there. It thus needs no history after its first write, and holds no values
+ * but those of one transaction.
  */
 @Command(
     name = "revert",
-    description =
-        "Return keys to an earlier state, or undo one revision, by writing new revisions.")
+    description = {
+      "Undo the changes that history lists with the same options, by writing new revisions.",
+      "Each key returns to its state before its first selected change. --revision skips a key that"
+          + " has changed since. The exit status is 0 only if no key was skipped."
+    })
 public final class RevertCommand extends CliCommand implements Runnable {
   private static final int MAX_CACHED_LEASES = 100_000;
 
   private final Map<Long, Boolean> leaseExists = new HashMap<>();
-  private long changes;
-  private long skipped;
-  private long superseded;
-  private ByteString supersededKey = ByteString.EMPTY;
 
-  @Parameters(
-      paramLabel = "KEY",
-      arity = "0..1",
-      description = "The key; optional with --revision.")
-  @Nullable String key;
-
-  @Option(names = "--prefix", description = "Revert all keys with this prefix.")
-  boolean prefix;
-
-  @Option(
-      names = "--revision",
-      paramLabel = "REVISION",
-      description = "Undo only this revision, and skip the keys that have changed since.")
-  long undoneRevision;
+  @Mixin ChangeSelection selection = new ChangeSelection();
+  @Mixin DiffPrinter diffs = new DiffPrinter();
 
   @Option(
       names = "--to-revision",
       paramLabel = "REVISION",
-      description = "The revision to return to.")
-  long toRevision;
+      description = "The revision to return to, which selects the changes after it.")
+  @Nullable Long toRevision;
 
   @Option(
       names = "--to-time",
       paramLabel = "TIME",
-      description = "The time to return to: RFC 3339, or a duration ago such as 10m.")
+      description = "The time to return to; like --since.")
   @Nullable String toTime;
 
-  @Option(names = "--dry-run", description = "Only show the difference.")
+  @Option(names = "--dry-run", description = "Only show the difference; with -w json, as JSON.")
   boolean dryRun;
 
   @Option(
       names = "--force",
-      description =
-          "With --revision, create keys even if a compaction may have hidden a later deletion.")
+      description = "Create keys even if a compaction may have hidden a later deletion.")
   boolean force;
 
   @Option(
@@ -94,21 +77,15 @@ public final class RevertCommand extends CliCommand implements Runnable {
           "Where to keep the changes until all are written. The default is ~/.local/state/tidemark.")
   @Nullable Path planDir;
 
+  /** The last selected revision, or the maximum for all up to the present. */
+  private long lastRevision;
+
   @Override
   public void run() {
-    if (Math.min(toRevision, undoneRevision) < 0
-        || Long.signum(toRevision) + Long.signum(undoneRevision) + (toTime == null ? 0 : 1) != 1) {
-      throw CommandException.badArguments(
-          "give either --to-time, a positive --to-revision or a positive --revision");
-    }
-    if (key == null && (prefix || undoneRevision == 0)) {
-      throw CommandException.badArguments("give a key, or a prefix with --prefix");
-    }
-    if (!context().format().equals("simple")) {
-      throw CommandException.unsupportedFormat(context().options().writeOut);
-    }
-    Instant time = toTime == null ? null : TimeArgument.parse(toTime);
-    KeyRange range = KeyRangeArgument.of(key == null ? "" : key, "", prefix || key == null, false);
+    validate();
+    String since = toTime != null ? toTime : selection.since;
+    Instant time = since == null ? null : TimeArgument.parse(since);
+    Instant until = selection.until == null ? null : TimeArgument.parse(selection.until);
     Path directory =
         planDir != null
             ? planDir
@@ -116,7 +93,11 @@ public final class RevertCommand extends CliCommand implements Runnable {
                 System.getenv().getOrDefault("HOME", System.getProperty("user.home")),
                 ".local/state/tidemark");
     try (ClusterConnection connection = context().connect()) {
-      revert(connection, range, time, directory.toAbsolutePath());
+      lastRevision =
+          until == null
+              ? selection.lastRevision()
+              : HistoryClient.revisionAt(connection, until, true);
+      revert(connection, time, directory.toAbsolutePath());
     } catch (IOException | UncheckedIOException e) {
       throw CommandException.failure(
           "cannot keep the changes in "
@@ -127,210 +108,200 @@ public final class RevertCommand extends CliCommand implements Runnable {
     }
   }
 
-  private void revert(
-      ClusterConnection connection, KeyRange range, @Nullable Instant time, Path directory)
+  private void validate() {
+    long starts =
+        ChangeSelection.countGiven(
+            toRevision, toTime, selection.revision, selection.fromRevision, selection.since);
+    if (starts != 1 || (toRevision != null && toRevision <= 0)) {
+      throw CommandException.badArguments(
+          "give one of --since, --to-time, or a positive --from-revision, --to-revision or --revision");
+    }
+    selection.validate();
+    if (context().format().equals("json") && !dryRun) {
+      throw CommandException.badArguments("revert prints JSON only with --dry-run");
+    }
+    if (!List.of("simple", "json").contains(context().format())) {
+      throw CommandException.unsupportedFormat(context().options().writeOut);
+    }
+  }
+
+  /** Without a filter or an end, two reads of the range suffice, which etcd serves too. */
+  private boolean needsListing() {
+    return lastRevision != Long.MAX_VALUE || !selection.describeFilters().isEmpty();
+  }
+
+  private void revert(ClusterConnection connection, @Nullable Instant time, Path directory)
       throws IOException {
-    ResponseHeader header = currentHeader(connection, range);
-    String mode = (undoneRevision > 0 ? "undo " : "") + (range.isSingle() ? "key " : "prefix ");
+    ResponseHeader header = currentHeader(connection);
     String timeline = HistoryClient.timeline(connection);
-    Path stem =
-        RevertPlan.stem(
-            directory,
-            header.getClusterId(),
-            timeline,
-            ByteString.copyFromUtf8(mode).concat(range.key()));
-    long timeMillis = time == null ? 0 : time.toEpochMilli();
-    long target = undoneRevision > 0 ? undoneRevision - 1 : toRevision;
+    Path stem = RevertPlan.stem(directory, header.getClusterId(), timeline, scope());
     List<RevertPlan> unfinished = RevertPlan.list(stem);
+    long target = findTarget(connection, time, unfinished);
+    RevertPlan plan =
+        new RevertPlan(
+            Path.of(stem.toString() + target + ".plan"),
+            header.getRevision(),
+            target,
+            time == null ? 0 : time.toEpochMilli());
+    RevertPlan saved =
+        unfinished.stream().filter(other -> other.target() == target).findAny().orElse(null);
+    RevertPreview preview = new RevertPreview(out(), diffs, context().format().equals("json"));
+    boolean needsNoPlanDir = dryRun && planDir == null;
+    try (RevertOrder changes =
+        new RevertOrder(
+            needsNoPlanDir ? Path.of(System.getProperty("java.io.tmpdir")) : directory)) {
+      readChanges(connection, plan, saved, changes, preview);
+      if (dryRun) {
+        changes.forEach(change -> print(connection, change, preview));
+        printSummary(plan, preview);
+        return;
+      }
+      // The history is preferred to a saved plan, which does not know about later changes.
+      plan.save(changes::forEach);
+    } catch (StatusRuntimeException e) {
+      if (!isCompacted(e) || preview.changes() + preview.skipped() > 0 || saved == null) {
+        throw e;
+      }
+      plan = saved;
+      err().print("Revision " + target + " has been compacted; using " + plan.file() + "\n");
+    }
+    RevertWriter writer =
+        new RevertWriter(connection, timeline.isEmpty() ? 0 : plan.from(), force, out());
+    execute(connection, plan, writer, preview, saved == null);
+  }
+
+  /** Tells apart the commands that must not finish each other's plans. */
+  private ByteString scope() {
+    KeyRange range = selection.range();
+    String end = lastRevision == Long.MAX_VALUE ? "" : "until " + lastRevision + " ";
+    String mode =
+        (selection.revision != null ? "undo " : end) + (range.isSingle() ? "key " : "prefix ");
+    return ByteString.copyFromUtf8(selection.describeFilters() + mode).concat(range.key());
+  }
+
+  /**
+   * Returns the revision before the first selected one. A saved plan remembers that of its time.
+   */
+  private long findTarget(
+      ClusterConnection connection, @Nullable Instant time, List<RevertPlan> unfinished) {
+    // Revision 1 is the empty store, and has no changes.
+    long target =
+        toRevision != null
+            ? toRevision
+            : Math.max(time == null ? 1 : 0, selection.firstRevision() - 1);
     for (RevertPlan saved : unfinished) {
-      if (time != null && saved.timeMillis() == timeMillis) {
+      if (time != null && saved.timeMillis() == time.toEpochMilli()) {
         target = saved.target();
       } else if (saved.target() != target) {
         err()
             .print(
                 "A revert of these keys is unfinished. Finish it with %s, or delete %s to abandon it.\n"
-                    .formatted(optionFor(saved), saved.file()));
+                    .formatted(optionsFor(saved), saved.file()));
       }
     }
-    if (time != null && target == 0) {
-      target = HistoryClient.revisionAt(connection, time, true);
-    }
-    RevertPlan plan =
-        new RevertPlan(
-            Path.of(stem.toString() + target + ".plan"), header.getRevision(), target, timeMillis);
-    try (RevertPlan.KeyMatcher savedKeys = new RevertPlan.KeyMatcher(plan)) {
-      Consumer<Consumer<KeyRevert>> source = readChanges(connection, range, plan, savedKeys);
-      if (dryRun) {
-        source.accept(change -> print(connection, change));
-        printSummary(plan);
-        return;
-      }
-      // The history is preferred to a saved plan, which does not know about later changes.
-      plan.save(source);
-    } catch (StatusRuntimeException e) {
-      Path wanted = plan.file();
-      if (!isCompacted(e) || changes + skipped > 0) {
-        throw e;
-      }
-      plan =
-          unfinished.stream()
-              .filter(saved -> saved.file().equals(wanted))
-              .findAny()
-              .orElseThrow(() -> e);
-      err().print("Revision " + target + " has been compacted; using " + wanted + "\n");
-    }
-    Path file = plan.file();
-    RevertWriter writer =
-        new RevertWriter(connection, timeline.isEmpty() ? 0 : plan.from(), isForced(), out());
-    execute(
-        connection,
-        plan,
-        writer,
-        unfinished.stream().noneMatch(saved -> saved.file().equals(file)));
+    return time != null && target == 0 ? HistoryClient.revisionAt(connection, time, true) : target;
   }
 
-  /** A user who undoes a revision need not be able to read the first key of the range. */
-  private ResponseHeader currentHeader(ClusterConnection connection, KeyRange range) {
-    if (undoneRevision > 0) {
+  /** A user who lists changes need not be able to read the first key of the range. */
+  private ResponseHeader currentHeader(ClusterConnection connection) {
+    if (needsListing()) {
       RevisionTimeRequest probe =
           RevisionTimeRequest.newBuilder().setRevision(1).setLinearizable(true).build();
       return HistoryClient.call(connection, stub -> stub.revisionTime(probe)).getHeader();
     }
-    RangeRequest probe = RangeRequest.newBuilder().setKey(range.key()).setCountOnly(true).build();
+    RangeRequest probe =
+        RangeRequest.newBuilder().setKey(selection.range().key()).setCountOnly(true).build();
     return connection.kv().range(probe).getHeader();
   }
 
-  /** Returns what reads the changes to make from the history, and passes each to its argument. */
-  private Consumer<Consumer<KeyRevert>> readChanges(
+  private void readChanges(
       ClusterConnection connection,
-      KeyRange range,
       RevertPlan plan,
-      RevertPlan.KeyMatcher savedKeys) {
-    if (undoneRevision == 0) {
-      return visitor ->
-          KeyRevert.forEach(
-              new RangePager(connection, range, plan.from()),
-              new RangePager(connection, range, plan.target()),
-              visitor);
-    }
-    if (undoneRevision > plan.from()) {
+      @Nullable RevertPlan saved,
+      RevertOrder changes,
+      RevertPreview preview)
+      throws IOException {
+    if (Math.max(selection.firstRevision(), plan.target()) > plan.from()) {
       throw CommandException.failure(EtcdError.FUTURE_REV.message());
     }
-    ChangesRequest request =
-        ChangesRequest.newBuilder()
-            .setKey(range.key())
-            .setRangeEnd(range.rangeEnd())
-            .setValues(true)
-            .setLinearizable(true)
-            .setCursor(
-                ChangesCursor.newBuilder()
-                    .setRevision(undoneRevision)
-                    .setLastRevision(undoneRevision))
-            .build();
-    return visitor -> {
-      HistoryClient.forEachPage(
-          connection,
-          request,
-          page -> {
-            // At the compact revision, the changes are left but the versions before them are not.
-            if (page.getCompactRevision() > 0
-                || page.getChangesList().stream()
-                    .anyMatch(change -> !change.hasPrevKv() && change.getKv().getVersion() != 1)) {
-              throw Status.OUT_OF_RANGE
-                  .withDescription(EtcdError.COMPACTED.message())
-                  .asRuntimeException();
-            }
-            for (KeyVersion change : page.getChangesList()) {
-              savedKeys.accept(change.getKv().getKey());
-              undo(change, visitor);
-            }
-            return true;
-          });
-      // The history leaves out what the user may not read, so the saved plan can hold more.
-      if (!savedKeys.hasMatchedAll()) {
-        throw CommandException.failure(
-            "an unfinished revert of this revision has keys that you may not read; finish it as a user who may, or delete "
-                + plan.file()
-                + " to abandon it");
-      }
-    };
-  }
-
-  private void undo(KeyVersion change, Consumer<KeyRevert> visitor) {
-    KeyValue current = change.getDeleted() ? null : change.getKv();
-    KeyValue target = change.hasPrevKv() ? change.getPrevKv() : null;
-    if (change.getSuperseded()) {
-      superseded++;
-      supersededKey = change.getKv().getKey();
-      out().print("skip " + GoFormat.quote(change.getKv().getKey()) + ": it has changed since\n");
-    } else if (!KeyRevert.isSame(current, target)) {
-      visitor.accept(new KeyRevert(change.getKv().getKey(), current, target));
+    if (!needsListing()) {
+      KeyRevert.forEach(
+          new RangePager(connection, selection.range(), plan.from()),
+          new RangePager(connection, selection.range(), plan.target()),
+          changes::add);
+      return;
+    }
+    SelectedChanges listing = new SelectedChanges(connection, selection, plan.from());
+    listing.forEach(
+        plan.target() + 1,
+        Math.min(lastRevision, plan.from()),
+        changes::add,
+        preview::skipChangedSince);
+    // The history leaves out what the user may not read, so the saved plan can hold more.
+    if (saved != null && !selection.deleted) {
+      saved.forEach((change, number) -> {
+        if (!listing.hasListed(change.key())) {
+          throw CommandException.failure(
+              "an unfinished revert of this revision has keys that you may not read; finish it as a user who may, or delete "
+                  + plan.file()
+                  + " to abandon it");
+        }
+      });
     }
   }
 
-  /** A return to an earlier state discards later changes in any case. */
-  private boolean isForced() {
-    return force || undoneRevision == 0;
+  private String optionsFor(RevertPlan plan) {
+    if (selection.revision != null) {
+      return "--revision " + (plan.target() + 1);
+    }
+    return "--to-revision "
+        + plan.target()
+        + (lastRevision == Long.MAX_VALUE ? "" : " --until-revision " + lastRevision);
   }
 
-  private String optionFor(RevertPlan plan) {
-    return undoneRevision > 0
-        ? "--revision " + (plan.target() + 1)
-        : "--to-revision " + plan.target();
-  }
-
-  private void printSummary(RevertPlan plan) {
-    out()
-        .printf(
-            "%s: %s to change, %s skipped\n",
-            undoneRevision > 0
-                ? "Revision " + undoneRevision
-                : "From revision " + plan.from() + " to " + plan.target(),
-            keys(changes),
-            skipped + superseded);
-    out().flush();
-    if (superseded > 0) {
-      err()
-          .print(
-              "To discard the later changes of a key as well, run: revert "
-                  + (superseded == 1 ? GoFormat.quote(supersededKey) : "KEY")
-                  + " --to-revision "
-                  + plan.target()
-                  + "\n");
-    } else if (changes + skipped == 0 && key != null && !prefix) {
+  private void printSummary(RevertPlan plan, RevertPreview preview) {
+    preview.finish(
+        selection.revision != null
+            ? "Revision " + selection.revision
+            : "From revision " + plan.from() + " to " + plan.target(),
+        plan);
+    err().print(preview.adviceForChangedKeys(plan.target()));
+    if (preview.changes() + preview.skipped() == 0 && selection.isSingleKey()) {
       err()
           .print(
               "This covers only the key "
-                  + GoFormat.quote(key)
+                  + GoFormat.quote(selection.range().key())
                   + "; add --prefix for the keys that begin with it.\n");
     }
   }
 
-  private void print(ClusterConnection connection, KeyRevert change) {
+  private void print(ClusterConnection connection, KeyRevert change, RevertPreview preview) {
     if (isPossible(connection, change)) {
-      changes++;
-      out().print(change.describe());
+      preview.change(change);
     } else {
-      skipped++;
-      out().print(change.describeSkipped() + "\n");
+      preview.skip(change.key(), change.describeEndedLease());
     }
   }
 
   private void execute(
-      ClusterConnection connection, RevertPlan plan, RevertWriter writer, boolean isNew)
+      ClusterConnection connection,
+      RevertPlan plan,
+      RevertWriter writer,
+      RevertPreview preview,
+      boolean isNew)
       throws IOException {
-    String rerun =
-        "run the command again with "
-            + optionFor(plan)
-            + (toTime == null ? "" : " instead of --to-time");
+    String rerun = "run the command again with " + optionsFor(plan) + describeReplacedOptions();
+    long[] skipped = {preview.skipped()};
     try {
-      plan.forEach((change, number) -> print(connection, change));
-      printSummary(plan);
+      plan.forEach((change, number) -> print(connection, change, preview));
+      printSummary(plan, preview);
       if (dryRun) {
         return;
       }
       plan.forEach((change, number) -> {
-        if (isPossible(connection, change) && writer.add(change)) {
+        if (!isPossible(connection, change)) {
+          skipped[0]++;
+        } else if (writer.add(change)) {
           plan.markDone(number);
         }
       });
@@ -344,33 +315,63 @@ public final class RevertCommand extends CliCommand implements Runnable {
       throw new CommandException(
           RpcErrorFormatter.exitCode(e),
           "%s; at least %s of %s were reverted; to continue, %s"
-                  .formatted(RpcErrorFormatter.message(e), writer.reverted(), keys(changes), rerun)
+                  .formatted(
+                      RpcErrorFormatter.message(e),
+                      writer.reverted(),
+                      keys(preview.changes()),
+                      rerun)
               + (isDenied ? " as a user who may write all of them" : ""));
     }
     if (!writer.anyLeft()) {
       plan.delete();
     }
-    if (changes > 0) {
+    if (preview.changes() > 0) {
       out().print("Reverted " + keys(writer.reverted()) + "\n");
     }
-    if (writer.compacted() && isForced()) {
+    report(plan, writer, skipped[0] + writer.skipped(), rerun);
+  }
+
+  /** A duration would mean a later time in the next run. */
+  private String describeReplacedOptions() {
+    List<String> replaced = new ArrayList<>();
+    if (toTime != null || selection.since != null || selection.fromRevision != null) {
+      replaced.add(
+          toTime != null ? "--to-time" : selection.since != null ? "--since" : "--from-revision");
+    }
+    if (selection.until != null) {
+      replaced.add("--until");
+    }
+    return replaced.isEmpty() ? "" : " instead of " + String.join(" and ", replaced);
+  }
+
+  /** Fails unless every selected key has its earlier state. */
+  private void report(RevertPlan plan, RevertWriter writer, long skipped, String rerun) {
+    if (writer.compacted() && force) {
       err()
           .print(
               "The history after revision %d has been compacted meanwhile. A key that was created and deleted again in that part may have been restored.\n"
                   .formatted(plan.from()));
     }
+    List<String> problems = new ArrayList<>();
+    if (skipped > 0) {
+      problems.add(keys(skipped) + " had to be skipped; see the lines that start with \"skip\"");
+    }
     if (writer.failed() > 0) {
-      throw CommandException.failure(
+      problems.add(
           keys(writer.failed())
-              + " could not be reverted; see the lines that start with \"not reverted\""
-              + (writer.anyTooLarge()
-                  ? "; for those that are too large, raise --max-request-bytes, and " + rerun
-                  : "")
-              + (writer.anyUnchecked()
-                  ? "; where the history has been compacted, another client may have deleted the key again; to create those keys anyway, "
-                      + rerun
-                      + " --force"
-                  : ""));
+              + " could not be reverted; see the lines that start with \"not reverted\"");
+    }
+    if (writer.anyTooLarge()) {
+      problems.add("for those that are too large, raise --max-request-bytes, and " + rerun);
+    }
+    if (writer.anyUnchecked()) {
+      problems.add(
+          "where the history has been compacted, another client may have deleted the key again; to create those keys anyway, "
+              + rerun
+              + (describeReplacedOptions().isEmpty() ? " --force" : ", and --force"));
+    }
+    if (!problems.isEmpty()) {
+      throw CommandException.failure(String.join("; ", problems));
     }
   }
 
@@ -395,9 +396,5 @@ public final class RevertCommand extends CliCommand implements Runnable {
     return connection
         .callWithTokenRefresh(() -> connection.lease().leaseTimeToLive(request))
         .getTTL();
-  }
-
-  private static String keys(long count) {
-    return count + (count == 1 ? " key" : " keys");
   }
 }

@@ -7,12 +7,10 @@ import io.tidemark.api.mvccpb.Event;
 import io.tidemark.ctl.cli.CommandException;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
-import java.io.Closeable;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.FileOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -24,7 +22,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The changes of a revert in a local file, from which it can be finished after the history has been
@@ -127,42 +124,6 @@ record RevertPlan(Path file, long from, long target, long timeMillis) {
         KeyRevert change = KeyRevert.of(event);
         visitor.accept(number < done ? change.asDone() : change, number);
       }
-    }
-  }
-
-  /** Finds out whether a sequence of keys includes those of a saved plan, in the same order. */
-  static final class KeyMatcher implements Closeable {
-    private final InputStream in;
-    private @Nullable Event next;
-
-    /** A plan that has not been saved has no keys. */
-    KeyMatcher(RevertPlan plan) throws IOException {
-      if (Files.exists(plan.file)) {
-        in = new BufferedInputStream(Files.newInputStream(plan.file));
-        in.skipNBytes(PROGRESS_OFFSET + Long.BYTES);
-      } else {
-        in = InputStream.nullInputStream();
-      }
-      next = Event.parseDelimitedFrom(in);
-    }
-
-    void accept(ByteString key) {
-      try {
-        if (next != null && KeyRevert.of(next).key().equals(key)) {
-          next = Event.parseDelimitedFrom(in);
-        }
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-    }
-
-    boolean hasMatchedAll() {
-      return next == null;
-    }
-
-    @Override
-    public void close() throws IOException {
-      in.close();
     }
   }
 

@@ -40,6 +40,7 @@ final class RevertWriter {
   private long batchBytes;
   private long reverted;
   private long failed;
+  private long skipped;
   private boolean anyTooLarge;
   private boolean compacted;
   private boolean anyUnchecked;
@@ -66,6 +67,11 @@ final class RevertWriter {
   /** Returns the number of keys that were reported as not reverted. */
   long failed() {
     return failed;
+  }
+
+  /** Returns the number of keys whose lease ended after the preview. */
+  long skipped() {
+    return skipped;
   }
 
   /** Returns whether a key failed because of the server's limit on the size of a request. */
@@ -197,7 +203,9 @@ final class RevertWriter {
       write(changes.subList(0, changes.size() / 2));
       write(changes.subList(changes.size() / 2, changes.size()));
     } else if (leaseEnded) {
-      out.print(changes.get(0).describeSkipped() + "\n");
+      skipped++;
+      KeyRevert change = changes.get(0);
+      out.print("skip " + GoFormat.quote(change.key()) + ": " + change.describeEndedLease() + "\n");
     } else if ((tooLarge || tooManyOps) && isNested) {
       writeAlone(changes.get(0));
     } else if (tooLarge) {
