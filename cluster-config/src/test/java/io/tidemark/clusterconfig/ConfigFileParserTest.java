@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -243,8 +244,8 @@ class ConfigFileParserTest {
     assertEquals(List.of("stderr", text), config.logging().outputs());
     assertEquals(List.of(text), config.security().peer().allowedCommonNames());
     assertEquals(text, config.bootstrap().token());
-    assertEquals(text, config.discovery().user());
-    assertEquals(text, config.discovery().password());
+    assertEquals(text, Objects.requireNonNull(config.discovery()).user());
+    assertEquals(text, Objects.requireNonNull(config.discovery()).password());
   }
 
   @Test

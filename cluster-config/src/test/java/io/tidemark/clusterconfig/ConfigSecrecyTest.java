@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -170,7 +171,7 @@ final class ConfigSecrecyTest {
             "--discovery-token=t",
             "--discovery-endpoints=u:p@a:2");
     assertEquals("[http://127.0.0.1:1]", config.urls().listenPeer().toString());
-    assertEquals("[http://a:2]", config.discovery().endpoints().toString());
+    assertEquals("[http://a:2]", Objects.requireNonNull(config.discovery()).endpoints().toString());
   }
 
   @ParameterizedTest

@@ -92,7 +92,8 @@ class LeaseAttachmentCostTest {
   private static void assertAttached(Map<String, Long> leases, ReadView view) {
     List<String> all = new ArrayList<>();
     for (long lease : new long[] {1, 2, 3}) {
-      List<String> keys = leases.keySet().stream().filter(key -> leases.get(key) == lease).toList();
+      List<String> keys =
+          leases.keySet().stream().filter(key -> leases.getOrDefault(key, 0L) == lease).toList();
       assertEquals(keys, attached(view, lease));
       all.addAll(keys);
     }

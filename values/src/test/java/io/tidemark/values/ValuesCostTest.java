@@ -72,7 +72,10 @@ final class ValuesCostTest {
           "seed %d: %d bytes took %d steps and allocated %d"
               .formatted(seed, bytes, counter.steps, allocated);
       assertTrue(counter.steps <= 200_000 + 20 * bytes, cost);
-      assertTrue(allocated <= 8_000_000 + 1_000 * bytes, cost);
+      // Two bytes of protobuf make a field, which has its own decoder, maps and lines.
+      assertTrue(
+          allocated <= 8_000_000 + (shape.name().endsWith("PROTOBUF") ? 2_500 : 1_000) * bytes,
+          cost);
       for (List<Line> lines : results) {
         assertTrue(lines.size() <= MAX_LINES + 1, cost);
         lines.forEach(line ->
