@@ -657,8 +657,8 @@ final class HistoryIT {
               .out()
               .endsWith(
                   """
-                  not reverted "/c/0": its history has been compacted
                   not reverted "/c/1": its history has been compacted
+                  not reverted "/c/0": its history has been compacted
                   Reverted 0 keys
                   """),
           refused::describe);
