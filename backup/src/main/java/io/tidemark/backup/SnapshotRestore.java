@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
@@ -49,6 +50,12 @@ public final class SnapshotRestore {
     public RestoreOptions {
       flags = List.copyOf(flags);
     }
+  }
+
+  /** Is told of the progress of a restore, on the calling thread. */
+  public interface Progress {
+    /** Reports that a further {@code bytes} of the file are done. The last call has none left. */
+    void advance(long bytes, long remainingBytes);
   }
 
   /** The restored data directory, with its IDs and revisions. */
@@ -114,7 +121,13 @@ public final class SnapshotRestore {
    * @throws IllegalArgumentException if the flags are invalid; the message lists one error per line
    */
   public static RestoreResult restore(RestoreOptions options) throws IOException {
-    return restore(options, newMemberConfig(options.flags()));
+    return restore(options, (bytes, remainingBytes) -> {});
+  }
+
+  /** Like {@link #restore(RestoreOptions)}, and reports the progress. */
+  public static RestoreResult restore(RestoreOptions options, Progress progress)
+      throws IOException {
+    return restore(options, newMemberConfig(options.flags()), progress);
   }
 
   /**
@@ -125,26 +138,36 @@ public final class SnapshotRestore {
   public static RestoreResult restore(Path file, RaftMemberConfig member, long bumpRevision)
       throws IOException {
     return restore(
-        new RestoreOptions(file, List.of(), true, bumpRevision, bumpRevision != 0), member);
+        new RestoreOptions(file, List.of(), true, bumpRevision, bumpRevision != 0),
+        member,
+        (bytes, remainingBytes) -> {});
   }
 
-  private static RestoreResult restore(RestoreOptions options, RaftMemberConfig raftConfig)
-      throws IOException {
+  private static RestoreResult restore(
+      RestoreOptions options, RaftMemberConfig raftConfig, Progress progress) throws IOException {
     Path dataDir = raftConfig.dataDirectory();
     SnapshotFileReader.HashCheck hashMode =
         options.verifyHash()
             ? SnapshotFileReader.HashCheck.REQUIRED
             : SnapshotFileReader.HashCheck.IGNORED;
+    long size = Files.size(options.file());
+    AtomicLong remaining = new AtomicLong(size);
+    progress.advance(0, size);
     try (SnapshotFileReader file = SnapshotFileReader.open(options.file(), hashMode)) {
       RocksDbLibrary.load(dataDir);
       SnapshotRestorer.Options changes =
-          new SnapshotRestorer.Options(options.bumpRevision(), options.markCompacted());
+          new SnapshotRestorer.Options(
+              options.bumpRevision(),
+              options.markCompacted(),
+              bytes -> progress.advance(bytes, remaining.addAndGet(-bytes)));
       SnapshotRestorer.Result result =
           RestoredDataDir.create(
               raftConfig,
               (store, initialCluster, contents) ->
                   SnapshotRestorer.restore(
                       file, store, raftConfig.mvccLimits(), initialCluster, changes, contents));
+      // The rest of the file is page headers and free space.
+      progress.advance(remaining.get(), 0);
       return new RestoreResult(
           dataDir,
           raftConfig.memberId(),

@@ -12,6 +12,7 @@ import io.tidemark.statemachine.cluster.InitialCluster;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.function.LongConsumer;
 import java.util.zip.Checksum;
 
 /**
@@ -23,14 +24,15 @@ final class SnapshotRestorer {
   private SnapshotRestorer() {}
 
   /**
-   * Options that adjust the restored revision.
+   * The options of a restore.
    *
    * @param bumpRevision amount added to the revision, so that new writes do not reuse revisions
    *     that clients of the old cluster may have seen; 0 for none
    * @param markCompacted whether to mark the new revision as compacted, which forces watchers of
    *     the old cluster to resynchronize
+   * @param onRestored receives the size in bytes of each entry that has been restored
    */
-  record Options(long bumpRevision, boolean markCompacted) {
+  record Options(long bumpRevision, boolean markCompacted, LongConsumer onRestored) {
     Options {
       if (bumpRevision < 0) {
         throw new IllegalArgumentException("the revision bump must not be negative");
@@ -68,6 +70,7 @@ final class SnapshotRestorer {
           loader,
           false,
           (bucket, key, value) -> {
+            options.onRestored().accept((long) key.size() + value.size());
             if (isSameInEquivalentFiles(bucket, key, compacted)) {
               contents.update(key.asReadOnlyByteBuffer());
               contents.update(value.asReadOnlyByteBuffer());

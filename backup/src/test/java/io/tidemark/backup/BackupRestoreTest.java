@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Checks that restoring a backup reproduces the store. */
 class BackupRestoreTest {
   private static final SnapshotRestorer.Options SAME_REVISIONS =
-      new SnapshotRestorer.Options(0, false);
+      new SnapshotRestorer.Options(0, false, bytes -> {});
 
   @TempDir Path directory;
 
@@ -112,7 +112,8 @@ class BackupRestoreTest {
       backup(store, directory.resolve("f"));
     }
     assertEquals(stamps, restoredStamps("b", SAME_REVISIONS));
-    assertEquals(List.of(), restoredStamps("c", new SnapshotRestorer.Options(100, true)));
+    assertEquals(
+        List.of(), restoredStamps("c", new SnapshotRestorer.Options(100, true, bytes -> {})));
   }
 
   private List<RevisionStamp> restoredStamps(String name, SnapshotRestorer.Options options)
@@ -236,7 +237,7 @@ class BackupRestoreTest {
         restore(
             directory.resolve("f"),
             directory.resolve("b"),
-            new SnapshotRestorer.Options(1_000, true)));
+            new SnapshotRestorer.Options(1_000, true, bytes -> {})));
     try (MvccStore bumped = open(directory.resolve("b"))) {
       assertEquals(1_005, bumped.revision());
       assertEquals(1_005, bumped.compactRevision());

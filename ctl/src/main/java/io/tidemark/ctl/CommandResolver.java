@@ -83,6 +83,11 @@ final class CommandResolver {
             .map(Map.Entry::getValue)
             .distinct()
             .toList();
+    if (matches.size() > 1) {
+      // Scripts abbreviate compaction as "comp".
+      matches =
+          matches.stream().filter(match -> !match.getCommandName().equals("completion")).toList();
+    }
     if (matches.size() != 1) {
       throw UsageErrors.unknownCommand(parent, word);
     }

@@ -1,5 +1,6 @@
 package io.tidemark.ctl;
 
+import com.google.common.base.Throwables;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.clusterconfig.types.GoBool;
 import io.tidemark.clusterconfig.types.GoDuration;
@@ -40,6 +41,7 @@ import io.tidemark.ctl.command.snapshot.ImportCommand;
 import io.tidemark.ctl.command.snapshot.MetadataCommand;
 import io.tidemark.ctl.command.snapshot.SnapshotCommand;
 import io.tidemark.ctl.command.top.TopCommand;
+import io.tidemark.ctl.output.TextOutput;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -53,6 +55,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.logging.LogManager;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
@@ -74,6 +77,8 @@ public final class CtlMain {
     // happen before the first logger is created.
     System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
     System.setProperty("slf4j.internal.verbosity", "ERROR");
+    // gRPC, the JDK and, without SLF4J, Netty use java.util.logging. This removes its handler.
+    LogManager.getLogManager().reset();
     // Registering Netty's Flight Recorder events would slow down every command.
     System.setProperty("io.netty.jfr.enabled", "false");
     // Try the next endpoint while a frozen member holds up the handshake (gRFC A61).
@@ -95,7 +100,11 @@ public final class CtlMain {
             ProgramName.valueOf(name.toUpperCase(Locale.ROOT)),
             args,
             System.getenv(),
-            new CliContext(new GlobalOptions(), System.in, out, System.err));
+            new CliContext(
+                new GlobalOptions(),
+                System.in,
+                new TextOutput(out, Terminals.isStandardOutput()),
+                new TextOutput(System.err, Terminals.isStandardError())));
     out.flush();
     System.exit(exitCode);
   }
@@ -131,7 +140,7 @@ public final class CtlMain {
       resolved = CommandResolver.resolve(program, root, commands(program), args, err);
       requireText(args);
     } catch (CommandException e) {
-      err.println("Error: " + e.getMessage());
+      printError(e, context);
       return e.exitCode();
     } catch (ParameterException e) {
       return reportUsageError(e, context);
@@ -171,7 +180,9 @@ public final class CtlMain {
 
   /** Configures the parser. picocli applies a setting only to the commands added before it. */
   private static void configure(CommandLine root, Map<String, String> env, CliContext context) {
-    root.setOut(new PrintWriter(context.out(), true, StandardCharsets.UTF_8))
+    HelpLayout.apply(root);
+    // The help has colors on a terminal, and contains no input.
+    root.setOut(new PrintWriter(context.out().raw(), true, StandardCharsets.UTF_8))
         .setErr(new PrintWriter(context.err(), true, StandardCharsets.UTF_8))
         .setExpandAtFiles(false)
         .setOverwrittenOptionsAllowed(true)
@@ -220,7 +231,7 @@ public final class CtlMain {
 
   private static int reportUsageError(ParameterException failure, CliContext context) {
     String name = failure.getCommandLine().getCommandSpec().qualifiedName();
-    context.err().println("Error: " + UsageErrors.message(failure));
+    context.err().print("Error: " + UsageErrors.message(failure) + "\n");
     context.err().println("Run '" + name + " --help' for usage.");
     return context.options().etcdutl ? CommandException.ERROR : CommandException.BAD_ARGUMENTS;
   }
@@ -288,6 +299,7 @@ public final class CtlMain {
     commands.put("watchers", WatchersCommand::new);
     commands.put("patch-configmap", PatchConfigMapCommand::new);
     commands.put("roll-statefulset", RollStatefulSetCommand::new);
+    commands.put("completion", CompletionCommand::new);
     commands.put("version", () -> new VersionCommand(program.executable()));
     return commands;
   }
@@ -303,25 +315,31 @@ public final class CtlMain {
     };
   }
 
-  private static int reportFailure(Exception failure, CliContext context) throws Exception {
+  private static int reportFailure(Exception failure, CliContext context) {
     context.out().flush();
     if (failure instanceof CommandException commandException) {
-      context.err().println("Error: " + commandException.getMessage());
+      printError(commandException, context);
       return commandException.exitCode();
     }
     if (failure instanceof StatusRuntimeException status) {
       context.err().println("Error: " + RpcErrorFormatter.message(status));
       return RpcErrorFormatter.exitCode(status);
     }
-    throw failure;
+    context.err().print(Throwables.getStackTraceAsString(failure));
+    return CommandException.ERROR;
+  }
+
+  /** Indents the further lines of a message, so that none can pass for other output. */
+  private static void printError(CommandException failure, CliContext context) {
+    String message = String.valueOf(failure.getMessage()).replaceAll("\n(?! )", "\n  ");
+    context.err().print("Error: " + message + "\n");
   }
 
   /**
    * Returns the environment variable of a global option, or an empty string for other arguments.
    */
   private static String variable(ArgSpec argument) {
-    return argument instanceof OptionSpec option
-            && (option.inherited() || option.scopeType() == CommandLine.ScopeType.INHERIT)
+    return argument instanceof OptionSpec option && HelpLayout.isGlobal(option)
         ? "TIDEMARKCTL_"
             + option.longestName().substring(2).toUpperCase(Locale.ROOT).replace('-', '_')
         : "";

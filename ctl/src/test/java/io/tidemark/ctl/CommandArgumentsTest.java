@@ -197,10 +197,6 @@ class CommandArgumentsTest {
     assertEquals("128 Error: member peer urls not provided", runFailing("member", "add", "a"));
     assertEquals("128 Error: member peer urls not provided", runFailing("member", "update", "7"));
     assertEquals("128 Error: member ID is not provided", runFailing("member", "remove"));
-    assertEquals(
-        "128 Error: bad member ID arg (strconv.ParseUint: parsing \"zz\": invalid syntax),"
-            + " expecting ID in Hex",
-        runFailing("member", "promote", "zz"));
     assertEquals("128 Error: unknown flag: --bogus", runFailing("get", "a", "--bogus"));
     assertEquals(
         "128 Error: endpoint \"nowhere\" is not host:port or a URL",

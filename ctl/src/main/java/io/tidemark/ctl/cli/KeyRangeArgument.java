@@ -37,15 +37,15 @@ public final class KeyRangeArgument {
   /** Formats the range of a permission for {@code role get}. */
   public static String formatPermission(ByteString key, ByteString end) {
     boolean prefix = !key.isEmpty() && KeyRange.prefix(key).rangeEnd().equals(end);
-    return format(key, end) + (prefix ? " (prefix " + key.toStringUtf8() + ")" : "");
+    return format(key, end) + (prefix ? " (prefix " + Escapes.field(key) + ")" : "");
   }
 
-  /** Formats a single key unchanged and a range in interval notation. */
+  /** Formats a single key as text and a range in interval notation. */
   public static String format(ByteString key, ByteString end) {
-    String first = key.toStringUtf8();
+    String first = Escapes.field(key);
     if (end.isEmpty()) {
       return first;
     }
-    return "[" + first + ", " + (end.equals(ZERO) ? "<open ended>" : end.toStringUtf8() + ")");
+    return "[" + first + ", " + (end.equals(ZERO) ? "<open ended>" : Escapes.field(end) + ")");
   }
 }

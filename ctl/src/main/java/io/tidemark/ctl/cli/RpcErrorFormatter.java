@@ -34,8 +34,15 @@ public final class RpcErrorFormatter {
 
   private RpcErrorFormatter() {}
 
-  /** Returns the server's error, or else the cause and the remedy of a failed connection. */
+  /**
+   * Returns the server's error, or else the cause and the remedy of a failed connection, as one
+   * line.
+   */
   public static String message(StatusRuntimeException failure) {
+    return Escapes.field(describe(failure));
+  }
+
+  private static String describe(StatusRuntimeException failure) {
     Status status = failure.getStatus();
     String text = status.getDescription();
     if (text != null && text.startsWith(SERVER_PREFIX)) {

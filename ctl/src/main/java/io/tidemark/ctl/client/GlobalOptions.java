@@ -43,7 +43,7 @@ public final class GlobalOptions {
       names = "--hex",
       fallbackValue = "true",
       scope = ScopeType.INHERIT,
-      description = "Print keys and values in hex.")
+      description = "Print keys and values in hex; in the JSON of the member commands, the IDs.")
   public boolean hex;
 
   @Option(

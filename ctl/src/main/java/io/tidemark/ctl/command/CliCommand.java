@@ -1,7 +1,7 @@
 package io.tidemark.ctl.command;
 
 import io.tidemark.ctl.cli.CommandException;
-import java.io.PrintStream;
+import io.tidemark.ctl.output.TextOutput;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -23,11 +23,11 @@ public abstract class CliCommand {
     return ((RootCommand) spec().root().userObject()).context;
   }
 
-  protected final PrintStream out() {
+  protected final TextOutput out() {
     return context().out();
   }
 
-  protected final PrintStream err() {
+  protected final TextOutput err() {
     return context().err();
   }
 

@@ -11,6 +11,7 @@ import io.tidemark.ctl.output.JsonPrinter;
 import io.tidemark.ctl.output.Printer;
 import io.tidemark.ctl.output.SimplePrinter;
 import io.tidemark.ctl.output.TablePrinter;
+import io.tidemark.ctl.output.TextOutput;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.util.List;
@@ -21,7 +22,12 @@ import java.util.function.Function;
  * The state shared by all commands: global options and standard streams, with factories for
  * connections and printers. Confined to the main thread.
  */
-public record CliContext(GlobalOptions options, InputStream in, PrintStream out, PrintStream err) {
+public record CliContext(GlobalOptions options, InputStream in, TextOutput out, TextOutput err) {
+
+  /** Creates a context whose streams are not terminals. */
+  public CliContext(GlobalOptions options, InputStream in, PrintStream out, PrintStream err) {
+    this(options, in, new TextOutput(out, false), new TextOutput(err, false));
+  }
 
   public List<ClientEndpoint> endpoints() {
     return ClientEndpoint.parseAll(options.endpointList());
@@ -63,7 +69,7 @@ public record CliContext(GlobalOptions options, InputStream in, PrintStream out,
   public Printer printer(SimplePrinter.Content content) {
     return switch (format()) {
       case "simple" -> new SimplePrinter(out, content, options.hex);
-      case "json" -> new JsonPrinter(out);
+      case "json" -> new JsonPrinter(out, options.hex);
       case "table" -> new TablePrinter(out, options.etcdutl);
       default -> throw CommandException.unsupportedFormat(options.writeOut);
     };

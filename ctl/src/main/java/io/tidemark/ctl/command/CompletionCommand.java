@@ -5,10 +5,10 @@ import picocli.AutoComplete;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** The {@code completion SHELL} command of etcdutl. */
+/** The {@code completion SHELL} command. */
 @Command(name = "completion", description = "Print a completion script for bash or zsh.")
 public final class CompletionCommand extends CliCommand implements Runnable {
-  @Parameters(paramLabel = "SHELL")
+  @Parameters(paramLabel = "SHELL", description = "bash or zsh.")
   String shell = "";
 
   @Override

@@ -9,8 +9,10 @@ import org.jspecify.annotations.Nullable;
  * @param endpoint the endpoint as the user wrote it
  * @param status the response to the Status RPC
  * @param lag the replication lag, or null if the member does not report it
+ * @param name the member's name, or null if no endpoint has told it
  */
-public record EndpointStatus(String endpoint, StatusResponse status, @Nullable Lag lag) {
+public record EndpointStatus(
+    String endpoint, StatusResponse status, @Nullable Lag lag, @Nullable String name) {
 
   /**
    * A member's replication lag relative to the last commit index that it received from the leader.
@@ -28,6 +30,10 @@ public record EndpointStatus(String endpoint, StatusResponse status, @Nullable L
       long leaderCommit,
       long entries,
       long ageMillis) {}
+
+  String nameOrId() {
+    return name == null ? Long.toHexString(status.getHeader().getMemberId()) : name;
+  }
 
   boolean isLeader() {
     return status.getLeader() != 0 && status.getLeader() == status.getHeader().getMemberId();

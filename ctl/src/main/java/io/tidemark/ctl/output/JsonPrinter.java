@@ -8,23 +8,27 @@ import com.google.gson.annotations.SerializedName;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import io.tidemark.api.etcdserverpb.MemberListResponse;
 import io.tidemark.backup.SnapshotFileReader.FileStatus;
 import io.tidemark.common.io.JsonText;
 import io.tidemark.ctl.cli.GoFormat;
-import java.io.PrintStream;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The {@code json} output format: one line per response, with the fields that are set, under their
  * names in the .proto file. Unlike protobuf's JSON mapping, it does not quote 64-bit integers,
  * because scripts calculate with revisions and counts.
+ *
+ * @param hex whether to print the IDs in hex; as in etcdctl, only the member commands do
  */
-public record JsonPrinter(PrintStream out) implements Printer {
+public record JsonPrinter(TextOutput out, boolean hex) implements Printer {
   private static final Gson GSON = new GsonBuilder().disableHtmlEscaping().create();
+  private static final Set<String> ID_FIELDS = Set.of("cluster_id", "member_id", "ID");
 
   @Override
   public void other(Message response) {
@@ -32,9 +36,29 @@ public record JsonPrinter(PrintStream out) implements Printer {
   }
 
   @Override
+  public void memberList(MemberListResponse response) {
+    printMembers(response);
+  }
+
+  @Override
+  public void memberChange(Message response, List<String> lines) {
+    printMembers(response);
+  }
+
+  private void printMembers(Message response) {
+    Map<String, Object> fields = toMap(response, hex);
+    if (hex) {
+      fields.putIfAbsent("members", List.of());
+    }
+    print(fields);
+  }
+
+  @Override
   public void endpointStatus(List<EndpointStatus> endpoints) {
     print(
-        endpoints.stream().map(e -> new Status(e.endpoint(), toMap(e.status()), e.lag())).toList());
+        endpoints.stream()
+            .map(e -> new Status(e.endpoint(), toMap(e.status()), e.lag(), e.name()))
+            .toList());
   }
 
   @Override
@@ -80,19 +104,26 @@ public record JsonPrinter(PrintStream out) implements Printer {
   }
 
   private static Map<String, Object> toMap(Message message) {
+    return toMap(message, false);
+  }
+
+  private static Map<String, Object> toMap(Message message, boolean hexIds) {
     Map<String, Object> fields = new LinkedHashMap<>();
     message
         .getAllFields()
-        .forEach((field, value) -> fields.put(field.getName(), convert(field, value)));
+        .forEach((field, value) -> fields.put(field.getName(), convert(field, value, hexIds)));
     return fields;
   }
 
-  private static Object convert(FieldDescriptor field, Object value) {
+  private static Object convert(FieldDescriptor field, Object value, boolean hexIds) {
+    if (hexIds && ID_FIELDS.contains(field.getName())) {
+      return Long.toHexString((Long) value);
+    }
     if (value instanceof List<?> items) {
-      return items.stream().map(item -> convert(field, item)).toList();
+      return items.stream().map(item -> convert(field, item, hexIds)).toList();
     }
     return switch (field.getType()) {
-      case MESSAGE -> toMap((Message) value);
+      case MESSAGE -> toMap((Message) value, hexIds);
       case BYTES -> JsonText.base64((ByteString) value);
       case ENUM -> value.toString();
       case UINT64, FIXED64 -> UnsignedLong.fromLongBits((Long) value).bigIntegerValue();
@@ -104,7 +135,8 @@ public record JsonPrinter(PrintStream out) implements Printer {
   record Status(
       @SerializedName("Endpoint") String endpoint,
       @SerializedName("Status") Map<String, Object> status,
-      @SerializedName("Lag") EndpointStatus.@Nullable Lag lag) {}
+      @SerializedName("Lag") EndpointStatus.@Nullable Lag lag,
+      @SerializedName("Name") @Nullable String name) {}
 
   record Health(String endpoint, boolean health, String took, @Nullable String error) {
     Health(EndpointHealth check) {

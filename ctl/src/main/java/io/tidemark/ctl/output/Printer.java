@@ -38,6 +38,11 @@ public interface Printer {
     other(response);
   }
 
+  /** Prints the key that holds a lock or leads an election. */
+  default void holder(RangeResponse response) {
+    range(response);
+  }
+
   default void delete(DeleteRangeResponse response) {
     other(response);
   }
@@ -57,9 +62,9 @@ public interface Printer {
   /**
    * Prints the result of a membership change.
    *
-   * @param message the text for the simple format
+   * @param lines the text for the simple format
    */
-  default void memberChange(Message response, String message) {
+  default void memberChange(Message response, List<String> lines) {
     other(response);
   }
 

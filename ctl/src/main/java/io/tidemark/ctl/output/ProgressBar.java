@@ -1,44 +1,23 @@
 package io.tidemark.ctl.output;
 
-import java.io.IOException;
-import java.io.PrintStream;
-import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
-import java.nio.file.Path;
 import java.util.function.LongFunction;
 
 /**
- * A single-line progress bar for a download or a scan. Prints nothing unless standard error is a
- * terminal.
+ * A single-line progress bar for a download, a restore or a scan. Prints nothing unless its stream
+ * is a terminal.
  */
 public final class ProgressBar {
   private static final int WIDTH = 30;
-  private static final Path STANDARD_ERROR = Path.of("/proc/self/fd/2");
 
-  private final PrintStream out;
-  private final boolean visible;
+  private final TextOutput out;
   private final LongFunction<String> format;
   private long done;
   private int shownPercent = -1;
 
-  ProgressBar(PrintStream out, boolean visible, LongFunction<String> format) {
+  /** Creates a bar that shows its amounts with {@code format}. */
+  public ProgressBar(TextOutput out, LongFunction<String> format) {
     this.format = format;
     this.out = out;
-    this.visible = visible;
-  }
-
-  /** Creates a bar that shows its amounts with {@code format}. */
-  public static ProgressBar create(PrintStream out, LongFunction<String> format) {
-    return new ProgressBar(out, isTerminal(), format);
-  }
-
-  private static boolean isTerminal() {
-    try {
-      String target = Files.readSymbolicLink(STANDARD_ERROR).toString();
-      return target.startsWith("/dev/pts/") || target.startsWith("/dev/tty");
-    } catch (IOException | InvalidPathException | UnsupportedOperationException e) {
-      return false;
-    }
   }
 
   /** Records that a further {@code amount} is done, and that {@code remaining} is left. */
@@ -46,24 +25,26 @@ public final class ProgressBar {
     done += amount;
     long total = done + remaining;
     int percent = total == 0 ? 100 : (int) (done * 100.0 / total);
-    if (!visible || percent == shownPercent) {
+    if (!out.isTerminal() || percent == shownPercent) {
       return;
     }
     shownPercent = percent;
     int filled = percent * WIDTH / 100;
-    out.printf(
-        "\r[%s%s] %3d %%  %s of %s ",
-        "#".repeat(filled),
-        "-".repeat(WIDTH - filled),
-        percent,
-        format.apply(done),
-        format.apply(total));
+    out.raw()
+        .printf(
+            "\r[%s%s] %3d %%  %s of %s ",
+            "#".repeat(filled),
+            "-".repeat(WIDTH - filled),
+            percent,
+            format.apply(done),
+            format.apply(total));
     out.flush();
   }
 
-  /** Ends the progress line with a newline. */
+  /** Ends the progress line, if there is one, with a newline. */
   public void finish() {
-    if (visible) {
+    if (shownPercent >= 0) {
+      shownPercent = -1;
       out.println();
     }
   }

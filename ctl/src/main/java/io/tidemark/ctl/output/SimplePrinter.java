@@ -23,19 +23,19 @@ import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.backup.SnapshotFileReader.FileStatus;
+import io.tidemark.ctl.cli.Escapes;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.cli.KeyRangeArgument;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.stream.Collectors;
 
 /**
  * The {@code simple}, human-readable output format: keys and values on separate lines, as raw bytes
- * unless {@code --hex} is set.
+ * unless {@code --hex} is set or the output is a terminal.
  */
-public record SimplePrinter(PrintStream out, Content content, boolean hex) implements Printer {
+public record SimplePrinter(TextOutput out, Content content, boolean hex) implements Printer {
 
   /** The parts of a range response to print. */
   public enum Content {
@@ -47,7 +47,7 @@ public record SimplePrinter(PrintStream out, Content content, boolean hex) imple
 
   @Override
   public void put(PutResponse response) {
-    printLine("OK");
+    out.println("OK");
     if (response.hasPrevKv()) {
       printKeyValue(response.getPrevKv());
     }
@@ -56,34 +56,42 @@ public record SimplePrinter(PrintStream out, Content content, boolean hex) imple
   @Override
   public void range(RangeResponse response) {
     if (content == Content.COUNT) {
-      printLine(Long.toString(response.getCount()));
+      out.println(Long.toString(response.getCount()));
     }
     for (KeyValue kv : response.getKvsList()) {
       if (content != Content.VALUES) {
-        printBytes(kv.getKey());
+        printKey(kv.getKey());
       }
       // With --keys-only, a blank line replaces the value.
-      printBytes(content == Content.KEYS ? ByteString.EMPTY : kv.getValue());
+      printValue(content == Content.KEYS ? ByteString.EMPTY : kv.getValue());
+    }
+  }
+
+  @Override
+  public void holder(RangeResponse response) {
+    for (KeyValue kv : response.getKvsList()) {
+      printField(kv.getKey());
+      printField(kv.getValue());
     }
   }
 
   @Override
   public void delete(DeleteRangeResponse response) {
-    printLine(Long.toString(response.getDeleted()));
+    out.println(Long.toString(response.getDeleted()));
     response.getPrevKvsList().forEach(this::printKeyValue);
   }
 
   @Override
   public void txn(TxnResponse response) {
-    printLine(response.getSucceeded() ? "SUCCESS" : "FAILURE");
+    out.println(response.getSucceeded() ? "SUCCESS" : "FAILURE");
     for (ResponseOp op : response.getResponsesList()) {
-      printLine("");
+      out.println("");
       switch (op.getResponseCase()) {
         case RESPONSE_PUT -> put(op.getResponsePut());
         case RESPONSE_RANGE -> range(op.getResponseRange());
         case RESPONSE_DELETE_RANGE -> delete(op.getResponseDeleteRange());
         case RESPONSE_TXN -> txn(op.getResponseTxn());
-        case RESPONSE_NOT_SET -> printLine("\"unknown\"");
+        case RESPONSE_NOT_SET -> out.println("\"unknown\"");
       }
     }
   }
@@ -93,7 +101,7 @@ public record SimplePrinter(PrintStream out, Content content, boolean hex) imple
     response
         .getAlarmsList()
         .forEach(alarm ->
-            printLine(
+            out.println(
                 "memberID:"
                     + Long.toUnsignedString(alarm.getMemberID())
                     + " alarm:"
@@ -102,17 +110,17 @@ public record SimplePrinter(PrintStream out, Content content, boolean hex) imple
 
   @Override
   public void endpointHashKv(List<EndpointHashKv> endpoints) {
-    endpoints.forEach(endpoint -> printLine(String.join(", ", TableColumns.of(endpoint))));
+    endpoints.forEach(endpoint -> out.println(String.join(", ", TableColumns.of(endpoint))));
   }
 
   @Override
   public void watch(WatchResponse response) {
     if (response.getEventsCount() == 0 && !response.getCreated() && !response.getCanceled()) {
-      printLine("progress notify: " + response.getHeader().getRevision());
+      out.println("progress notify: " + response.getHeader().getRevision());
     }
 
     for (Event event : response.getEventsList()) {
-      printLine(event.getType().name());
+      out.println(event.getType().name());
       if (event.hasPrevKv()) {
         printKeyValue(event.getPrevKv());
       }
@@ -124,25 +132,30 @@ public record SimplePrinter(PrintStream out, Content content, boolean hex) imple
   @Override
   public void memberList(MemberListResponse response) {
     for (Member member : response.getMembersList()) {
-      printLine(String.join(", ", TableColumns.of(member)));
+      out.println(String.join(", ", TableColumns.of(member)));
     }
   }
 
   @Override
-  public void memberChange(Message response, String message) {
-    printLine(message);
+  public void memberChange(Message response, List<String> lines) {
+    lines.forEach(out::println);
   }
 
   @Override
   public void endpointStatus(List<EndpointStatus> endpoints) {
-    endpoints.forEach(endpoint -> printLine(String.join(", ", TableColumns.of(endpoint))));
+    if (out.isTerminal()) {
+      var rows = endpoints.stream().map(TableColumns::summaryOf).toList();
+      out.print(NarrowTable.render(TableColumns.STATUS_SUMMARY, rows, TextTable::renderPlain));
+      return;
+    }
+    endpoints.forEach(endpoint -> out.println(String.join(", ", TableColumns.of(endpoint))));
   }
 
   @Override
   public void endpointHealth(List<EndpointHealth> endpoints) {
     for (EndpointHealth health : endpoints) {
       if (health.isHealthy()) {
-        printLine(
+        out.println(
             health.endpoint()
                 + " is healthy: successfully committed proposal: took = "
                 + GoFormat.formatDuration(health.took()));
@@ -152,15 +165,15 @@ public record SimplePrinter(PrintStream out, Content content, boolean hex) imple
 
   @Override
   public void authChange(Message response, String message) {
-    printLine(message);
+    out.println(message);
   }
 
   @Override
   public void roleGet(AuthRoleGetResponse response, String name) {
-    printLine("Role " + name);
-    printLine("KV Read:");
+    out.println("Role " + name);
+    out.println("KV Read:");
     printPermissions(response, Permission.Type.READ);
-    printLine("KV Write:");
+    out.println("KV Write:");
     printPermissions(response, Permission.Type.WRITE);
   }
 
@@ -168,17 +181,17 @@ public record SimplePrinter(PrintStream out, Content content, boolean hex) imple
     for (Permission permission : response.getPermList()) {
       if (permission.getPermType() == type
           || permission.getPermType() == Permission.Type.READWRITE) {
-        printLine(
-            "\t"
-                + KeyRangeArgument.formatPermission(permission.getKey(), permission.getRangeEnd()));
+        out.print('\t');
+        out.println(
+            KeyRangeArgument.formatPermission(permission.getKey(), permission.getRangeEnd()));
       }
     }
   }
 
   @Override
   public void userGet(AuthUserGetResponse response, String name) {
-    printLine("User: " + name);
-    printLine(
+    out.println("User: " + name);
+    out.println(
         response.getRolesList().stream()
             .map(role -> " " + role)
             .collect(Collectors.joining("", "Roles:", "")));
@@ -186,41 +199,41 @@ public record SimplePrinter(PrintStream out, Content content, boolean hex) imple
 
   @Override
   public void nameList(Message response, List<String> names) {
-    names.forEach(this::printLine);
+    names.forEach(out::println);
   }
 
   @Override
   public void authStatus(AuthStatusResponse response) {
-    printLine("Authentication Status: " + response.getEnabled());
-    printLine("AuthRevision: " + Long.toUnsignedString(response.getAuthRevision()));
+    out.println("Authentication Status: " + response.getEnabled());
+    out.println("AuthRevision: " + Long.toUnsignedString(response.getAuthRevision()));
   }
 
   @Override
   public void snapshotStatus(FileStatus status) {
-    printLine(String.join(", ", TableColumns.of(status)));
+    out.println(String.join(", ", TableColumns.of(status)));
   }
 
   @Override
   public void grant(LeaseGrantResponse response) {
-    printLine("lease %016x granted with TTL(%ss)".formatted(response.getID(), response.getTTL()));
+    out.println("lease %016x granted with TTL(%ss)".formatted(response.getID(), response.getTTL()));
   }
 
   @Override
   public void revoke(long id, LeaseRevokeResponse response) {
-    printLine("lease %016x revoked".formatted(id));
+    out.println("lease %016x revoked".formatted(id));
   }
 
   @Override
   public void timeToLive(LeaseTimeToLiveResponse response, boolean withKeys) {
     if (response.getTTL() < 0 && response.getGrantedTTL() == 0) {
-      printLine("lease %016x already expired".formatted(response.getID()));
+      out.println("lease %016x already expired".formatted(response.getID()));
       return;
     }
     String keys =
         response.getKeysList().stream()
-            .map(ByteString::toStringUtf8)
+            .map(Escapes::field)
             .collect(Collectors.joining(" ", ", attached keys([", "])"));
-    printLine(
+    out.println(
         "lease %016x granted with TTL(%ss), remaining(%ss)%s"
             .formatted(
                 response.getID(),
@@ -231,35 +244,51 @@ public record SimplePrinter(PrintStream out, Content content, boolean hex) imple
 
   @Override
   public void leases(LeaseLeasesResponse response) {
-    printLine("found " + response.getLeasesCount() + " leases");
-    response.getLeasesList().forEach(lease -> printLine("%016x".formatted(lease.getID())));
+    out.println("found " + response.getLeasesCount() + " leases");
+    response.getLeasesList().forEach(lease -> out.println("%016x".formatted(lease.getID())));
   }
 
   @Override
   public void keepAlive(LeaseKeepAliveResponse response) {
-    printLine("lease %016x keepalived with TTL(%s)".formatted(response.getID(), response.getTTL()));
+    out.println(
+        "lease %016x keepalived with TTL(%s)".formatted(response.getID(), response.getTTL()));
   }
 
   private void printKeyValue(KeyValue kv) {
-    printBytes(kv.getKey());
-    printBytes(kv.getValue());
+    printKey(kv.getKey());
+    printValue(kv.getValue());
   }
 
-  private void printBytes(ByteString bytes) {
-    if (hex) {
-      printLine(GoFormat.formatHex(bytes));
-      return;
+  private void printKey(ByteString key) {
+    if (hex || out.isTerminal()) {
+      printField(key);
+    } else {
+      printRaw(key);
     }
+  }
+
+  private void printValue(ByteString value) {
+    if (hex) {
+      printField(value);
+    } else if (out.isTerminal()) {
+      // Indented, the further lines of a value cannot pass for a key or an event.
+      String text = Escapes.lines(value);
+      out.print((content == Content.VALUES ? text : text.replace("\n", "\n  ")) + "\n");
+    } else {
+      printRaw(value);
+    }
+  }
+
+  private void printField(ByteString bytes) {
+    out.println(hex ? GoFormat.formatHex(bytes) : Escapes.field(bytes));
+  }
+
+  private void printRaw(ByteString bytes) {
     try {
-      bytes.writeTo(out);
+      bytes.writeTo(out.raw());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    out.print('\n');
-  }
-
-  private void printLine(String text) {
-    out.print(text);
-    out.print('\n');
+    out.raw().write('\n');
   }
 }

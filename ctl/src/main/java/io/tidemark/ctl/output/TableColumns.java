@@ -32,6 +32,9 @@ final class TableColumns {
           "downgrade target version",
           "downgrade enabled");
 
+  static final List<String> STATUS_SUMMARY =
+      List.of("name", "endpoint", "role", "version", "db size", "in use", "lag", "errors");
+
   static final List<String> LAG =
       List.of("applied revision", "dispatched revision", "leader commit", "lag", "lag age");
 
@@ -95,6 +98,24 @@ final class TableColumns {
                     Long.toString(lag.entries()),
                     GoFormat.formatDuration(Duration.ofMillis(lag.ageMillis()))))
             .toList();
+  }
+
+  static List<String> withName(EndpointStatus endpoint) {
+    return Stream.concat(Stream.of(endpoint.nameOrId()), of(endpoint).stream()).toList();
+  }
+
+  static List<String> summaryOf(EndpointStatus endpoint) {
+    StatusResponse status = endpoint.status();
+    EndpointStatus.Lag lag = endpoint.lag();
+    return List.of(
+        endpoint.nameOrId(),
+        endpoint.endpoint(),
+        endpoint.isLeader() ? "leader" : status.getIsLearner() ? "learner" : "follower",
+        status.getVersion(),
+        GoFormat.formatSize(status.getDbSize()),
+        GoFormat.formatSize(status.getDbSizeInUse()),
+        lag == null ? "" : Long.toString(lag.entries()),
+        String.join(", ", status.getErrorsList()));
   }
 
   static List<String> of(EndpointHashKv endpoint) {

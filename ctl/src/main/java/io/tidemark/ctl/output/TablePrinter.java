@@ -2,7 +2,6 @@ package io.tidemark.ctl.output;
 
 import io.tidemark.api.etcdserverpb.MemberListResponse;
 import io.tidemark.backup.SnapshotFileReader.FileStatus;
-import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -12,7 +11,7 @@ import java.util.List;
  *
  * @param unicode whether to draw the borders as etcd 3.7's tools do, instead of in ASCII
  */
-public record TablePrinter(PrintStream out, boolean unicode) implements Printer {
+public record TablePrinter(TextOutput out, boolean unicode) implements Printer {
   @Override
   public void memberList(MemberListResponse response) {
     print(TableColumns.MEMBER, response.getMembersList().stream().map(TableColumns::of).toList());
@@ -24,7 +23,13 @@ public record TablePrinter(PrintStream out, boolean unicode) implements Printer 
     if (endpoints.stream().anyMatch(endpoint -> endpoint.lag() != null)) {
       headings.addAll(TableColumns.LAG);
     }
-    print(headings, endpoints.stream().map(TableColumns::of).toList());
+    if (out.isTerminal()) {
+      headings.add(0, "name");
+      var rows = endpoints.stream().map(TableColumns::withName).toList();
+      out.print(NarrowTable.render(headings, rows, TextTable::render));
+    } else {
+      print(headings, endpoints.stream().map(TableColumns::of).toList());
+    }
   }
 
   @Override

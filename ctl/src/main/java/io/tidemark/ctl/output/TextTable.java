@@ -1,12 +1,13 @@
 package io.tidemark.ctl.output;
 
+import io.tidemark.ctl.cli.Escapes;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** Renders rows of text as a table with upper-case headings. */
+/** Renders rows of text as a table with upper-case headings. It escapes the cells. */
 public final class TextTable {
   /** Borders: the two lines, then the left, inner and right joints of the three separators. */
   static final String ASCII = "-|+++++++++";
@@ -25,7 +26,7 @@ public final class TextTable {
     for (List<String> line : lines) {
       StringBuilder built = new StringBuilder();
       for (int column = 0; column < widths.length; column++) {
-        String cell = line.get(column);
+        String cell = cell(line, column);
         built.append(cell).append(" ".repeat(widths[column] - width(cell) + 2));
       }
       text.append(built.toString().stripTrailing()).append('\n');
@@ -74,11 +75,11 @@ public final class TextTable {
     return text.append(separator(widths, borders, 8)).toString();
   }
 
-  private static String cell(List<String> row, int column) {
-    return column < row.size() ? row.get(column).strip() : "";
+  static String cell(List<String> row, int column) {
+    return column < row.size() ? Escapes.field(row.get(column)).strip() : "";
   }
 
-  private static int width(String text) {
+  static int width(String text) {
     return text.codePointCount(0, text.length());
   }
 

@@ -39,15 +39,15 @@ class AuthPrintersTest {
         .build();
   }
 
-  private static String printed(Function<PrintStream, Printer> format, Consumer<Printer> action) {
+  private static String printed(Function<TextOutput, Printer> format, Consumer<Printer> action) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     PrintStream out = new PrintStream(bytes, false, StandardCharsets.UTF_8);
-    action.accept(format.apply(out));
+    action.accept(format.apply(new TextOutput(out, false)));
     out.flush();
     return bytes.toString(StandardCharsets.UTF_8);
   }
 
-  private static Printer simple(PrintStream out) {
+  private static Printer simple(TextOutput out) {
     return new SimplePrinter(out, SimplePrinter.Content.ALL, false);
   }
 
@@ -62,7 +62,7 @@ class AuthPrintersTest {
             + "{\"permType\":\"READWRITE\",\"key\":\"YQ==\",\"range_end\":\"Yw==\"},"
             + "{\"permType\":\"WRITE\",\"key\":\"cA==\",\"range_end\":\"cQ==\"},"
             + "{\"key\":\"eA==\",\"range_end\":\"AA==\"},{\"permType\":\"WRITE\",\"key\":\"eQ==\"}]}\n",
-        printed(JsonPrinter::new, p -> p.roleGet(ROLE, "r")));
+        printed(out -> new JsonPrinter(out, false), p -> p.roleGet(ROLE, "r")));
   }
 
   @Test

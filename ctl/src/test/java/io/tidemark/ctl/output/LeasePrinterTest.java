@@ -33,12 +33,13 @@ class LeasePrinterTest {
   private static void assertPrints(String simple, String json, Consumer<Printer> action) {
     assertEquals(
         simple, printed(out -> new SimplePrinter(out, SimplePrinter.Content.ALL, false), action));
-    assertEquals(json, printed(JsonPrinter::new, action));
+    assertEquals(json, printed(out -> new JsonPrinter(out, false), action));
   }
 
-  private static String printed(Function<PrintStream, Printer> format, Consumer<Printer> action) {
+  private static String printed(Function<TextOutput, Printer> format, Consumer<Printer> action) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    action.accept(format.apply(new PrintStream(bytes, true, StandardCharsets.UTF_8)));
+    action.accept(
+        format.apply(new TextOutput(new PrintStream(bytes, true, StandardCharsets.UTF_8), false)));
     return bytes.toString(StandardCharsets.UTF_8);
   }
 

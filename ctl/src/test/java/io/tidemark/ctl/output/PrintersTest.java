@@ -50,15 +50,15 @@ class PrintersTest {
       "{\"key\":\"Yg==\",\"create_revision\":4,\"mod_revision\":5,\"version\":2,"
           + "\"value\":\"Mw==\"}";
 
-  private static String printed(Function<PrintStream, Printer> format, Consumer<Printer> action) {
+  private static String printed(Function<TextOutput, Printer> format, Consumer<Printer> action) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     PrintStream out = new PrintStream(bytes, false, StandardCharsets.UTF_8);
-    action.accept(format.apply(out));
+    action.accept(format.apply(new TextOutput(out, false)));
     out.flush();
     return bytes.toString(StandardCharsets.UTF_8);
   }
 
-  private static Printer simple(PrintStream out) {
+  private static Printer simple(TextOutput out) {
     return new SimplePrinter(out, SimplePrinter.Content.ALL, false);
   }
 
@@ -68,7 +68,7 @@ class PrintersTest {
     assertEquals("OK\nb\n3\n", printed(PrintersTest::simple, p -> p.put(response)));
     assertEquals(
         "{\"header\":" + HEADER_JSON + ",\"prev_kv\":" + B_JSON + "}\n",
-        printed(JsonPrinter::new, p -> p.put(response)));
+        printed(out -> new JsonPrinter(out, false), p -> p.put(response)));
     CommandException failure =
         assertThrows(
             CommandException.class,
@@ -105,7 +105,7 @@ class PrintersTest {
             p -> p.range(count)));
     assertEquals(
         "{\"header\":" + HEADER_JSON + ",\"kvs\":[" + B_JSON + "],\"more\":true,\"count\":2}\n",
-        printed(JsonPrinter::new, p -> p.range(response)));
+        printed(out -> new JsonPrinter(out, false), p -> p.range(response)));
   }
 
   @Test
@@ -133,7 +133,7 @@ class PrintersTest {
             + "{\"response_range\":{\"kvs\":["
             + B_JSON
             + "],\"count\":1}}]}\n",
-        printed(JsonPrinter::new, p -> p.txn(response)));
+        printed(out -> new JsonPrinter(out, false), p -> p.txn(response)));
   }
 
   @Test
@@ -157,7 +157,7 @@ class PrintersTest {
             + ",\"prev_kv\":"
             + B_JSON
             + "},{\"type\":\"DELETE\",\"kv\":{\"key\":\"Yg==\",\"mod_revision\":6}}]}\n",
-        printed(JsonPrinter::new, p -> p.watch(response)));
+        printed(out -> new JsonPrinter(out, false), p -> p.watch(response)));
     assertEquals(
         "progress notify: 6\n",
         printed(
@@ -201,7 +201,7 @@ class PrintersTest {
             + "\"peerURLs\":[\"http://127.0.0.1:24821\"],"
             + "\"clientURLs\":[\"http://127.0.0.1:24820\"]},"
             + "{\"ID\":16,\"peerURLs\":[\"http://a:1\"],\"isLearner\":true}]}\n",
-        printed(JsonPrinter::new, p -> p.memberList(response)));
+        printed(out -> new JsonPrinter(out, false), p -> p.memberList(response)));
   }
 
   @Test
@@ -221,7 +221,8 @@ class PrintersTest {
             .build();
     List<EndpointStatus> one =
         List.of(
-            new EndpointStatus("127.0.0.1:1", status, new EndpointStatus.Lag(31, 30, 61, 1, 40)));
+            new EndpointStatus(
+                "127.0.0.1:1", status, new EndpointStatus.Lag(31, 30, 61, 1, 40), null));
     assertEquals(
         "127.0.0.1:1, 15e2aec43b4ef6df, 3.7.1, 3.7.0, 20 kB, 16 kB, 20%, 2.1 GB, true, false, 19,"
             + " 61, 60, , , false, 31, 30, 61, 1, 40ms\n",
@@ -233,7 +234,7 @@ class PrintersTest {
             + "\"raftIndex\":61,\"raftTerm\":19,\"raftAppliedIndex\":60,\"dbSizeInUse\":16384,"
             + "\"storageVersion\":\"3.7.0\",\"dbSizeQuota\":2147483648},"
             + "\"Lag\":{\"appliedRevision\":31,\"dispatchedRevision\":30,\"leaderCommit\":61,\"entries\":1,\"ageMillis\":40}}]\n",
-        printed(JsonPrinter::new, p -> p.endpointStatus(one)));
+        printed(out -> new JsonPrinter(out, false), p -> p.endpointStatus(one)));
   }
 
   @Test
@@ -251,6 +252,6 @@ class PrintersTest {
         "[{\"endpoint\":\"a:1\",\"health\":true,\"took\":\"1.855428ms\"},"
             + "{\"endpoint\":\"b:1\",\"health\":false,\"took\":\"5s\","
             + "\"error\":\"context deadline exceeded\"}]\n",
-        printed(JsonPrinter::new, p -> p.endpointHealth(both)));
+        printed(out -> new JsonPrinter(out, false), p -> p.endpointHealth(both)));
   }
 }

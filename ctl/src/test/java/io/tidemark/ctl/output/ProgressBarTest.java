@@ -14,7 +14,8 @@ class ProgressBarTest {
 
   private ProgressBar bar(boolean visible) {
     return new ProgressBar(
-        new PrintStream(output, true, StandardCharsets.UTF_8), visible, GoFormat::formatSize);
+        new TextOutput(new PrintStream(output, true, StandardCharsets.UTF_8), visible),
+        GoFormat::formatSize);
   }
 
   private String output() {

@@ -137,7 +137,7 @@ class EtcdctlMaintenanceIT {
       String to = memberId(target);
       ExternalCommand externalCommand =
           useTidemarkctl
-              ? tidemarkctl(leader, "move-leader", to)
+              ? tidemarkctl(target, "move-leader", memberName(to))
               : etcdctl(leader).withArgs("move-leader", to);
       assertPrints("Leadership transferred from " + from + " to " + to + "\n", externalCommand);
       assertEquals(target, cluster.awaitLeader());
@@ -150,6 +150,27 @@ class EtcdctlMaintenanceIT {
     Matcher error =
         Pattern.compile("no leader endpoint given at \\[(.*)]").matcher(viaFollower.err());
     assertTrue(error.find(), viaFollower::describe);
+  }
+
+  private static String memberName(String id) {
+    return etcdctl(0)
+        .withArgs("member", "list")
+        .run(TIMEOUT)
+        .out()
+        .lines()
+        .filter(line -> line.startsWith(id + ", "))
+        .findFirst()
+        .orElseThrow()
+        .split(", ", -1)[2];
+  }
+
+  @Test
+  @RequiresEtcd37
+  void hexAppliesToJsonAsInEtcdctl() {
+    for (String line : List.of("member list --hex -w json", "get absent --hex -w json")) {
+      String[] args = line.split(" ", -1);
+      assertPrints(etcdctl(0).withArgs(args).run(TIMEOUT).out(), tidemarkctl(0, args));
+    }
   }
 
   @Test

@@ -37,6 +37,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -104,6 +105,36 @@ class TidemarkctlIT {
       // The last two fields are the member's lag in entries and the age of that measurement.
       assertTrue(line.matches(".*, \\d+, [0-9.]+(ms|s|µs)"), line);
     }
+  }
+
+  @Test
+  void endpointStatusOnTerminalNamesTheMembers() {
+    String status =
+        ctl("--endpoints=" + cluster.endpoints(), "endpoint", "status").runOnTerminal().out();
+    String members = ctl(0, "member", "list").run().out();
+    List<String> rows = status.lines().skip(1).toList();
+    assertEquals(cluster.size(), rows.size(), status);
+    for (String row : rows) {
+      String[] cells = row.split(" +", -1);
+      assertTrue(
+          members
+              .lines()
+              .anyMatch(line -> line.contains(", " + cells[0] + ", ") && line.contains(cells[1])),
+          status + members);
+    }
+  }
+
+  @Test
+  void restoreShowsProgressOnTerminal(@TempDir Path directory) {
+    String file = directory.resolve("snapshot.db").toString();
+    assertEquals("", ctl(0, "snapshot", "save", file).run().err());
+    Result result =
+        ctl("snapshot", "restore", file, "--data-dir=" + directory.resolve("restored"))
+            .runOnTerminal();
+    assertEquals(0, result.exitCode(), result::describe);
+    assertTrue(
+        result.err().matches("(?s)\r\\[-+]   0 % .*\r\\[#+] 100 %  (.+) of \\1 \n"),
+        result::describe);
   }
 
   /**

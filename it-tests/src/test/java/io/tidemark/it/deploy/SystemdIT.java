@@ -75,6 +75,8 @@ final class SystemdIT {
             "--force-script-chrootless");
     run(dpkg.withArgs("--install", deb.toString()));
     assertTrue(Files.readString(directory.resolve("etc/passwd")).startsWith("tidemark:"));
+    Path completion = directory.resolve("usr/share/bash-completion/completions/tidemarkctl");
+    assertTrue(Files.readString(completion).contains("complete -F _complete_tidemarkctl"));
 
     ExternalCommand analyze = ExternalCommand.of("systemd-analyze", "--root=" + directory);
     // The unit depends on the targets of the system.

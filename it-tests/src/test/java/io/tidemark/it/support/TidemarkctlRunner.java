@@ -3,6 +3,10 @@ package io.tidemark.it.support;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.ctl.CtlMain;
+import io.tidemark.ctl.ProgramName;
+import io.tidemark.ctl.client.GlobalOptions;
+import io.tidemark.ctl.command.CliContext;
+import io.tidemark.ctl.output.TextOutput;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.ExternalCommand.Result;
 import io.tidemark.tools.process.Product;
@@ -28,15 +32,27 @@ public record TidemarkctlRunner(List<String> arguments) {
 
   /** Runs the command in this JVM and blocks until it finishes. */
   public Result run() {
+    return run(false);
+  }
+
+  /** Like {@link #run()}, as if both output streams were a terminal. */
+  public Result runOnTerminal() {
+    return run(true);
+  }
+
+  private Result run(boolean terminal) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     int code =
         CtlMain.run(
+            ProgramName.TIDEMARKCTL,
             arguments.toArray(String[]::new),
             ExternalCommand.TIDEMARKCTL_TIMEOUTS,
-            InputStream.nullInputStream(),
-            new PrintStream(out, true, UTF_8),
-            new PrintStream(err, true, UTF_8));
+            new CliContext(
+                new GlobalOptions(),
+                InputStream.nullInputStream(),
+                new TextOutput(new PrintStream(out, true, UTF_8), terminal),
+                new TextOutput(new PrintStream(err, true, UTF_8), terminal)));
     return new Result(code, out.toString(UTF_8), err.toString(UTF_8));
   }
 

@@ -1,6 +1,7 @@
 package io.tidemark.ctl.command.auth;
 
 import io.tidemark.ctl.cli.CommandException;
+import io.tidemark.ctl.cli.Escapes;
 import io.tidemark.ctl.command.CliContext;
 import java.io.BufferedReader;
 import java.io.Console;
@@ -47,7 +48,7 @@ final class PasswordPrompt {
   }
 
   private static String prompt(Console console, String prompt) {
-    char[] password = console.readPassword("%s", prompt);
+    char[] password = console.readPassword("%s", Escapes.field(prompt));
     return password == null ? "" : new String(password);
   }
 }

@@ -77,7 +77,7 @@ public final class UserCommand extends CliCommand {
         printer.userGet(response, args.get(0));
         return;
       }
-      out().print("User: " + args.get(0) + "\n");
+      out().println("User: " + args.get(0));
       for (String role : response.getRolesList()) {
         out().print("\n");
         printer.roleGet(

@@ -5,6 +5,8 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.HashKVRequest;
+import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.etcdserverpb.MemberListRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.StatusRequest;
 import io.tidemark.api.etcdserverpb.StatusResponse;
@@ -21,7 +23,9 @@ import io.tidemark.ctl.output.Printer;
 import io.tidemark.ctl.output.SimplePrinter;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -33,24 +37,54 @@ import picocli.CommandLine.Option;
 /** The {@code endpoint status|health|hashkv} commands, which query each endpoint separately. */
 @Command(name = "endpoint", description = "Query individual endpoints.")
 public final class EndpointCommand extends CliCommand {
-  @Command(description = "Show the status and replication lag of each endpoint.")
+  @Command(
+      description = {
+        "Show the status and replication lag of each endpoint.",
+        "A terminal gets a summary with the names of the members; -w table has all columns."
+      })
   int status(@Mixin EndpointSelection selection) {
     Printer printer = context().printer();
     List<EndpointStatus> results = new ArrayList<>();
+    Map<Long, String> names = new HashMap<>();
     int exitCode = 0;
     for (ClientEndpoint endpoint : selection.resolve(context())) {
       try (ClusterConnection connection = context().connect(endpoint)) {
         StatusResponse status = connection.maintenance().status(StatusRequest.getDefaultInstance());
         EndpointStatus.Lag lag = LagClient.fetchLag(context().options(), endpoint);
-        results.add(new EndpointStatus(endpoint.text(), status, lag));
+        results.add(new EndpointStatus(endpoint.text(), status, lag, null));
+        if (!names.containsKey(status.getHeader().getMemberId())) {
+          names.putAll(fetchNames(connection));
+        }
       } catch (StatusRuntimeException e) {
         String error = RpcErrorFormatter.message(e);
         err().printf("Failed to get the status of endpoint %s (%s)%n", endpoint.text(), error);
         exitCode = CommandException.ERROR;
       }
     }
+    // A learner may not serve the member list, so its name can come from a later endpoint.
+    results.replaceAll(result ->
+        new EndpointStatus(
+            result.endpoint(),
+            result.status(),
+            result.lag(),
+            names.get(result.status().getHeader().getMemberId())));
     printer.endpointStatus(results);
     return exitCode;
+  }
+
+  /** Needs no quorum, and returns no names if the member refuses: the status matters more. */
+  private static Map<Long, String> fetchNames(ClusterConnection connection) {
+    try {
+      return connection
+          .cluster()
+          .memberList(MemberListRequest.getDefaultInstance())
+          .getMembersList()
+          .stream()
+          .filter(member -> !member.getName().isEmpty())
+          .collect(Collectors.toMap(Member::getID, Member::getName));
+    } catch (StatusRuntimeException e) {
+      return Map.of();
+    }
   }
 
   /** Checks that each endpoint serves a linearizable read and reports no active alarm. */

@@ -33,6 +33,8 @@ import picocli.CommandLine.Parameters;
  */
 @Command(name = "member", description = "Manage cluster membership.")
 public final class MemberCommand extends CliCommand {
+  private static final String NO_MEMBER = "member ID is not provided";
+
   @Command(description = "List all members.")
   void list(
       @Mixin ConsistencyOption consistency,
@@ -107,40 +109,44 @@ public final class MemberCommand extends CliCommand {
             response.getMember().getID(),
             learner ? "added as learner to" : "added to",
             response.getHeader());
-    printer.memberChange(response, summary + formatStartupEnv(response, name, peerUrls));
+    List<String> lines = new ArrayList<>(List.of(summary, ""));
+    lines.addAll(formatStartupEnv(response, name, peerUrls));
+    printer.memberChange(response, lines);
   }
 
-  private static String formatStartupEnv(
+  private static List<String> formatStartupEnv(
       MemberAddResponse response, String newName, String peerUrls) {
     List<String> initialCluster = new ArrayList<>();
     for (Member member : response.getMembersList()) {
       String name = member.getID() == response.getMember().getID() ? newName : member.getName();
       member.getPeerURLsList().forEach(url -> initialCluster.add(name + "=" + url));
     }
-    return "\n\nETCD_NAME="
-        + GoFormat.quote(newName)
-        + "\nETCD_INITIAL_CLUSTER="
-        + GoFormat.quote(String.join(",", initialCluster))
-        + "\nETCD_INITIAL_ADVERTISE_PEER_URLS="
-        + GoFormat.quote(peerUrls)
-        + "\nETCD_INITIAL_CLUSTER_STATE=\"existing\"";
+    return List.of(
+        "ETCD_NAME=" + GoFormat.quote(newName),
+        "ETCD_INITIAL_CLUSTER=" + GoFormat.quote(String.join(",", initialCluster)),
+        "ETCD_INITIAL_ADVERTISE_PEER_URLS=" + GoFormat.quote(peerUrls),
+        "ETCD_INITIAL_CLUSTER_STATE=\"existing\"");
   }
 
   @Command(description = "Remove a member. Its ID cannot be reused.")
   void remove(
-      @Parameters(arity = "0..*", paramLabel = "ID", hideParamSyntax = true)
+      @Parameters(
+              arity = "0..*",
+              paramLabel = "MEMBER",
+              hideParamSyntax = true,
+              description = MemberArgument.DESCRIPTION)
           @Nullable List<String> args) {
-    long id = parseMemberId(args);
+    String member = onlyArgument(args, NO_MEMBER);
     Printer printer = context().printer();
     try (ClusterConnection connection = context().connect()) {
-      removeMember(connection, id, printer);
+      removeMember(connection, MemberArgument.resolve(member, connection), printer);
     }
   }
 
   private static void removeMember(ClusterConnection connection, long id, Printer printer) {
     var response =
         connection.cluster().memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
-    printer.memberChange(response, formatResult(id, "removed from", response.getHeader()));
+    printer.memberChange(response, List.of(formatResult(id, "removed from", response.getHeader())));
   }
 
   /**
@@ -175,7 +181,11 @@ public final class MemberCommand extends CliCommand {
 
   @Command(description = "Update the peer URLs of a member.")
   void update(
-      @Parameters(arity = "0..*", paramLabel = "ID", hideParamSyntax = true)
+      @Parameters(
+              arity = "0..*",
+              paramLabel = "MEMBER",
+              hideParamSyntax = true,
+              description = MemberArgument.DESCRIPTION)
           @Nullable List<String> args,
       @Option(
               names = "--peer-urls",
@@ -183,38 +193,37 @@ public final class MemberCommand extends CliCommand {
               defaultValue = "",
               description = "Comma-separated peer URLs that replace the current ones.")
           String peerUrls) {
-    long id = parseMemberId(args);
-    var request =
-        MemberUpdateRequest.newBuilder().setID(id).addAllPeerURLs(parsePeerUrls(peerUrls)).build();
+    String member = onlyArgument(args, NO_MEMBER);
+    var request = MemberUpdateRequest.newBuilder().addAllPeerURLs(parsePeerUrls(peerUrls));
     Printer printer = context().printer();
-    var response = context().call(connection -> connection.cluster().memberUpdate(request));
-    printer.memberChange(response, formatResult(id, "updated in", response.getHeader()));
+    try (ClusterConnection connection = context().connect()) {
+      long id = MemberArgument.resolve(member, connection);
+      var response = connection.cluster().memberUpdate(request.setID(id).build());
+      printer.memberChange(response, List.of(formatResult(id, "updated in", response.getHeader())));
+    }
   }
 
   @Command(description = "Promote a learner that has caught up to a voting member.")
   void promote(
-      @Parameters(arity = "0..*", paramLabel = "ID", hideParamSyntax = true)
+      @Parameters(
+              arity = "0..*",
+              paramLabel = "MEMBER",
+              hideParamSyntax = true,
+              description = MemberArgument.DESCRIPTION)
           @Nullable List<String> args) {
-    long id = parseMemberId(args);
-    var request = MemberPromoteRequest.newBuilder().setID(id).build();
+    String member = onlyArgument(args, NO_MEMBER);
     Printer printer = context().printer();
-    var response = context().call(connection -> connection.cluster().memberPromote(request));
-    printer.memberChange(response, formatResult(id, "promoted in", response.getHeader()));
+    try (ClusterConnection connection = context().connect()) {
+      long id = MemberArgument.resolve(member, connection);
+      var response =
+          connection.cluster().memberPromote(MemberPromoteRequest.newBuilder().setID(id).build());
+      printer.memberChange(
+          response, List.of(formatResult(id, "promoted in", response.getHeader())));
+    }
   }
 
   private static String formatResult(long member, String action, ResponseHeader header) {
     return String.format("Member %16x %s cluster %16x", member, action, header.getClusterId());
-  }
-
-  private static long parseMemberId(@Nullable List<String> args) {
-    String arg = onlyArgument(args, "member ID is not provided");
-    return GoFormat.parseInteger(
-        arg,
-        16,
-        false,
-        error ->
-            CommandException.badArguments(
-                "bad member ID arg (" + error + "), expecting ID in Hex"));
   }
 
   private static List<String> parsePeerUrls(String text) {

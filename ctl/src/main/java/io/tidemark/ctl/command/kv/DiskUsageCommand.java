@@ -77,7 +77,7 @@ public final class DiskUsageCommand extends CliCommand implements Runnable {
             .setLimit(limit);
     Map<ByteString, Usage> children = new TreeMap<>(KeyComparator::compare);
     UsageResponse.Builder sum = UsageResponse.newBuilder();
-    ProgressBar progress = ProgressBar.create(err(), keys -> keys + " keys");
+    ProgressBar progress = new ProgressBar(err(), keys -> keys + " keys");
     try {
       do {
         UsageResponse page =

@@ -88,7 +88,7 @@ public final class ElectCommand extends CliCommand implements Callable<Integer> 
         continue; // already printed: a reopened stream repeats the current leader
       }
       printedRevision = leader.getKv().getModRevision();
-      printer.range(
+      printer.holder(
           RangeResponse.newBuilder().setHeader(leader.getHeader()).addKvs(leader.getKv()).build());
       out().flush();
     }
@@ -108,7 +108,7 @@ public final class ElectCommand extends CliCommand implements Callable<Integer> 
                               .setLease(lease.id())
                               .setValue(ByteString.copyFromUtf8(args.get(1)))
                               .build()));
-      printer.range(
+      printer.holder(
           connection.callWithRetry(
               lease::isAlive,
               () ->

@@ -68,7 +68,7 @@ public final class LockCommand extends CliCommand implements Callable<Integer> {
       if (args.size() > 1) {
         return runProgram(lease, lockResponse, key.getKvs(0).getCreateRevision());
       }
-      printer.range(key);
+      printer.holder(key);
       out().flush();
       lease.awaitLoss();
       throw CommandException.failure("session expired");

@@ -80,7 +80,7 @@ public final class BackupCommand {
 
     ProgressBar bar() {
       if (bar == null) {
-        bar = ProgressBar.create(err(), GoFormat::formatSize);
+        bar = new ProgressBar(err(), GoFormat::formatSize);
       }
       return bar;
     }

@@ -2,7 +2,9 @@ package io.tidemark.ctl.command.snapshot;
 
 import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.ctl.cli.CommandException;
+import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.command.CliContext;
+import io.tidemark.ctl.output.ProgressBar;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -115,17 +117,21 @@ final class InitialClusterOptions {
    */
   void restore(CliContext context, Path file, boolean verifyHash, String source) {
     SnapshotRestore.RestoreResult result;
+    ProgressBar bar = new ProgressBar(context.err(), GoFormat::formatSize);
     try {
       checkDataDirectory(
           context.options().etcdutl ? CommandException.ERROR : CommandException.BAD_ARGUMENTS);
       result =
           SnapshotRestore.restore(
               new SnapshotRestore.RestoreOptions(
-                  file, memberFlags(), verifyHash, bump(), markCompacted));
+                  file, memberFlags(), verifyHash, bump(), markCompacted),
+              bar::advance);
     } catch (IllegalArgumentException e) {
       throw CommandException.badArguments(String.valueOf(e.getMessage()));
     } catch (IOException e) {
       throw SnapshotCommand.toCommandException(e);
+    } finally {
+      bar.finish();
     }
     // etcdutl only logs.
     (context.options().etcdutl ? context.err() : context.out())

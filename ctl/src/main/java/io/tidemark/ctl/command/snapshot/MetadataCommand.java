@@ -3,6 +3,7 @@ package io.tidemark.ctl.command.snapshot;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.metadatapb.MetadataRecord;
 import io.tidemark.api.peerpb.DataDirectory;
+import io.tidemark.ctl.cli.Escapes;
 import io.tidemark.ctl.command.CliCommand;
 import io.tidemark.member.datadir.MetadataFile;
 import io.tidemark.member.datadir.StorageOpener;
@@ -10,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -91,7 +93,7 @@ public final class MetadataCommand extends CliCommand {
     lines.add("Instance ID: " + fields.getInstanceId());
     fields.getInitialMembersList().forEach(m -> lines.add("Initial member: " + format(m)));
     fields.getMembersList().forEach(m -> lines.add("Member: " + format(m)));
-    return String.join("\n", lines) + "\n";
+    return lines.stream().map(line -> Escapes.field(line) + "\n").collect(Collectors.joining());
   }
 
   private static String format(Member member) {

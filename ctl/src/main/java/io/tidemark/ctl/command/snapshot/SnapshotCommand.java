@@ -24,7 +24,6 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -58,7 +57,6 @@ public final class SnapshotCommand extends CliCommand {
       if (context().options().etcdutl && context().format().equals("fields")) {
         out()
             .printf(
-                Locale.ROOT,
                 ETCDUTL_FIELDS,
                 status.hash(),
                 status.revision(),
@@ -116,7 +114,7 @@ public final class SnapshotCommand extends CliCommand {
     } catch (IOException e) {
       throw toCommandException(e);
     }
-    out().print("Snapshot saved at " + name + "\n");
+    out().println("Snapshot saved at " + name);
   }
 
   /**
@@ -158,7 +156,7 @@ public final class SnapshotCommand extends CliCommand {
                 dataDir,
                 Objects.requireNonNull(partFile.getParent()),
                 Channels.newOutputStream(out));
-        out().print("Read " + dataDir + ": " + position + "\n");
+        out().println("Read " + dataDir + ": " + position);
       }
       out.force(true);
     } catch (IOException | RuntimeException e) {
@@ -173,7 +171,7 @@ public final class SnapshotCommand extends CliCommand {
    */
   private void receive(FileChannel out) throws IOException {
     try (ClusterConnection connection = context().connect()) {
-      ProgressBar bar = ProgressBar.create(err(), GoFormat::formatSize);
+      ProgressBar bar = new ProgressBar(err(), GoFormat::formatSize);
       Iterator<SnapshotResponse> chunks =
           MaintenanceGrpc.newBlockingStub(connection.channel())
               .snapshot(SnapshotRequest.getDefaultInstance());

@@ -6,7 +6,6 @@ import io.tidemark.ctl.client.ClientEndpoint;
 import io.tidemark.ctl.client.EndpointHttpClient;
 import io.tidemark.ctl.command.CliCommand;
 import io.tidemark.ctl.command.EndpointSelection;
-import java.io.Console;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,7 +15,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -116,35 +114,19 @@ public final class TopCommand extends CliCommand implements Callable<Integer> {
     return samples;
   }
 
-  /**
-   * Returns whether the console is a terminal. Since Java 22, a console can exist without a
-   * terminal, and only {@code Console.isTerminal} distinguishes the two.
-   */
-  private static boolean isTerminal(@Nullable Console console) {
-    if (console == null) {
-      return false;
-    }
-    try {
-      return Boolean.TRUE.equals(Console.class.getMethod("isTerminal").invoke(console));
-    } catch (NoSuchMethodException olderJava) {
-      return true;
-    } catch (ReflectiveOperationException e) {
-      return false;
-    }
-  }
-
   private void draw(List<TopSample> previous, List<TopSample> current, List<TopClient> clients) {
     List<TopRow> rows = new ArrayList<>();
     for (int i = 0; i < current.size(); i++) {
       rows.add(TopRow.of(previous.isEmpty() ? null : previous.get(i), current.get(i)));
     }
-    boolean clearScreen = !once && isTerminal(System.console());
-    String text =
-        context().format().equals("json")
-            ? TopFormatter.toJson(rows, clients) + "\n"
-            : (clearScreen ? CLEAR_SCREEN : "")
-                + TopFormatter.toText(rows, clients, context().format().equals("table"));
-    out().print(text);
+    if (context().format().equals("json")) {
+      out().println(TopFormatter.toJson(rows, clients));
+    } else {
+      if (!once && out().isTerminal()) {
+        out().raw().print(CLEAR_SCREEN);
+      }
+      out().print(TopFormatter.toText(rows, clients, context().format().equals("table")));
+    }
     out().flush();
   }
 }
