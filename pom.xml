@@ -120,6 +120,7 @@
     <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <picocli.version>4.7.7</picocli.version>
+    <preact.version>10.28.0</preact.version>
     <!-- The version grpc-protobuf is built against; generated code and runtime must not differ. -->
     <protobuf.version>3.25.9</protobuf.version>
     <ratis.version>3.3.1</ratis.version>

@@ -131,6 +131,39 @@
   <build>
     <plugins>
       <plugin>
+        <!-- The console needs one file of this WebJar. As a dependency, all of it would be shipped, and
+             an application that embeds a member would serve it under /webjars. -->
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>preact</id>
+            <phase>generate-resources</phase>
+            <goals>
+              <goal>unpack</goal>
+            </goals>
+            <configuration>
+              <artifactItems>
+                <artifactItem>
+                  <groupId>org.webjars.npm</groupId>
+                  <artifactId>preact</artifactId>
+                  <version>${preact.version}</version>
+                  <overWrite>true</overWrite>
+                  <includes>**/${preact.version}/dist/preact.mjs,**/${preact.version}/LICENSE</includes>
+                  <outputDirectory>${project.build.outputDirectory}/io/tidemark/server/http/console</outputDirectory>
+                  <fileMappers>
+                    <org.codehaus.plexus.components.io.filemappers.FlattenFileMapper />
+                    <org.codehaus.plexus.components.io.filemappers.RegExpFileMapper>
+                      <pattern>LICENSE</pattern>
+                      <replacement>preact-LICENSE.txt</replacement>
+                    </org.codehaus.plexus.components.io.filemappers.RegExpFileMapper>
+                  </fileMappers>
+                </artifactItem>
+              </artifactItems>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <!-- Shared as sources, because "mvn test" builds no test jar. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>

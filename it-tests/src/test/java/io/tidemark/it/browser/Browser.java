@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A headless Chromium process with a private profile. {@link #close} kills the process. */
 public final class Browser implements AutoCloseable {
+  /** A name for 127.0.0.1 that the browser does not trust as it does localhost. */
+  public static final String OTHER_HOST = "member.test";
+
   private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
   private static final List<String> EXECUTABLE_NAMES =
       List.of("chromium", "chromium-browser", "google-chrome");
@@ -61,6 +64,8 @@ public final class Browser implements AutoCloseable {
                 "--disable-dev-shm-usage",
                 "--hide-scrollbars",
                 "--ignore-certificate-errors",
+                "--no-proxy-server",
+                "--host-resolver-rules=MAP " + OTHER_HOST + " 127.0.0.1",
                 "--remote-debugging-port=0",
                 "--user-data-dir=" + profile,
                 "about:blank")

@@ -64,6 +64,13 @@ public final class BrowserPage implements AutoCloseable {
     }
   }
 
+  /** Reloads the page, and waits until the new document has replaced the old one. */
+  public void reload() {
+    int loads = devTools.events("Page.loadEventFired").size();
+    devTools.call("Page.reload", new JsonObject());
+    Await.until("the reload", TIMEOUT, () -> devTools.events("Page.loadEventFired").size() > loads);
+  }
+
   /** Evaluates a JavaScript expression and returns its value, awaiting it if it is a promise. */
   public JsonElement evaluate(String expression) {
     JsonObject request = new JsonObject();
@@ -153,6 +160,16 @@ public final class BrowserPage implements AutoCloseable {
       }
       devTools.call("Input.dispatchKeyEvent", event);
     }
+  }
+
+  /** Pastes the clipboard into the focused element. */
+  public void paste() {
+    JsonArray commands = new JsonArray();
+    commands.add("paste");
+    JsonObject event = new JsonObject();
+    event.addProperty("type", "keyDown");
+    event.add("commands", commands);
+    devTools.call("Input.dispatchKeyEvent", event);
   }
 
   /** Inserts text into the focused element. */

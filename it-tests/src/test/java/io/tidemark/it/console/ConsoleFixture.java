@@ -9,6 +9,9 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.tools.client.MemberClient;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 
@@ -93,6 +96,13 @@ final class ConsoleFixture {
 
   void putBytes(ByteString key, ByteString value) {
     var unused = client.put(PutRequest.newBuilder().setKey(key).setValue(value).build()).orThrow();
+  }
+
+  /** Encodes a key or prefix for the console's address. */
+  static String base64(String key) {
+    return URLEncoder.encode(
+        Base64.getEncoder().encodeToString(key.getBytes(StandardCharsets.UTF_8)),
+        StandardCharsets.UTF_8);
   }
 
   /** Wraps an object of API version v1 as the Kubernetes API server stores it. */

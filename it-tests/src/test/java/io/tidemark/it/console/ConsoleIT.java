@@ -257,10 +257,10 @@ class ConsoleIT {
   }
 
   private void watchPrefix(String prefix) {
+    browserPage.click(".stop");
+    browserPage.awaitText(".status", "Stopped.");
     browserPage.press("/");
     browserPage.type(prefix);
-    browserPage.press("Enter"); // stops the current watch
-    browserPage.awaitText(".status", "Stopped.");
     browserPage.press("Enter");
     browserPage.awaitText(".status", "Watching: 0 events.");
     browserPage.press("Escape"); // removes the focus from the input

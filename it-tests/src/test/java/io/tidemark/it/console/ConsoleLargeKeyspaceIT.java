@@ -80,10 +80,8 @@ class ConsoleLargeKeyspaceIT {
         browserPage.measureMillis(
             "const s = document.querySelector('.slider input'); s.value = '"
                 + half
-                + "'; const was = document.querySelector('.tree > div'); "
-                + "s.dispatchEvent(new Event('input'))",
-            "document.querySelector('.timeline.past') && was !== document.querySelector('.tree >"
-                + " div')"));
+                + "'; s.dispatchEvent(new Event('input'))",
+            "document.querySelector('.past .tree[aria-busy=false]')"));
     browserPage.awaitText(".timeline .status", "Showing revision");
     stepMillis.put(
         "7 open a key with its history",

@@ -75,6 +75,7 @@ class ConsoleLoginIT {
     browserPage.awaitText(".status", "Watching");
     assertEquals(
         "/open/", browserPage.evaluate("document.querySelector('.prefix').value").getAsString());
+    checkDenials(browserPage);
     browserPage.press("8");
     browserPage.awaitText("main .empty", "No clients to show");
     browserPage.awaitText("main .empty", "this list requires the root role");
@@ -101,6 +102,23 @@ class ConsoleLoginIT {
     browserPage.awaitText(".watchers td:nth-child(2)", " (console)");
     assertEquals(List.of(), browserPage.consoleErrors());
     browserPage.close();
+  }
+
+  private static void checkDenials(BrowserPage browserPage) {
+    String denied = ConsoleFixture.base64("/secret/b");
+    browserPage.evaluate("location.hash = '#/keys?key=" + denied + "'");
+    browserPage.awaitTexts(
+        ".value .empty", "Permission denied\nYour roles do not allow you to read this key.");
+    browserPage.evaluate("location.hash = '#/watch?prefix=" + denied + "'");
+    browserPage.awaitTexts(
+        "main .empty",
+        "Permission denied\nYour roles do not allow you to read all keys with this prefix.");
+    browserPage.evaluate("location.hash = '#/keys?key=" + ConsoleFixture.base64("/open/a") + "'");
+    browserPage.awaitText(".versions .origin", ", user hidden");
+    browserPage.press("9");
+    browserPage.awaitTexts(".change-row td:nth-child(3)", "hidden");
+    browserPage.evaluate("location.hash = '#/changes?user=root'");
+    browserPage.awaitText("main .empty", "You can filter by user only among keys that you may");
   }
 
   /** Restarts the member with an additional {@code --auto-tls} listener and returns its URL. */

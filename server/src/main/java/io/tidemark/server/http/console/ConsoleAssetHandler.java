@@ -21,42 +21,53 @@ import java.util.concurrent.CompletionStage;
  * authentication; the console loads its data through authenticated API calls.
  */
 public final class ConsoleAssetHandler implements HttpHandler {
-  /** All resources of this package. */
+  /** The console's own files. */
   static final List<String> FILES =
       List.of(
           "index.html",
           "style.css",
           "views.css",
           "icon.svg",
-          "app.js",
+          "address.js",
+          "alarms.js",
           "api.js",
+          "app.js",
           "bytes.js",
+          "changes.js",
+          "clients.js",
+          "clipboard.js",
           "cluster.js",
           "diff.js",
-          "dom.js",
+          "failures.js",
+          "feed.js",
+          "format.js",
+          "header.js",
           "help.js",
           "hex.js",
+          "history.js",
           "json.js",
+          "keys.js",
           "kubernetes.js",
+          "leases.js",
           "login.js",
+          "members.js",
           "plot.js",
           "poller.js",
           "prometheus.js",
-          "status.js",
-          "alarms.js",
-          "changes.js",
-          "clients.js",
-          "feed.js",
-          "history.js",
-          "keys.js",
-          "leases.js",
-          "members.js",
+          "queries.js",
           "rates.js",
+          "secrets.js",
+          "status.js",
           "timeline.js",
           "tree.js",
+          "ui.js",
           "usage.js",
           "value.js",
+          "watch.js",
           "watchers.js");
+
+  /** The rendering library, which the build unpacks from its WebJar into this package. */
+  static final String PREACT = "preact.mjs";
 
   /**
    * Allows only same-origin resources and requests, and forbids inline scripts and framing. Trusted
@@ -73,6 +84,7 @@ public final class ConsoleAssetHandler implements HttpHandler {
           "html", "text/html; charset=utf-8",
           "css", "text/css; charset=utf-8",
           "js", "text/javascript; charset=utf-8",
+          "mjs", "text/javascript; charset=utf-8",
           "svg", "image/svg+xml");
 
   private final Map<String, ServerHttpResponse> byPath = new HashMap<>();
@@ -82,6 +94,7 @@ public final class ConsoleAssetHandler implements HttpHandler {
     for (String name : FILES) {
       byPath.put(PATH_PREFIX + name, assetResponse(name));
     }
+    byPath.put(PATH_PREFIX + PREACT, assetResponse(PREACT));
     byPath.put(PATH_PREFIX, assetResponse("index.html"));
   }
 

@@ -1,32 +1,31 @@
 // The Alarms view: active alarms and each member's usage of the storage quota.
 
 import { call } from "./api.js";
-import { count, empty, h, heading, hex, show, size } from "./dom.js";
+import { count, hex, size } from "./format.js";
 import { Poller } from "./poller.js";
 import { ALARMS } from "./status.js";
+import { empty, h, heading } from "./ui.js";
 
 const REFRESH_MS = 2000;
 
-export function create({ cluster }) {
-  const body = h("div", { class: "alarms" });
-  const quotaCards = h("div", { class: "cards" });
-  const element = h("div", {}, heading("Alarms", ""), body, h("h2", { class: "section-title" }, "Storage quota"), quotaCards);
-  const poller = new Poller(REFRESH_MS, async (timeout) => draw(await call("/v3/maintenance/alarm", { action: "GET" }, timeout())));
+export function create({ cluster, redraw }) {
+  let alarms = null;
+  const poller = new Poller(REFRESH_MS, load, redraw);
 
-  function draw({ alarms = [] }) {
-    if (alarms.length === 0) show(body, empty("No alarms", "No member has an active alarm."));
-    else {
-      show(
-        body,
-        alarms.map(({ memberID = "0", alarm = "NONE" }) =>
-          h("article", { class: "card alarm" }, h("header", {}, h("h2", {}, alarm), h("span", { class: "pill bad" }, cluster.name(memberID)), h("code", {}, hex(memberID))), h("p", {}, ALARMS[alarm] ?? "")),
-        ),
-      );
-    }
-    show(quotaCards, cluster.members.map(quotaCard));
+  async function load(timeout) {
+    alarms = (await call("/v3/maintenance/alarm", { action: "GET" }, timeout())).alarms ?? [];
   }
 
-  return { element, start: () => poller.start(), stop: () => poller.stop(), freshness: () => (cluster.memberPoller.stale && !poller.stale ? cluster.memberPoller : poller) };
+  function alarmCard({ memberID = "0", alarm = "NONE" }) {
+    return h("article", { class: "card alarm" }, h("header", {}, h("h2", {}, alarm), h("span", { class: "pill bad" }, cluster.name(memberID)), h("code", {}, hex(memberID))), h("p", {}, ALARMS[alarm] ?? ""));
+  }
+
+  function render() {
+    const list = alarms?.length === 0 ? empty("No alarms", "No member has an active alarm.") : alarms?.map(alarmCard);
+    return h("div", {}, heading("Alarms"), h("div", { class: "alarms" }, list), h("h2", { class: "section-title" }, "Storage quota"), h("div", { class: "cards" }, cluster.members.map(quotaCard)));
+  }
+
+  return { render, start: () => poller.start(), stop: () => poller.stop(), freshness: () => (cluster.memberPoller.stale && !poller.stale ? cluster.memberPoller : poller) };
 }
 
 function quotaCard({ name, reachable, quota, bytes, bytesInUse, compacted, revision }) {

@@ -10,12 +10,21 @@ const USER_KEY = "tidemark.user";
 // The errors that mean that the auth token is missing, invalid or expired.
 const AUTH_ERRORS = ["etcdserver: user name is empty", "etcdserver: invalid auth token", "etcdserver: authentication failed, invalid auth token"];
 
+// gRPC's status codes.
+export const INVALID_ARGUMENT = 3;
+export const PERMISSION_DENIED = 7;
+export const OUT_OF_RANGE = 11;
 export const UNAVAILABLE = 14;
+
+/** The header of a scan, which should not delay the cluster's other clients. */
+export const LOW_PRIORITY = { "grpc-metadata-tidemark-priority": "low" };
 
 export class ApiError extends Error {
   constructor(message, code) {
-    super(message);
-    this.code = code;
+    // As in etcd, the reason for canceling a watch is a status in grpc-go's notation.
+    const [, status, description] = /^rpc error: code = (\w+) desc = (.*)$/s.exec(message) ?? [];
+    super(description ?? message);
+    this.code = status === "PermissionDenied" ? PERMISSION_DENIED : code;
   }
 }
 

@@ -1,15 +1,19 @@
 // The application shell: routing between views, keyboard shortcuts, the theme and the login flow.
 //
-// A view has an element and freshness(), which returns { updatedAt, failure, stale } like a Poller.
-// It may have start(parameters), stop(), update() and keys. It makes no requests after stop().
+// A view has render(address), which derives its content from the address and the responses so far,
+// and freshness(), which returns { updatedAt, failure, stale } like a Poller. It may have:
+//   start(address), which runs after each navigation, and when the tab is shown again;
+//   stop(left), after which it makes no requests; left is false if only the tab was hidden;
+//   keys, its keyboard shortcuts;
+//   transient, the changes to its address that apply when the user returns through the sidebar.
 
+import { AddressError, currentAddress, navigate, whenNavigated } from "./address.js";
 import { logout, user, whenLoginNeeded } from "./api.js";
 import { Cluster } from "./cluster.js";
-import { age, button, count, formatTime, h, hex, show } from "./dom.js";
-import { helpDialog } from "./help.js";
-import { loginForm } from "./login.js";
-import { GRACE_MS } from "./poller.js";
-import { clusterStatus } from "./status.js";
+import { renderFreshness, renderStatus } from "./header.js";
+import { helpContent } from "./help.js";
+import { LoginForm } from "./login.js";
+import { button, empty, h, show } from "./ui.js";
 import * as alarms from "./alarms.js";
 import * as changes from "./changes.js";
 import * as clients from "./clients.js";
@@ -36,18 +40,16 @@ const TOAST_MS = 6000;
 const STATUS_MS = 500;
 
 const main = document.getElementById("main");
-const content = document.getElementById("view");
-const cluster = new Cluster(() => {
-  current?.update?.();
-  renderStatus();
-});
-const help = helpDialog();
-const toast = h("div", { class: "toast", role: "alert", hidden: true });
-const viewInstances = new Map();
+const help = document.getElementById("help");
+const toast = document.getElementById("toast");
+const cluster = new Cluster(redraw);
+
+// The views that have been opened since the login, as { name, view, address }.
+const visits = new Map();
 let current = null;
 let openedAt = 0;
-let routedHash;
 let loggingIn = false;
+let redrawScheduled = false;
 let toastTimer;
 
 /** Shows an error in a toast for a few seconds. */
@@ -61,115 +63,94 @@ function showError(failure) {
   }, TOAST_MS);
 }
 
-function view(name) {
-  if (!viewInstances.has(name)) viewInstances.set(name, VIEWS.find(([id]) => id === name)[2].create({ cluster, showError }));
-  return viewInstances.get(name);
-}
-
-async function route() {
-  const [path, query = ""] = location.hash.replace(/^#\/?/, "").split("?");
-  const name = VIEWS.some(([id]) => id === path) ? path : "members";
+function route() {
   if (loggingIn || document.hidden) return;
-  routedHash = location.hash;
-  const next = view(name);
-  if (current !== next) {
-    current?.stop?.();
-    current = next;
-    show(content, next.element);
-    main.dataset.view = name;
-  }
-  document.title = `${VIEWS.find(([id]) => id === name)[1]} · Tidemark`;
-  for (const link of document.querySelectorAll("#sidebar a")) {
-    if (link.dataset.view === name) link.setAttribute("aria-current", "page");
-    else link.removeAttribute("aria-current");
-  }
-  await startView(new URLSearchParams(query));
+  const address = currentAddress();
+  const [name, label, module] = VIEWS.find(([id]) => id === address.view) ?? VIEWS[0];
+  if (!visits.has(name)) visits.set(name, { name, view: module.create({ cluster, redraw, showError }) });
+  if (current?.name !== name) current?.view.stop?.(true);
+  current = Object.assign(visits.get(name), { address, invalid: null });
+  openedAt = Date.now();
+  document.title = `${label} · Tidemark`;
+  attempt(() => current.view.start?.(address));
+  draw();
 }
 
-async function startView(parameters) {
-  if (document.hidden) return;
-  openedAt = Date.now();
+// Runs a part of the current view that reads its address.
+function attempt(action) {
   try {
-    await current?.start?.(parameters);
+    return current.invalid ? null : action();
   } catch (failure) {
-    showError(failure);
+    if (!(failure instanceof AddressError)) throw failure;
+    current.invalid = failure;
+    current.view.stop?.(true);
+    return null;
   }
-  renderStatus();
+}
+
+/** Draws the page before the next event is handled. */
+function redraw() {
+  if (redrawScheduled) return;
+  redrawScheduled = true;
+  queueMicrotask(() => {
+    redrawScheduled = false;
+    draw();
+  });
+}
+
+function draw() {
+  // Rendering starts requests.
+  if (document.hidden) return;
+  main.dataset.view = loggingIn ? "login" : current?.name ?? "";
+  show("view", loggingIn ? h(LoginForm, { onDone: onLogin }) : current && h("div", { key: current.name }, viewContent()));
+  show("sidebar", VIEWS.map(([id, label], i) => h("a", { href: returnLink(id), "data-view": id, "aria-current": id === current?.name ? "page" : null }, h("kbd", {}, String(i + 1)), h("span", {}, label))));
+  show("tools", [
+    user() !== null && button(`${user()} · Log out`, "Log out", onLogout),
+    button("◐", "Toggle dark theme (d)", toggleTheme, { "aria-label": "Toggle dark theme" }),
+    button("?", "Keyboard shortcuts (?)", () => help.showModal(), { "aria-label": "Keyboard shortcuts" }),
+  ]);
+  drawStatus();
+}
+
+function viewContent() {
+  const content = attempt(() => current.view.render(current.address));
+  return current.invalid ? empty("This address is not valid", [`${current.invalid.message} `, h("a", { href: `#/${current.name}` }, "Open the view without parameters")]) : content;
+}
+
+function drawStatus() {
+  renderStatus(cluster, loggingIn);
+  renderFreshness(current && !current.invalid ? current.view.freshness() : { stale: false }, openedAt);
+}
+
+// Returns the hash that opens a view as the user left it.
+function returnLink(name) {
+  const visit = visits.get(name);
+  return visit?.address.view === name && !visit.invalid ? visit.address.with(visit.view.transient ?? {}) : `#/${name}`;
 }
 
 // A hidden tab makes no requests.
 function onVisibilityChange() {
   if (document.hidden) {
     cluster.stop();
-    current?.stop?.();
+    current?.view.stop?.(false);
   } else if (loggingIn) cluster.start(true);
-  else {
-    cluster.start().then(() => (current && routedHash === location.hash ? startView(new URLSearchParams()) : route()));
-    renderStatus();
-  }
-}
-
-function renderSidebar() {
-  show(
-    document.getElementById("sidebar"),
-    VIEWS.map(([id, label], i) => h("a", { href: `#/${id}`, "data-view": id }, h("kbd", {}, String(i + 1)), h("span", {}, label))),
-  );
-}
-
-function renderTools() {
-  show(
-    document.getElementById("tools"),
-    user() ? button(`${user()} · Log out`, "Log out", onLogout) : null,
-    button("◐", "Toggle dark theme (d)", toggleTheme, { "aria-label": "Toggle dark theme" }),
-    button("?", "Keyboard shortcuts (?)", () => help.showModal(), { "aria-label": "Keyboard shortcuts" }),
-  );
-}
-
-// Keeps an unchanged text in place, so that the user can select it.
-function setNotice(id, text) {
-  const notice = document.getElementById(id);
-  notice.hidden = !text;
-  if (text && notice.textContent !== text) notice.textContent = text;
-  return notice;
-}
-
-function renderStatus() {
-  const status = clusterStatus(cluster);
-  const [level, headline, advice] = loggingIn && status[0] !== "bad" ? ["warn", "Not logged in"] : status;
-  const leader = cluster.leader();
-  const localMember = cluster.localMember();
-  const reachable = `${cluster.members.filter((member) => member.reachable).length} of ${cluster.members.length} reachable`;
-  const details = loggingIn || cluster.outline || cluster.memberPoller.stale ? [] : [reachable, leader ? `Leader ${leader.name}` : "No leader", `Revision ${count(localMember?.revision ?? 0)}`];
-  show(document.getElementById("summary"), h("i", { class: `dot ${level}` }), h("b", {}, headline), details.join(" · "));
-  show(document.getElementById("identity"), localMember ? [h("b", {}, localMember.name), h("code", { title: "Cluster ID" }, cluster.id ? hex(cluster.id) : "")] : null);
-  setNotice("advice", advice).className = level;
-  content.classList.toggle("stale", !setNotice("stale", current && staleText(current.freshness())).hidden);
-}
-
-function staleText({ updatedAt, failure, stale }) {
-  const loading = !updatedAt && !failure && Date.now() - openedAt < GRACE_MS;
-  if (!stale || loading) return "";
-  const cause = failure ? `: ${failure.message}` : "";
-  return updatedAt ? `This view is ${age(updatedAt)} old, from ${formatTime(new Date(updatedAt))}${cause}.` : `This view has no current data${cause}.`;
+  else cluster.start().then(route);
 }
 
 function showLogin() {
   if (loggingIn) return;
   loggingIn = true;
   cluster.start(true);
-  current?.stop?.();
+  current?.view.stop?.(true);
   current = null;
-  viewInstances.clear();
-  renderTools();
-  const form = loginForm(() => {
-    loggingIn = false;
-    renderTools();
-    cluster.start().then(route);
-  });
-  show(content, form);
-  renderStatus();
-  main.dataset.view = "login";
-  form.querySelector("input").focus();
+  visits.clear();
+  redraw();
+}
+
+function onLogin() {
+  loggingIn = false;
+  cluster.start().then(route);
+  redraw();
 }
 
 function onLogout() {
@@ -184,13 +165,6 @@ function toggleTheme() {
   localStorage.setItem(THEME_KEY, root.dataset.theme);
 }
 
-// Setting location.hash would switch in a later task, so the next key could reach the previous view.
-function navigate(hash) {
-  if (location.hash === hash) return;
-  history.pushState(null, "", hash);
-  route();
-}
-
 function onKeyDown(event) {
   if (event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented || help.open) return;
   const field = event.target.closest("input:not([type=range]), textarea, select");
@@ -202,8 +176,8 @@ function onKeyDown(event) {
   const number = Number(event.key);
   const action =
     number >= 1 && number <= VIEWS.length
-      ? () => navigate(`#/${VIEWS[number - 1][0]}`)
-      : { "?": () => help.showModal(), d: toggleTheme }[event.key] ?? current?.keys?.[event.key];
+      ? () => navigate(returnLink(VIEWS[number - 1][0]))
+      : { "?": () => help.showModal(), d: toggleTheme }[event.key] ?? (current?.invalid ? null : current?.view.keys?.[event.key]);
   if (!action) return;
   event.preventDefault();
   action();
@@ -211,12 +185,16 @@ function onKeyDown(event) {
 
 const theme = localStorage.getItem(THEME_KEY);
 if (theme === "dark" || theme === "light") document.documentElement.dataset.theme = theme;
-document.body.append(help, toast);
+show("help", helpContent(() => help.close()));
 whenLoginNeeded(showLogin);
-renderSidebar();
-renderTools();
-addEventListener("hashchange", route);
+whenNavigated(route);
+// Following this link would replace the address.
+document.querySelector(".skip").addEventListener("click", (event) => {
+  event.preventDefault();
+  main.focus();
+});
 addEventListener("keydown", onKeyDown);
 document.addEventListener("visibilitychange", onVisibilityChange);
-setInterval(renderStatus, STATUS_MS);
+setInterval(drawStatus, STATUS_MS);
+draw();
 onVisibilityChange();

@@ -1,6 +1,6 @@
 // Converts keys and values, which are arbitrary bytes, to and from text that is safe to display.
 
-import { h } from "./dom.js";
+import { h } from "./ui.js";
 
 const STRICT_DECODER = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const ENCODER = new TextEncoder();
@@ -8,6 +8,10 @@ const ENCODER = new TextEncoder();
 // Control characters, format characters (bidirectional overrides, zero-width characters), line and
 // paragraph separators, surrogates, and private-use or unassigned code points.
 const NON_PRINTABLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}\p{Co}\p{Cn}]/u;
+
+// What is printable, but leaves a name looking like another: a space at an end or beside a space,
+// any other kind of space, and characters without a glyph.
+const BLANK = /(^ +| +$| {2,}|(?:(?! )[\p{Zs}\p{Default_Ignorable_Code_Point}\u2800])+)/u;
 
 export const EMPTY = new Uint8Array(0);
 
@@ -71,7 +75,7 @@ function escapeCodePoint(character) {
   if (character === "\t") return "\\t";
   if (character === "\r") return "\\r";
   const point = character.codePointAt(0);
-  return point < 0x100 ? escapeByte(point) : `\\u{${point.toString(16)}}`;
+  return point < 0x80 ? escapeByte(point) : `\\u{${point.toString(16)}}`;
 }
 
 // Returns the length of the valid UTF-8 sequence that starts at the offset, or 0 if there is none.
@@ -86,7 +90,7 @@ function sequenceLength(bytes, offset) {
  * Splits the bytes into runs of plain text and escapes. Non-printable characters and invalid UTF-8
  * are escaped, so that one key cannot imitate another.
  */
-export function runs(bytes, keepLines = false) {
+function runs(bytes, keepLines = false) {
   const result = [];
   const add = (text, escaped) => {
     const last = result[result.length - 1];
@@ -116,18 +120,38 @@ export function runs(bytes, keepLines = false) {
   return result;
 }
 
-/**
- * Renders at most maxBytes as an element. Escapes are highlighted to distinguish them from literal
- * text.
- */
-export function renderBytes(bytes, { keepLines = false, maxBytes = Infinity } = {}) {
-  const truncated = bytes.length > maxBytes ? bytes.subarray(0, maxBytes) : bytes;
+// Like runs, but also escapes blanks.
+function nameRuns(bytes) {
+  const split = (text) => text.split(BLANK).map((part, i) => (i % 2 ? { text: [...part].map(escapeCodePoint).join(""), escaped: true } : { text: part, escaped: false }));
+  return runs(bytes).flatMap((run) => (run.escaped ? run : split(run.text)));
+}
+
+/** Returns at most maxBytes of the bytes, without ending inside a UTF-8 sequence. */
+export function truncate(bytes, maxBytes) {
+  if (bytes.length <= maxBytes) return bytes;
+  const start = [1, 2, 3].map((back) => maxBytes - back).find((offset) => offset >= 0 && offset + sequenceLength(bytes, offset) > maxBytes);
+  return bytes.subarray(0, start ?? maxBytes);
+}
+
+// Escapes are highlighted to distinguish them from literal text.
+function renderRuns(bytes, maxBytes, split) {
+  const truncated = truncate(bytes, maxBytes);
   return h(
     "bdi",
     { class: "bytes", dir: "ltr" },
-    runs(truncated, keepLines).map((run) => (run.escaped ? h("span", { class: "esc" }, run.text) : run.text)),
+    split(truncated).map((run) => (run.escaped ? h("span", { class: "esc" }, run.text) : run.text || null)),
     truncated === bytes ? null : h("span", { class: "esc" }, "…"),
   );
+}
+
+/** Renders at most maxBytes of a value. */
+export function renderBytes(bytes, { keepLines = false, maxBytes = Infinity } = {}) {
+  return renderRuns(bytes, maxBytes, (shown) => runs(shown, keepLines));
+}
+
+/** Renders at most maxBytes of a key or a user's name, so that it looks like no other. */
+export function renderName(bytes, maxBytes) {
+  return renderRuns(bytes, maxBytes, nameRuns);
 }
 
 /** Returns the bytes as a string with escapes, for tooltips. */
@@ -148,6 +172,10 @@ export function parseInput(text) {
 
 /** Formats bytes as user input; the inverse of parseInput. */
 export function formatInput(bytes) {
+  return escapeUnprintable(bytes).split(BLANK).map((part, i) => (i % 2 ? [...utf8(part)].map(escapeByte).join("") : part)).join("");
+}
+
+function escapeUnprintable(bytes) {
   const decoded = asText(bytes);
   if (decoded !== null && !NON_PRINTABLE.test(decoded)) return decoded.replaceAll("\\", "\\\\");
   let text = "";

@@ -1,7 +1,7 @@
 // Polls the status of all members and the health of the serving member once per second.
 
 import { call, health } from "./api.js";
-import { formatTime, hex } from "./dom.js";
+import { formatTime, hex } from "./format.js";
 import { GRACE_MS, Poller } from "./poller.js";
 
 const POLL_MS = 1000;
@@ -64,6 +64,7 @@ export class Cluster {
     this.members = parseMembers(response);
     this.outline = Boolean(response.outline);
     if (this.outline) return;
+    this.lastLocalMember = this.localMember() ?? this.lastLocalMember;
     const highestCommit = Math.max(0, ...this.members.map((member) => member.commit ?? 0));
     for (const member of this.members) {
       member.lag = member.reachable ? Math.max(0, lagTarget(member, highestCommit) - member.applied) : null;

@@ -3,7 +3,9 @@
 
 import { call } from "./api.js";
 import { renderBytes, toBase64, utf8 } from "./bytes.js";
-import { h } from "./dom.js";
+import { failureNotice } from "./failures.js";
+import { secretNotice } from "./secrets.js";
+import { h, memo } from "./ui.js";
 
 const KINDS = { "-": "removed", "+": "added", "#": "gap" };
 
@@ -17,9 +19,16 @@ function highlightChange(line, other) {
   return [text(0, head), h("mark", {}, text(head, line.length - tail)), text(line.length - tail, line.length)];
 }
 
-/** Loads and renders the diff of the version that a revision created. */
-export async function loadDiff(key, revision, signal) {
-  const { lines = [] } = await call("/console/api/format", { key: toBase64(key), revision: String(revision), diff: true }, signal);
+/** Renders the diff of the version that a revision created. A version never changes, so it is loaded once. */
+export function renderDiff(queries, key, revision, disclosure) {
+  const request = { key: toBase64(key), revision: String(revision), diff: true, show_secrets: disclosure.shown };
+  // The constant edition has the request repeated after a fault.
+  const { data, failure } = queries.ask(`diff ${JSON.stringify(request)}`, null, (signal) => call("/console/api/format", request, signal), { edition: 0 });
+  if (!data) return failure ? failureNotice(failure, "this change") : h("p", { class: "muted" }, "Loading…");
+  return [data.secret && secretNotice(disclosure), memo("diff", [data], () => renderLines(data.lines ?? []))];
+}
+
+function renderLines(lines) {
   // If exactly one line was replaced by one line, highlight the difference within it.
   const isSingleReplacement = (at) => lines[at]?.sign === "-" && lines[at + 1]?.sign === "+" && lines[at - 1]?.sign !== "-" && lines[at + 2]?.sign !== "+";
   const rows = lines.map(({ sign, text = "" }, i) => {

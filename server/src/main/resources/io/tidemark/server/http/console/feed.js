@@ -1,193 +1,113 @@
-// The Watch view: a live feed of events. Events that arrive faster than they can be rendered are
-// counted and dropped.
+// The Watch view: a live feed of events.
 
-import { ApiError, isAbort, readablePrefix, stream, UNAVAILABLE } from "./api.js";
-import { formatInput, fromBase64, prefixEnd, renderBytes, toBase64, parseInput } from "./bytes.js";
-import { formatTime, count, h, heading, show } from "./dom.js";
-import { kubernetesSummary } from "./kubernetes.js";
+import { amend, keyLink } from "./address.js";
+import { PERMISSION_DENIED, readablePrefix } from "./api.js";
+import { formatInput, fromBase64, parseInput, renderBytes, renderName, toBase64 } from "./bytes.js";
+import { failureNotice } from "./failures.js";
+import { count } from "./format.js";
+import { isSecret, kubernetesSummary } from "./kubernetes.js";
+import { button, editPrefix, empty, field, h, heading, memo, table, toolbar } from "./ui.js";
+import { Watch } from "./watch.js";
 
-const MAX_ROWS = 400;
-const RENDER_INTERVAL_MS = 100;
-const RETRY_MS = 1000;
+const PREVIEW = { maxBytes: 160 };
 
-function preview(base64) {
+function preview({ key, value: base64, mod_revision: revision }) {
   const value = fromBase64(base64);
-  return kubernetesSummary(value)?.map((word) => [renderBytes(word, { maxBytes: 160 }), " "]) ?? renderBytes(value, { maxBytes: 160 });
+  const words = kubernetesSummary(value)?.map((word) => [renderBytes(word, PREVIEW), " "]);
+  if (!isSecret(value)) return words ?? renderBytes(value, PREVIEW);
+  return [words ?? "v1 Secret ", h("a", { href: keyLink(fromBase64(key), revision), title: "Open the key, where you can show its data" }, "(data hidden)")];
 }
 
-export function create({ showError, cluster }) {
-  const prefix = h("input", { type: "search", class: "prefix", placeholder: "Key prefix (empty for all keys)", "aria-label": "Prefix", spellcheck: "false", autocomplete: "off" });
-  const startRevision = h("input", { type: "text", inputmode: "numeric", class: "revision-input", placeholder: "current", "aria-label": "Start revision", title: "Start revision (empty for the current revision)" });
-  const toggle = h("button", { type: "submit", class: "primary" }, "Watch");
-  const pauseButton = h("button", { type: "button", onclick: () => togglePause(), title: "Pause (p)" }, "Pause");
-  const form = h("form", { class: "toolbar", onsubmit: submit }, prefix, startRevision, toggle, pauseButton);
-  const statusLine = h("p", { class: "status", role: "status" });
-  const rows = h("tbody", {});
-  const table = h("table", { class: "feed" }, h("thead", {}, h("tr", {}, ["Received", "Revision", "Event", "Key", "Value"].map((name) => h("th", {}, name)))), rows);
-  const element = h("div", {}, heading("Watch", "Live events, starting at any revision that has not been compacted."), form, statusLine, table);
+// Returns the cells of an event, which are all that the feed keeps of its values.
+function cells({ type = "PUT", kv, prev_kv: before }) {
+  const deleted = type === "DELETE";
+  const kind = deleted ? "delete" : before || kv.version !== "1" ? "update" : "create";
+  const key = fromBase64(kv.key);
+  return [
+    h("td", { class: "number" }, h("a", { href: keyLink(key, kv.mod_revision), title: "Browse the keys at this revision" }, count(BigInt(kv.mod_revision)))),
+    h("td", {}, h("span", { class: `pill ${kind}` }, kind)),
+    h("td", { class: "key" }, renderName(key, 300)),
+    h("td", { class: "text" }, deleted ? h("s", {}, before && preview(before)) : preview(kv)),
+  ];
+}
 
-  // The watch that the user has started, as { start, next }. It outlives its streams.
-  let watching = null;
-  let active = false;
-  let aborter;
-  let connected = false;
-  let disconnectedAt = 0;
-  let paused = false;
-  let pending = [];
-  let total = 0;
-  let skipped = 0;
-  let renderTimer;
+function status({ connected, note, paused, total, skipped, pending }) {
+  if (!connected) return note;
+  const skippedText = skipped ? `, ${count(skipped)} not displayed` : "";
+  const pendingText = paused && pending.length ? `; ${count(pending.length)} buffered` : "";
+  return `${paused ? "Paused" : "Watching"}: ${count(total)} events${skippedText}${pendingText}.`;
+}
 
-  function setStatus(text, live = false) {
-    statusLine.textContent = text;
-    statusLine.classList.toggle("live", live);
+function explain(failure) {
+  return failure.code === PERMISSION_DENIED ? failureNotice(failure, "all keys with this prefix") : empty("The watch has ended", failure.message);
+}
+
+export function create({ cluster, redraw }) {
+  // The watch of the last address. It resumes when the user returns to that address.
+  let watch = null;
+  let watchedId = null;
+  let starts = 0;
+
+  function start(address) {
+    const attempt = ++starts;
+    const [prefix, from] = [address.bytes("prefix"), address.number("from")];
+    const id = `${from} ${toBase64(prefix)}`;
+    if (id === watchedId) return void watch.connect();
+    discard();
+    const begin = (readable) => {
+      if (attempt !== starts) return;
+      if (readable) return amend({ prefix: readable }, { replace: true });
+      watch = new Watch(prefix, from, cells, redraw);
+      watchedId = id;
+      watch.connect();
+      redraw();
+    };
+    if (address.text("prefix") === null) readablePrefix().catch(() => "").then(begin);
+    else begin("");
   }
 
-  function status() {
-    if (!connected) return;
-    const skippedText = skipped ? `, ${count(skipped)} not displayed` : "";
-    const pendingText = paused && pending.length ? `; ${count(pending.length)} buffered` : "";
-    setStatus(`${paused ? "Paused" : "Watching"}: ${count(total)} events${skippedText}${pendingText}.`, !paused);
+  function discard() {
+    watch?.disconnect();
+    watch = watchedId = null;
   }
 
-  function togglePause() {
-    paused = !paused;
-    pauseButton.textContent = paused ? "Resume" : "Pause";
-    draw();
+  function submit(fields) {
+    discard();
+    amend({ prefix: parseInput(fields.prefix.value), from: Number(fields.from.value.replaceAll(/\D/g, "").slice(0, 15)) || null });
   }
 
-  function markDisconnected() {
-    if (connected) disconnectedAt = Date.now();
-    connected = false;
-  }
-
-  function disconnect() {
-    aborter?.abort();
-    markDisconnected();
-  }
-
-  function stop(text = "Stopped.") {
-    disconnect();
-    watching = null;
-    toggle.textContent = "Watch";
-    pauseButton.hidden = true;
-    setStatus(text);
-  }
-
-  function submit(event) {
-    event?.preventDefault();
-    if (watching) {
-      stop();
-      return;
-    }
-    pending = [];
-    total = skipped = disconnectedAt = 0;
-    paused = false;
-    pauseButton.textContent = "Pause";
-    pauseButton.hidden = false;
-    show(rows);
-    toggle.textContent = "Stop";
-    watching = { start: parseInput(prefix.value), next: Number(startRevision.value.replaceAll(/\D/g, "")) || 0 };
-    watch(watching);
-  }
-
-  // Runs the watch. If the stream fails, reconnects and resumes after the last revision received.
-  async function watch(position) {
-    disconnect();
-    setStatus("Connecting.");
-    const { signal } = (aborter = new AbortController());
-    const { start } = position;
-    const range = start.length ? { key: toBase64(start), range_end: toBase64(prefixEnd(start)) } : { key: "AA==", range_end: "AA==" };
-    while (!signal.aborted) {
-      try {
-        const request = { create_request: { ...range, start_revision: String(position.next), prev_kv: true, fragment: true } };
-        await stream("/v3/watch", request, (message) => {
-          if (message.canceled) throw new ApiError(cancelReason(message), 11);
-          connected = true;
-          if (message.created) status();
-          if (position.next === 0 && message.created) position.next = Number(message.header.revision) + 1;
-          for (const watchEvent of message.events ?? []) {
-            // A fragment may end within a revision, which must then be requested again.
-            position.next = Math.max(position.next, Number(watchEvent.kv.mod_revision) + (message.fragment ? 0 : 1));
-            enqueue(watchEvent);
-          }
-        }, signal);
-        setStatus("The member closed the watch stream. Reconnecting.");
-      } catch (failure) {
-        if (isAbort(failure) || signal.aborted) return;
-        if (failure.code !== UNAVAILABLE) {
-          showError(failure);
-          stop(failure.message);
-          return;
-        }
-        setStatus(`Watch interrupted: ${failure.message}. Resuming from revision ${count(position.next)}.`);
-      }
-      markDisconnected();
-      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
-    }
-  }
-
-  function cancelReason(message) {
-    const compacted = Number(message.compact_revision ?? 0);
-    return message.cancel_reason || (compacted ? `required revision has been compacted; the compact revision is ${count(compacted)}` : "watch canceled");
-  }
-
-  function enqueue(watchEvent) {
-    total++;
-    pending.push({ at: formatTime(), watchEvent });
-    if (pending.length > MAX_ROWS) {
-      pending.shift();
-      skipped++;
-    }
-    renderTimer ??= setTimeout(draw, RENDER_INTERVAL_MS);
-  }
-
-  function draw() {
-    clearTimeout(renderTimer);
-    renderTimer = undefined;
-    status();
-    if (paused) return;
-    const newRows = pending.reverse().map(({ at, watchEvent }) => row(at, watchEvent));
-    pending = [];
-    rows.prepend(...newRows);
-    while (rows.rows.length > MAX_ROWS) rows.lastElementChild.remove();
-  }
-
-  function row(at, { type = "PUT", kv, prev_kv: before }) {
-    const deleted = type === "DELETE";
-    const kind = deleted ? "delete" : before || kv.version !== "1" ? "update" : "create";
-    const link = `#/keys?key=${encodeURIComponent(kv.key)}&rev=${kv.mod_revision}`;
-    return h(
-      "tr",
-      { class: kind },
-      h("td", {}, h("time", {}, at)),
-      h("td", { class: "number" }, h("a", { href: link, title: "Browse the keys at this revision" }, count(BigInt(kv.mod_revision)))),
-      h("td", {}, h("span", { class: `pill ${kind}` }, kind)),
-      h("td", { class: "key" }, renderBytes(fromBase64(kv.key), { maxBytes: 300 })),
-      h("td", { class: "text" }, deleted ? h("s", {}, before ? preview(before.value) : "") : preview(kv.value)),
+  function form(address) {
+    const revision = cluster.localMember()?.revision;
+    return toolbar(
+      submit,
+      field(formatInput(address.bytes("prefix")), { type: "search", name: "prefix", class: "prefix", placeholder: "Key prefix (empty for all keys)", "aria-label": "Prefix" }),
+      field(String(address.number("from") || ""), { name: "from", inputmode: "numeric", class: "revision-input", placeholder: revision ? `rev ${count(revision)}` : "current", "aria-label": "Start revision", title: "Start revision (empty for the current revision)" }),
+      h("button", { type: "submit", class: "primary" }, "Watch"),
+      watch?.stopped === false && [button(watch.paused ? "Resume" : "Pause", "Pause or resume (p)", () => watch.togglePause()), button("Stop", null, () => watch.stop(), { class: "stop" })],
     );
   }
 
-  pauseButton.hidden = true;
-  setStatus("Not watching.");
+  function render(address) {
+    const rows = watch?.events.map((event) => memo(event.id, [event], () => h("tr", {}, h("td", {}, h("time", {}, event.at)), event.summary)));
+    return h(
+      "div",
+      {},
+      heading("Watch", "Live events, starting at any revision that has not been compacted."),
+      form(address),
+      h("p", { class: `status ${watch?.connected && !watch.paused ? "live" : ""}`, role: "status" }, watch ? status(watch) : "Connecting."),
+      watch?.failure && explain(watch.failure),
+      table("feed", ["Received", "Revision", "Event", "Key", "Value"], rows),
+    );
+  }
+
   return {
-    element,
-    async start() {
-      active = true;
-      if (watching) return void watch(watching);
-      if (total > 0) return;
-      const readable = prefix.value === "" ? await readablePrefix() : "";
-      prefix.value ||= formatInput(fromBase64(readable));
-      if (active && !watching) submit();
-    },
+    start,
+    render,
     stop() {
-      active = false;
-      disconnect();
+      starts++;
+      watch?.disconnect();
     },
-    freshness: () => (watching ? cluster.localFreshness(connected ? Date.now() : disconnectedAt) : { stale: false }),
-    update() {
-      startRevision.placeholder = cluster.localMember() ? `rev ${count(cluster.localMember().revision)}` : "current";
-    },
-    keys: { "/": () => prefix.select(), p: () => watching && togglePause() },
+    freshness: () => (watch?.stopped === false ? cluster.localFreshness(watch.connected ? Date.now() : watch.disconnectedAt) : { stale: false }),
+    keys: { "/": editPrefix, p: () => watch?.stopped === false && watch.togglePause() },
   };
 }

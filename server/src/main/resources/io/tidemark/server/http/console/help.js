@@ -1,6 +1,6 @@
 // The dialog that lists the keyboard shortcuts.
 
-import { h } from "./dom.js";
+import { h } from "./ui.js";
 
 const GROUPS = [
   ["Global", [["1 … 9", "Switch view"], ["d", "Toggle dark theme"], ["?", "Show this dialog"], ["Esc", "Leave an input field, or close this dialog"]]],
@@ -21,17 +21,13 @@ const GROUPS = [
   ["Watchers", [["/", "Edit the key"]]],
 ];
 
-export function helpDialog() {
-  const close = h("button", { type: "button", onclick: () => dialog.close() }, "Close");
-  const dialog = h(
-    "dialog",
-    { class: "help", "aria-label": "Keyboard shortcuts" },
+export function helpContent(onClose) {
+  return [
     h("h2", {}, "Keyboard shortcuts"),
     GROUPS.map(([name, keys]) => [
       h("h3", {}, name),
       h("dl", {}, keys.map(([key, description]) => h("div", {}, h("dt", {}, key.split(" ").map((part) => (part === "…" ? part : h("kbd", {}, part)))), h("dd", {}, description)))),
     ]),
-    close,
-  );
-  return dialog;
+    h("button", { type: "button", onclick: onClose }, "Close"),
+  ];
 }

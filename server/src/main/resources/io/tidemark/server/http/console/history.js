@@ -1,145 +1,115 @@
-// The retained versions of one key, newest first, with a diff for each.
+// The retained versions of one key, newest first, and the diff of the one at the selected revision.
 
-import { call, isAbort } from "./api.js";
-import { fromBase64, EMPTY, renderBytes, toBase64, utf8 } from "./bytes.js";
-import { button, count, formatDateTime, h, show, size } from "./dom.js";
-import { loadDiff } from "./diff.js";
+import { amend } from "./address.js";
+import { call, PERMISSION_DENIED } from "./api.js";
+import { fromBase64, renderName, toBase64, utf8 } from "./bytes.js";
+import { renderDiff } from "./diff.js";
+import { compactedTitle, failureNotice } from "./failures.js";
+import { count, formatDateTime, size } from "./format.js";
+import { button, h, memo } from "./ui.js";
 
 const PAGE_SIZE = 50;
 
+// The list grows by itself to this many pages, to reach the selected version.
+const MAX_AUTOMATIC_PAGES = 10;
+
+/** Stands for a user whose name the caller may not learn. */
+export function hiddenUser(label) {
+  return h("em", { class: "muted", title: "Only a user who may write a key sees who changed it" }, label);
+}
+
+/** A version that has outlived a compaction is readable only from the compact revision on. */
+export function selectVersion(revision, oldest) {
+  amend({ rev: Math.max(revision, oldest) });
+}
+
+// scrollIntoView would also scroll the value out of the pane.
+function scrollToVersion(row) {
+  const list = row?.offsetParent;
+  if (list) list.scrollTop = Math.min(row.offsetTop, Math.max(list.scrollTop, row.offsetTop + row.offsetHeight - list.clientHeight));
+}
+
+async function load(key, { before = 0, limit = PAGE_SIZE, pages = 1 }, signal) {
+  const versions = [];
+  let response;
+  do {
+    response = await call("/console/api/history", { key: toBase64(key), limit, before: String(versions.at(-1)?.revision ?? before) }, signal);
+    versions.push(...(response.versions ?? []).map(parseVersion));
+  } while (response.more && --pages > 0);
+  return { versions, more: Boolean(response.more), compacted: Number(response.compact_revision ?? 0), revision: Number(response.header.revision) };
+}
+
+function parseVersion({ revision, deleted = false, kv, time_millis: time = 0, user = "", user_hidden: userHidden = false, lease_expired: leaseExpired = false }) {
+  return { revision: Number(revision), deleted, time: Number(time), user, userHidden, leaseExpired, version: Number(kv?.version ?? 0), bytes: fromBase64(kv?.value).length };
+}
+
+/** Serves one key. */
 export class HistoryView {
-  /**
-   * onVersion(revision) runs when the user selects a version, and onVersions(revisions) when
-   * versions have been loaded.
-   */
-  constructor({ onVersion, onVersions, onFailure }) {
-    this.onVersion = onVersion;
-    this.onVersions = onVersions;
-    this.onFailure = onFailure;
-    this.list = h("ol", { class: "versions" });
-    this.change = h("div", { class: "change" });
-    this.note = h("p", { class: "muted" });
-    this.older = button("Older versions", "Load older versions", () => this.load(true), { class: "more" });
-    this.element = h("section", { class: "history", "aria-label": "History" }, h("h2", {}, "History"), h("div", { class: "split" }, h("div", {}, this.list, this.older, this.note), this.change));
-    this.close();
+  pages = 1;
+
+  constructor(queries, redraw) {
+    Object.assign(this, { queries, redraw });
   }
 
-  close() {
-    this.key = null;
-    this.versions = [];
-    this.aborter?.abort();
-    this.element.hidden = true;
+  /** Returns the content, and the known revisions of the key's versions, newest first. */
+  render(page, disclosure) {
+    const { key, revision, oldest, edition, storeEdition } = page;
+    const list = this.list(key, storeEdition);
+    // The selected version may be far behind the end of the list.
+    const around = { before: revision && revision + 1, limit: 2 };
+    const selected = this.queries.ask(`version ${toBase64(key)}`, revision, (signal) => load(key, around, signal), { edition });
+    if (!list.data) return { revisions: [], content: list.failure && list.failure.code !== PERMISSION_DENIED && failureNotice(list.failure, "the history") };
+    const { versions, more, compacted } = list.data;
+    const exists = !revision || (revision >= compacted && revision <= list.data.revision);
+    const current = exists ? versions.find((version) => !revision || version.revision <= revision) : undefined;
+    if (exists && !current && more && list.data.pages === this.pages && this.pages < MAX_AUTOMATIC_PAGES) this.showOlder();
+    const revisions = [...new Set([...versions, ...(selected.data?.versions ?? [])].map((version) => version.revision))].sort((a, b) => b - a);
+    const rows = versions.map((version, i) => memo(version.revision, [version === current, Boolean(versions[i + 1]), version.time, version.userHidden, oldest], () => row(version, versions[i + 1], version === current, oldest)));
+    const end = more ? button("Older versions", "Load older versions", () => this.showOlder(), { class: "more" }) : h("p", { class: "muted" }, compacted > 0 ? `Compact revision: ${count(compacted)}.` : "No older versions.");
+    const change = h("div", { class: "change", "aria-busy": String(selected.outdated) }, this.change(page, selected, disclosure));
+    const split = h("div", { class: "split" }, h("div", {}, h("ol", { class: "versions" }, rows), end), change);
+    return { revisions, content: versions.length > 0 && h("section", { class: "history", "aria-label": "History" }, h("h2", {}, "History"), split) };
   }
 
-  /**
-   * Loads and shows a key's history. `revision` is the selected revision, or 0 for the current one.
-   */
-  async open(key, revision) {
-    const keyChanged = this.key === null || toBase64(this.key) !== toBase64(key);
-    this.key = key;
-    this.revision = revision;
-    if (keyChanged) {
-      this.versions = [];
-      this.element.hidden = true;
-      this.shown = null;
-    }
-    await this.load(false);
+  list(key, edition) {
+    const { pages } = this;
+    return this.queries.ask(`versions ${toBase64(key)}`, null, async (signal) => ({ ...(await load(key, { pages }, signal)), pages }), { edition, extent: pages });
   }
 
-  /** Changes the selected revision. */
-  setRevision(revision) {
-    this.revision = revision;
-    if (this.key !== null) this.draw();
+  showOlder() {
+    this.pages++;
+    this.redraw();
   }
 
-  async load(older) {
-    this.aborter?.abort();
-    this.aborter = new AbortController();
-    const last = this.versions[this.versions.length - 1];
-    const limit = older ? PAGE_SIZE : Math.min(100, Math.max(PAGE_SIZE, this.versions.length));
-    const request = { key: toBase64(this.key), limit };
-    if (older && last) request.before = String(last.revision);
-    try {
-      const response = await call("/console/api/history", request, this.aborter.signal);
-      const page = (response.versions ?? []).map(({ revision, deleted = false, kv = null, time_millis = 0, user = "", lease_expired = false }) => ({
-        revision: Number(revision),
-        deleted,
-        time: Number(time_millis),
-        user,
-        leaseExpired: lease_expired,
-        version: kv ? Number(kv.version) : 0,
-        value: kv ? fromBase64(kv.value) : EMPTY,
-      }));
-      this.versions = older ? [...this.versions, ...page] : page;
-      this.more = Boolean(response.more);
-      this.compactRevision = Number(response.compact_revision);
-      this.onVersions(this.versions.map(({ revision }) => revision));
-      this.draw();
-    } catch (failure) {
-      if (!isAbort(failure)) this.onFailure(failure);
-    }
+  change({ key, revision, oldest }, { data, failure, outdated }, disclosure) {
+    const note = (text) => h("p", { class: "muted" }, text);
+    if (!data || outdated) return failure ? failureNotice(failure, "this version") : note("Loading…");
+    if (revision && revision < Math.max(oldest, data.compacted)) return note(`${compactedTitle(revision)}.`);
+    if (revision > data.revision) return note(`Revision ${count(revision)} does not exist yet.`);
+    const [version, before] = data.versions;
+    if (!version) return note("The key did not exist at this revision.");
+    const at = count(version.revision);
+    const title = version.deleted ? `Deleted at revision ${at}` : version.version === 1 ? `Created at revision ${at}` : before ? `Revision ${count(before.revision)} to ${at}` : `Updated at revision ${at}`;
+    return [h("h3", {}, title), renderDiff(this.queries, key, version.revision, disclosure)];
   }
+}
 
-  /**
-   * Returns the index of the version that is visible at the selected revision, or -1 if there is
-   * none.
-   */
-  current() {
-    return this.versions.findIndex(({ revision }) => this.revision === 0 || revision <= this.revision);
-  }
-
-  /** Selects the previous (1) or next (-1) version. */
-  step(by) {
-    const to = this.versions[this.current() + by];
-    if (to) this.onVersion(to.revision);
-  }
-
-  draw() {
-    this.element.hidden = this.versions.length === 0;
-    const current = this.current();
-    show(this.list, this.versions.map((version, i) => this.row(version, i, i === current)));
-    this.older.hidden = !this.more;
-    this.note.textContent = this.more ? "" : this.compactRevision > 0 ? `Compact revision: ${count(this.compactRevision)}.` : "No older versions.";
-    this.showChange(current);
-  }
-
-  row({ revision, deleted, version, value, time, user, leaseExpired }, i, current) {
-    const before = this.versions[i + 1];
-    const isCreate = !deleted && version === 1;
-    const kind = deleted ? "deleted" : isCreate ? "created" : "updated";
-    const sizeDelta = !deleted && before && !before.deleted && !isCreate ? value.length - before.value.length : null;
-    return h(
-      "li",
-      {},
-      h(
-        "button",
-        { type: "button", class: kind, "aria-current": current ? "true" : undefined, onclick: () => this.onVersion(revision) },
-        h("b", {}, count(revision)),
-        h("span", {}, kind),
-        h("span", { class: "size" }, deleted ? "" : size(value.length)),
-        h("span", { class: "size" }, sizeDelta ? `${sizeDelta > 0 ? "+" : "−"}${count(Math.abs(sizeDelta))} B` : ""),
-        h("small", { class: "origin" }, time ? [formatDateTime(time), leaseExpired && ", lease expired", user !== "" && [" by ", renderBytes(utf8(user), { maxBytes: 100 })]] : "time unknown"),
-      ),
-    );
-  }
-
-  // A version never changes, so its diff is loaded once while it stays selected.
-  async showChange(i) {
-    const version = this.versions[i];
-    if (version && this.shown?.revision === version.revision) return;
-    const shown = (this.shown = { revision: version?.revision });
-    if (!version) return void show(this.change, h("p", { class: "muted" }, "The key did not exist at this revision."));
-    const revision = count(version.revision);
-    const before = this.versions[i + 1];
-    const title = version.deleted ? `Deleted at revision ${revision}` : version.version === 1 ? `Created at revision ${revision}` : before ? `Revision ${count(before.revision)} to ${revision}` : `Updated at revision ${revision}`;
-    try {
-      const diff = await loadDiff(this.key, version.revision);
-      if (this.shown === shown) show(this.change, h("h3", {}, title), diff);
-    } catch (failure) {
-      if (this.shown !== shown) return;
-      this.shown = null;
-      show(this.change);
-      this.onFailure(failure);
-    }
-  }
+function row({ revision, deleted, version, bytes, time, user, userHidden, leaseExpired }, before, current, oldest) {
+  const isCreate = !deleted && version === 1;
+  const kind = deleted ? "deleted" : isCreate ? "created" : "updated";
+  const sizeDelta = !deleted && before && !before.deleted && !isCreate ? bytes - before.bytes : null;
+  const writer = userHidden ? !leaseExpired && [", ", hiddenUser("user hidden")] : user !== "" && [" by ", renderName(utf8(user), 100)];
+  return h(
+    "li",
+    {},
+    h(
+      "button",
+      { type: "button", class: kind, "aria-current": current ? "true" : undefined, onclick: () => selectVersion(revision, oldest), ref: current ? scrollToVersion : null },
+      h("b", {}, count(revision)),
+      h("span", {}, kind),
+      h("span", { class: "size" }, deleted ? "" : size(bytes)),
+      h("span", { class: "size" }, sizeDelta ? `${sizeDelta > 0 ? "+" : "−"}${count(Math.abs(sizeDelta))} B` : ""),
+      h("small", { class: "origin" }, time ? [formatDateTime(time), leaseExpired && ", lease expired", writer] : "time unknown"),
+    ),
+  );
 }

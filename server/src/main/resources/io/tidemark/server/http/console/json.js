@@ -1,7 +1,7 @@
 // Pretty-prints JSON from its tokens, so that large numbers keep their precision.
 
 import { escapeToString, utf8 } from "./bytes.js";
-import { h } from "./dom.js";
+import { h } from "./ui.js";
 
 const TOKEN = /\s+|("(?:[^"\\\u0000-\u001f]|\\.)*")|(-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)|(true|false|null)|([[\]{},:])/y;
 

@@ -1,37 +1,41 @@
 // The login form, which replaces the view when the cluster requires authentication.
 
 import { login } from "./api.js";
-import { h } from "./dom.js";
+import { Component } from "./preact.mjs";
+import { h } from "./ui.js";
 
-/** Creates the form. onDone() runs after a successful login. */
-export function loginForm(onDone) {
-  const name = h("input", { name: "user", autocomplete: "username", required: true, autocapitalize: "none", spellcheck: "false" });
-  const password = h("input", { name: "password", type: "password", autocomplete: "current-password", required: true });
-  const errorText = h("p", { class: "error", role: "alert" });
-  const submitButton = h("button", { type: "submit", class: "primary" }, "Log in");
-  async function submit(event) {
+/** Its property onDone runs after a successful login. */
+export class LoginForm extends Component {
+  name = { current: null };
+
+  componentDidMount() {
+    this.name.current.focus();
+  }
+
+  async submit(event) {
     event.preventDefault();
-    submitButton.disabled = true;
-    errorText.textContent = "";
+    const { user, password } = event.currentTarget.elements;
+    this.setState({ busy: true, error: "" });
     try {
-      await login(name.value, password.value);
-      onDone();
+      await login(user.value, password.value);
+      this.props.onDone();
     } catch (failure) {
-      errorText.textContent = failure.message;
+      this.setState({ busy: false, error: failure.message });
       password.value = "";
       password.focus();
-    } finally {
-      submitButton.disabled = false;
     }
   }
-  return h(
-    "form",
-    { class: "login card", onsubmit: submit },
-    h("h1", {}, "Log in"),
-    h("p", { class: "muted" }, "Authentication is enabled. Your roles determine what you can see. The session ends when you close this tab."),
-    h("label", {}, "User name", name),
-    h("label", {}, "Password", password),
-    errorText,
-    submitButton,
-  );
+
+  render(_, { busy, error }) {
+    return h(
+      "form",
+      { class: "login card", onsubmit: (event) => this.submit(event) },
+      h("h1", {}, "Log in"),
+      h("p", { class: "muted" }, "Authentication is enabled. Your roles determine what you can see. The session ends when you close this tab."),
+      h("label", {}, "User name", h("input", { name: "user", autocomplete: "username", required: true, autocapitalize: "none", spellcheck: false, ref: this.name })),
+      h("label", {}, "Password", h("input", { name: "password", type: "password", autocomplete: "current-password", required: true })),
+      h("p", { class: "error", role: "alert" }, error || null),
+      h("button", { type: "submit", class: "primary", disabled: busy }, "Log in"),
+    );
+  }
 }

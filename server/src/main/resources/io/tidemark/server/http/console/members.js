@@ -1,7 +1,8 @@
 // The Members view: the role, Raft indexes and lag of each member.
 
-import { count, h, heading, hex, show, size } from "./dom.js";
+import { count, hex, size } from "./format.js";
 import { sparkline } from "./plot.js";
+import { h, heading } from "./ui.js";
 
 function role(member) {
   if (!member.reachable) return ["Unreachable", "bad"];
@@ -68,12 +69,14 @@ function card(member, cluster) {
 }
 
 export function create({ cluster }) {
-  const cards = h("div", { class: "cards" });
-  const events = h("ol", { class: "events" });
-  const element = h("div", {}, heading("Members", "Lag is the number of committed entries that a member has not yet applied."), cards, h("h2", { class: "section-title" }, "Events since this page was opened"), events);
-  function update() {
-    show(cards, cluster.members.map((member) => card(member, cluster)));
-    show(events, cluster.events.map(({ at, text, kind }) => h("li", { class: kind }, h("time", {}, at), text)));
-  }
-  return { element, start: update, update, freshness: () => cluster.memberPoller };
+  const render = () =>
+    h(
+      "div",
+      {},
+      heading("Members", "Lag is the number of committed entries that a member has not yet applied."),
+      h("div", { class: "cards" }, cluster.members.map((member) => card(member, cluster))),
+      h("h2", { class: "section-title" }, "Events since this page was opened"),
+      h("ol", { class: "events" }, cluster.events.map((event) => h("li", { key: event, class: event.kind }, h("time", {}, event.at), event.text))),
+    );
+  return { render, freshness: () => cluster.memberPoller };
 }

@@ -1,10 +1,11 @@
 // The Rates view: per-second rates and latencies of the member that serves the console.
 
 import { call, metrics } from "./api.js";
-import { h, heading, short, size } from "./dom.js";
+import { short, size } from "./format.js";
 import { Plot } from "./plot.js";
 import { Poller } from "./poller.js";
 import { parse, quantile, sum } from "./prometheus.js";
+import { h, heading } from "./ui.js";
 
 const SCRAPE_MS = 1000;
 const SPAN = 120;
@@ -93,32 +94,31 @@ class Sampler {
   }
 }
 
-export function create({ cluster }) {
+const PLOTS = [
+  { title: "Write rate", unit: perSecond, lines: [["revisions", "revisions"], ["applied entries", "entries"]] },
+  { title: "RPC rate", unit: perSecond, lines: KINDS.map(([kind]) => [kind, kind]) },
+  { title: "Watch events", unit: perSecond, lines: [["", "events"]] },
+  { title: "Linearizable read latency (from this browser)", unit: millis, lines: [["", "read"]] },
+  { title: "WAL fsync duration", unit: millis, lines: [["p50", "fsync50"], ["p99", "fsync99"]], requires: "hasFsyncMetrics" },
+  { title: "RPC latency", unit: millis, lines: [["p50", "call50"], ["p99", "call99"]], requires: "hasRpcLatencyMetrics" },
+  { title: "Client gRPC traffic", unit: (value) => `${size(value)}/s`, binary: true, lines: [["out", "sent"], ["in", "received"]] },
+  { title: "CPU", unit: (value) => `${value.toFixed(2)} cores`, lines: [["", "cpu"]] },
+  { title: "Resident memory", unit: size, binary: true, lines: [["", "memory"]] },
+];
+
+export function create({ cluster, redraw }) {
   const sampler = new Sampler();
-  const plots = [
-    [new Plot("Write rate", perSecond, SPAN), [["revisions", "revisions"], ["applied entries", "entries"]]],
-    [new Plot("RPC rate", perSecond, SPAN), KINDS.map(([kind]) => [kind, kind])],
-    [new Plot("Watch events", perSecond, SPAN), [["", "events"]]],
-    [new Plot("Linearizable read latency (from this browser)", millis, SPAN), [["", "read"]]],
-    [new Plot("WAL fsync duration", millis, SPAN), [["p50", "fsync50"], ["p99", "fsync99"]], "hasFsyncMetrics"],
-    [new Plot("RPC latency", millis, SPAN), [["p50", "call50"], ["p99", "call99"]], "hasRpcLatencyMetrics"],
-    [new Plot("Client gRPC traffic", (value) => `${size(value)}/s`, SPAN, true), [["out", "sent"], ["in", "received"]]],
-    [new Plot("CPU", (value) => `${value.toFixed(2)} cores`, SPAN), [["", "cpu"]]],
-    [new Plot("Resident memory", size, SPAN, true), [["", "memory"]]],
-  ];
-  const grid = h("div", { class: "plots" }, plots.map(([plot]) => plot.element));
-  const description = h("p", {});
-  const element = h("div", {}, heading("Rates", ""), description, grid);
-  description.className = "muted subtitle";
-  function draw() {
-    const localMember = cluster.localMember();
-    description.textContent = `Metrics of ${localMember ? localMember.name : "this member"} for the last two minutes, collected while this view is open. Open another member's console to see its metrics.`;
-    for (const [plot, lines, requiredFlag] of plots) {
-      plot.element.hidden = Boolean(requiredFlag) && !sampler[requiredFlag];
-      if (!plot.element.hidden) plot.draw(lines.map(([name, key]) => ({ name, values: sampler.series[key] ?? [] })));
-    }
+  const poller = new Poller(SCRAPE_MS, (timeout) => sampler.scrape(timeout), redraw);
+
+  function plot({ title, unit, binary, lines, requires }) {
+    const series = lines.map(([name, key]) => ({ name, values: sampler.series[key] ?? [] }));
+    return (!requires || sampler[requires]) && h(Plot, { title, unit, binary, series, span: SPAN });
   }
-  const poller = new Poller(SCRAPE_MS, (timeout) => sampler.scrape(timeout), draw);
-  draw();
-  return { element, start: () => poller.start(), stop: () => poller.stop(), freshness: () => poller };
+
+  function render() {
+    const description = `Metrics of ${cluster.localMember()?.name ?? "this member"} for the last two minutes, collected while this view is open. Open another member's console to see its metrics.`;
+    return h("div", {}, heading("Rates"), h("p", { class: "muted subtitle" }, description), h("div", { class: "plots" }, PLOTS.map(plot)));
+  }
+
+  return { render, start: () => poller.start(), stop: () => poller.stop(), freshness: () => poller };
 }

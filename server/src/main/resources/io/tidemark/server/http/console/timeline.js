@@ -1,101 +1,86 @@
 // The revision slider. It runs from the compact revision to the current revision, and marks the
 // revisions at which the selected key changed.
 
-import { call, isAbort } from "./api.js";
-import { button, count, formatDateTime, h, show } from "./dom.js";
+import { amend } from "./address.js";
+import { call } from "./api.js";
+import { compactedTitle } from "./failures.js";
+import { count, formatDateTime } from "./format.js";
+import { button, field, h } from "./ui.js";
+
+// The slider fires many events while it is dragged, and browsers limit changes of the address.
+const DEBOUNCE_MS = 90;
+const MAX_MARKS = 400;
+
+/** Selects the readable revision that is nearest to the target. The newest one is followed. */
+function moveTo(target, { oldest, newest }, options) {
+  amend({ rev: target >= newest ? null : Math.max(oldest, target) }, options);
+}
+
+export function stepRevision(by, page) {
+  moveTo((page.revision || page.newest) + by, page);
+}
 
 export class Timeline {
-  /**
-   * onMove(revision) runs when the selection changes; 0 means that the view follows the current
-   * revision.
-   */
-  constructor(onMove) {
-    this.onMove = onMove;
-    this.oldest = 1;
-    this.newest = 1;
-    this.revision = 0;
-    this.marks = [];
-    this.track = h("div", { class: "marks" });
-    this.slider = h("input", { type: "range", min: "1", max: "1", value: "1", "aria-label": "Revision", oninput: () => this.go(Number(this.slider.value)) });
-    this.revisionInput = h("input", { type: "text", inputmode: "numeric", class: "revision-input", "aria-label": "Revision number", onchange: () => this.go(Number(this.revisionInput.value.replaceAll(/\D/g, ""))) });
-    this.statusLine = h("p", { class: "status", role: "status" });
-    this.time = h("span", { class: "time" });
-    this.currentButton = button("Current", "Follow the current revision (n)", () => this.go(this.newest));
-    this.low = h("span", { class: "end" });
-    this.high = h("span", { class: "end" });
-    this.element = h(
+  /** The slider's position until it is in the address. */
+  dragged = null;
+
+  /** Whether this drag has changed the address, so that Back undoes it as a whole. */
+  continued = false;
+
+  constructor(queries, redraw) {
+    Object.assign(this, { queries, redraw });
+  }
+
+  drag(target, page) {
+    this.cancelDrag();
+    this.dragged = target;
+    this.timer = setTimeout(() => {
+      moveTo(target, page, { replace: this.continued });
+      this.continued = true;
+    }, DEBOUNCE_MS);
+    this.redraw();
+  }
+
+  cancelDrag() {
+    clearTimeout(this.timer);
+    this.dragged = null;
+  }
+
+  render(page, marks) {
+    const { revision, oldest, newest } = page;
+    const selected = revision || newest;
+    const onchange = (event) => amend({ rev: Number(event.target.value.replaceAll(/\D/g, "").slice(0, 15)) || null });
+    const begin = (event) => void (this.continued &&= Boolean(event.repeat));
+    const position = this.dragged ?? Math.max(oldest, Math.min(newest, selected));
+    const slider = h("input", { type: "range", min: oldest, max: newest, value: String(position), "aria-label": "Revision", onpointerdown: begin, onkeydown: begin, oninput: (event) => this.drag(Number(event.target.value), page) });
+    const width = Math.max(1, newest - oldest);
+    const ticks = marks.filter((mark) => mark >= oldest && mark <= newest).slice(0, MAX_MARKS).map((mark) => h("i", { class: mark === selected ? "here" : "", style: { left: `${((mark - oldest) / width) * 100}%` } }));
+    return h(
       "section",
-      { class: "timeline", "aria-label": "Revisions" },
-      h("div", { class: "line" }, button("‹", "Previous revision ([)", () => this.step(-1)), this.revisionInput, button("›", "Next revision (])", () => this.step(1)), this.currentButton, this.statusLine, this.time),
-      h("div", { class: "slider-row" }, this.low, h("div", { class: "slider" }, this.track, this.slider), this.high),
+      { class: `timeline ${revision ? "past" : ""}`, "aria-label": "Revisions" },
+      h(
+        "div",
+        { class: "line" },
+        button("‹", "Previous revision ([)", () => stepRevision(-1, page)),
+        field(count(this.dragged ?? selected), { inputmode: "numeric", class: "revision-input", "aria-label": "Revision number", onchange }),
+        button("›", "Next revision (])", () => stepRevision(1, page)),
+        button("Current", "Follow the current revision (n)", () => amend({ rev: null }), { disabled: !revision }),
+        h("p", { class: "status", role: "status" }, status(page)),
+        h("span", { class: "time" }, revision >= oldest && revision <= newest && this.time(revision)),
+      ),
+      h("div", { class: "slider-row" }, h("span", { class: "end" }, count(oldest)), h("div", { class: "slider" }, h("div", { class: "marks" }, ticks), slider), h("span", { class: "end" }, count(newest))),
     );
   }
 
-  get follows() {
-    return this.revision === 0;
+  time(revision) {
+    const { data, failure } = this.queries.ask(`time ${revision}`, null, (signal) => call("/console/api/revision-time", { revision: String(revision) }, signal), { edition: 0, background: true });
+    return data?.time_millis ? formatDateTime(Number(data.time_millis)) : data || failure ? "time unknown" : "";
   }
+}
 
-  /** Updates the range of readable revisions. */
-  bounds(oldest, newest) {
-    this.oldest = Math.max(1, oldest);
-    this.newest = Math.max(newest, this.newest);
-    if (!this.follows && this.revision < this.oldest) this.go(this.oldest);
-    else this.draw();
-  }
-
-  /** Marks the revisions at which the selected key changed. */
-  mark(revisions) {
-    this.marks = revisions;
-    this.draw();
-  }
-
-  /** Shows when the selected revision was created. */
-  async loadTime() {
-    this.aborter?.abort();
-    if (this.follows) return;
-    this.aborter = new AbortController();
-    const revision = this.revision;
-    try {
-      const response = await call("/console/api/revision-time", { revision: String(revision) }, this.aborter.signal);
-      if (revision === this.revision) this.time.textContent = response.time_millis ? formatDateTime(Number(response.time_millis)) : "time unknown";
-    } catch (failure) {
-      if (!isAbort(failure)) this.time.textContent = "time unknown";
-    }
-  }
-
-  step(by) {
-    this.go((this.follows ? this.newest : this.revision) + by);
-  }
-
-  go(requested) {
-    const revision = Math.min(this.newest, Math.max(this.oldest, Math.round(requested) || this.newest));
-    const next = revision >= this.newest ? 0 : revision;
-    if (next === this.revision) {
-      this.draw();
-      return;
-    }
-    this.revision = next;
-    this.time.textContent = "";
-    this.draw();
-    this.onMove(next);
-  }
-
-  draw() {
-    const selected = this.follows ? this.newest : this.revision;
-    this.slider.min = String(this.oldest);
-    this.slider.max = String(this.newest);
-    this.slider.value = String(selected);
-    if (document.activeElement !== this.revisionInput) this.revisionInput.value = count(selected);
-    this.low.textContent = count(this.oldest);
-    this.high.textContent = count(this.newest);
-    this.currentButton.disabled = this.follows;
-    this.element.classList.toggle("past", !this.follows);
-    this.statusLine.textContent = this.follows ? "Showing the current revision" : `Showing revision ${count(selected)} (${count(this.newest - selected)} behind current)`;
-    const width = Math.max(1, this.newest - this.oldest);
-    const visible = this.marks.filter((mark) => mark >= this.oldest && mark <= this.newest).slice(0, 400);
-    show(
-      this.track,
-      visible.map((mark) => h("i", { class: mark === selected ? "here" : "", style: { left: `${((mark - this.oldest) / width) * 100}%` } })),
-    );
-  }
+function status({ revision, oldest, newest }) {
+  if (!revision) return "Showing the current revision";
+  if (revision < oldest) return compactedTitle(revision);
+  if (revision > newest) return `Revision ${count(revision)} is after the last known one`;
+  return `Showing revision ${count(revision)} (${count(newest - revision)} behind current)`;
 }

@@ -1,222 +1,142 @@
-// The key tree. Folders are loaded lazily, one page at a time, so only expanded folders are fetched
-// and rendered.
+// The key tree. It keeps which folders are expanded, and asks for the keys of only those.
 
-import { call, isAbort } from "./api.js";
-import { fromBase64, escapeToString, bytesEqual, renderBytes, startsWith, toBase64 } from "./bytes.js";
-import { count, h, short, show } from "./dom.js";
+import { amend } from "./address.js";
+import { call, PERMISSION_DENIED } from "./api.js";
+import { escapeToString, fromBase64, renderName, toBase64, truncate } from "./bytes.js";
+import { failureNotice } from "./failures.js";
+import { count, short } from "./format.js";
+import { h, memo } from "./ui.js";
 
 const PAGE_SIZE = 200;
+const MAX_LIMIT = 1000;
 
-function folder(key, level) {
-  return { key, level, folder: true, open: false, children: [], more: false, count: null };
+// Lists the first children of a folder, all at one revision.
+async function list(request, wanted, signal) {
+  const children = [];
+  let { revision } = request;
+  let page;
+  do {
+    page = await call("/console/api/children", { ...request, revision, after: children.at(-1)?.key, limit: Math.min(MAX_LIMIT, wanted - children.length) }, signal);
+    children.push(...(page.children ?? []));
+    if (revision === "0") revision = page.header.revision;
+  } while (page.more && children.length < wanted);
+  return { children, more: Boolean(page.more) };
 }
 
+async function listCounts(request, wanted, signal) {
+  const { children } = await list({ ...request, count: true }, wanted, signal);
+  return new Map(children.map((child) => [child.key, Number(child.count ?? 0)]));
+}
+
+// Keys are in Base64 throughout, as in the responses, so that they can be compared and looked up.
 export class KeyTree {
-  /** onSelect(key) runs when the user selects a key, and onFailure(error) when a request fails. */
-  constructor({ onSelect, onFailure }) {
-    this.onSelect = onSelect;
-    this.onFailure = onFailure;
-    this.root = folder(new Uint8Array(0), 0);
-    this.separator = new TextEncoder().encode("/");
-    this.revision = 0;
-    this.selectedKey = null;
-    this.focused = null;
-    this.aborter = new AbortController();
-    this.element = h("div", { class: "tree", role: "tree", tabindex: "0", "aria-label": "Keys" });
-    this.element.addEventListener("keydown", (event) => this.key(event));
-    this.element.addEventListener("click", (event) => {
-      const row = event.target.closest("[role=treeitem]");
-      if (row) this.activate(this.rows()[Number(row.dataset.row)]);
-    });
+  expanded = new Set();
+  pages = new Map();
+  focusedId = null;
+
+  /** The row to scroll to once it is rendered. Nothing else scrolls the tree. */
+  soughtId = null;
+
+  constructor(queries, { redraw, showError }) {
+    Object.assign(this, { queries, redraw, showError });
   }
 
-  /** Shows the keys under a prefix. */
-  async start(prefix, separator) {
-    this.separator = separator;
-    this.root = folder(prefix, 0);
-    this.root.open = true;
-    this.focused = null;
-    show(this.element);
-    await this.reload();
+  /** Expands the folders on the path to a key. */
+  reveal({ key, prefix, separator }) {
+    const [path, mark] = [key, separator].map((bytes) => atob(toBase64(bytes)));
+    for (let at = path.indexOf(mark, prefix.length); at >= 0; at = path.indexOf(mark, at + mark.length)) this.expanded.add(btoa(path.slice(0, at + mark.length)));
+    this.soughtId = this.focusedId = `key ${toBase64(key)}`;
   }
 
-  /** Switches to another revision; 0 means the current one. */
-  async setRevision(revision) {
-    if (revision !== this.revision) this.clearCounts(this.root);
-    this.revision = revision;
-    await this.reload();
-  }
-
-  // Key counts are valid for one revision only, so clear them to avoid showing stale numbers.
-  clearCounts(node) {
-    for (const child of node.children) {
-      if (!child.folder) continue;
-      child.count = null;
-      this.clearCounts(child);
-    }
-  }
-
-  /** Reloads every expanded folder, and aborts the requests in flight. */
-  async reload() {
-    this.aborter.abort();
-    this.aborter = new AbortController();
-    const signal = this.aborter.signal;
-    try {
-      await this.refresh(this.root, signal);
-      if (!signal.aborted) this.draw();
-      await this.loadCounts(this.root, signal);
-    } catch (failure) {
-      this.failed(failure);
-      return;
-    }
-    // Not awaited, because counting can be slow and is repeated for each expanded folder.
-    this.loadDescendantCounts(this.root, signal).catch((failure) => this.failed(failure));
-  }
-
-  failed(failure) {
-    if (!isAbort(failure)) this.onFailure(failure);
-  }
-
-  async refresh(node, signal) {
-    const existing = new Map(node.children.filter((child) => child.folder).map((child) => [toBase64(child.key), child]));
-    const wanted = Math.max(PAGE_SIZE, Math.min(node.children.length, 1000));
-    const page = await this.page(node, null, wanted, signal);
-    node.children = page.children.map((child) => Object.assign(existing.get(toBase64(child.key)) ?? child, { count: existing.get(toBase64(child.key))?.count ?? null }));
-    node.more = page.more;
-    await Promise.all(node.children.filter((child) => child.open).map((child) => this.refresh(child, signal)));
-  }
-
-  async page(node, after, limit, signal, counted = false) {
-    const request = { prefix: toBase64(node.key), separator: toBase64(this.separator), revision: String(this.revision), limit, count: counted };
-    if (after) request.after = toBase64(after);
-    const response = await call("/console/api/children", request, signal);
-    const children = (response.children ?? []).map((child) => {
-      const key = fromBase64(child.key);
-      return child.folder ? Object.assign(folder(key, node.level + 1), { count: counted ? Number(child.count ?? 0) : null }) : { key, level: node.level + 1, folder: false, size: Number(child.value_size ?? 0) };
-    });
-    return { children, more: Boolean(response.more), count: Number(response.count ?? 0) };
-  }
-
-  // Loads the key counts of a node's folders. This is a separate request so that it does not delay
-  // the listing.
-  async loadCounts(node, signal) {
-    const counted = await this.page(node, null, Math.min(1000, Math.max(1, node.children.length)), signal, true);
-    node.count = counted.count;
-    for (const child of counted.children) {
-      const shownChild = node.children.find((other) => other.folder && child.folder && bytesEqual(other.key, child.key));
-      if (shownChild) shownChild.count = child.count;
-    }
-    this.draw();
-  }
-
-  async loadDescendantCounts(node, signal) {
-    for (const child of node.children.filter((below) => below.open)) {
-      await this.loadCounts(child, signal);
-      await this.loadDescendantCounts(child, signal);
-    }
-  }
-
-  async toggle(node, open = !node.open) {
-    node.open = open;
-    if (open && node.children.length === 0) await this.loadNextPage(node);
-    this.draw();
-  }
-
-  async loadNextPage(node) {
-    const signal = this.aborter.signal;
-    try {
-      const last = node.children[node.children.length - 1];
-      const page = await this.page(node, last?.key ?? null, PAGE_SIZE, signal);
-      node.children.push(...page.children);
-      node.more = page.more;
-      this.draw();
-      if (node.children.length <= PAGE_SIZE) await this.loadCounts(node, signal);
-    } catch (failure) {
-      this.failed(failure);
-    }
-  }
-
-  /** Expands the loaded folders on the path to a key, and selects the key. */
-  async reveal(key) {
-    this.selectedKey = key;
-    let node = this.root;
-    for (let next = node; next; ) {
-      node = next;
-      next = node.children.find((child) => child.folder && startsWith(key, child.key));
-      if (next && !next.open) await this.toggle(next, true);
-    }
-    this.draw();
-  }
-
-  async activate(row) {
-    if (!row) return;
-    this.focused = row;
-    if (row.loadMoreOf) await this.loadNextPage(row.loadMoreOf);
-    else if (row.node.folder) await this.toggle(row.node);
-    else {
-      this.selectedKey = row.node.key;
-      this.draw();
-      this.onSelect(row.node.key);
-    }
-  }
-
-  rows() {
+  render(page) {
     const rows = [];
-    const visit = (node) => {
-      for (const child of node.children) {
-        rows.push({ node: child, parent: node });
-        if (child.folder && child.open) visit(child);
-      }
-      if (node.more) rows.push({ loadMoreOf: node, parent: node });
+    const root = this.addRows(rows, page, { key: toBase64(page.prefix), level: 0 });
+    const selectedId = page.key && `key ${toBase64(page.key)}`;
+    const notice = root.data ? h("p", { class: "muted" }, "No keys found.") : root.failure ? failureNotice(root.failure, "these keys", page.revision) : h("p", { class: "muted" }, "Loading…");
+    const draw = (row) => {
+      const state = { focused: row.id === this.focusedId, selected: row.id === selectedId, sought: row.id === this.soughtId };
+      return memo(row.id, [row.level, row.parent.key, row.open, row.count, row.note, ...Object.values(state)], () => this.row(row, state));
     };
-    visit(this.root);
-    return rows;
+    const focused = rows.some((row) => row.id === this.focusedId);
+    const props = { class: "tree", role: "tree", tabindex: "0", "aria-label": "Keys", "aria-busy": String(root.outdated), "aria-activedescendant": focused ? "focused-row" : null };
+    return h("div", { ...props, onscroll: () => (this.soughtId = null), onkeydown: (event) => this.onKeyDown(event, rows) }, rows.length ? rows.map(draw) : notice);
   }
 
-  isFocused(row) {
-    const focused = this.focused;
-    if (!focused) return false;
-    return row.loadMoreOf ? focused.loadMoreOf === row.loadMoreOf : !focused.loadMoreOf && bytesEqual(focused.node.key, row.node.key) && focused.node.folder === row.node.folder;
-  }
-
-  draw() {
-    const rows = this.rows();
-    show(this.element, rows.length ? rows.map((row, i) => this.row(row, i)) : h("p", { class: "muted" }, "No keys found."));
-    const focused = this.element.querySelector(".focused");
-    focused?.scrollIntoView({ block: "nearest" });
-    if (focused) this.element.setAttribute("aria-activedescendant", focused.id);
-    else this.element.removeAttribute("aria-activedescendant");
-  }
-
-  row(row, i) {
-    const level = (row.loadMoreOf ? row.loadMoreOf.level : row.parent.level) + 1;
-    const props = { role: "treeitem", "aria-level": String(level), "data-row": String(i), id: `row-${i}`, class: this.isFocused(row) ? "focused" : "", style: { paddingLeft: `${0.6 + (level - 1) * 1.1}rem` } };
-    if (row.loadMoreOf) return h("div", { ...props, class: `${props.class} load-more` }, `Load ${PAGE_SIZE} more…`);
-    const { node, parent } = row;
-    const name = node.key.subarray(parent.key.length);
-    if (!node.folder) {
-      const selectedKey = this.selectedKey !== null && bytesEqual(this.selectedKey, node.key);
-      const label = name.length === 0 ? h("em", {}, "(key equals the prefix)") : renderBytes(name, { maxBytes: 300 });
-      return h("div", { ...props, "aria-selected": String(selectedKey), title: escapeToString(node.key.subarray(0, 1000)) }, h("span", { class: "expander" }), label);
+  // Appends the rows of an expanded folder, and returns the result of its listing.
+  addRows(rows, page, parent) {
+    const request = { prefix: parent.key, separator: toBase64(page.separator), revision: String(page.revision) };
+    const wanted = PAGE_SIZE * (this.pages.get(parent.key) ?? 1);
+    const slot = `${request.separator} ${parent.key}`;
+    const options = { edition: page.edition, extent: wanted };
+    const listing = this.queries.ask(`folder ${slot}`, page.revision, (signal) => list(request, wanted, signal).catch((failure) => this.reportDenial(failure, slot)), options);
+    const { children = [], more } = listing.data ?? {};
+    // Counting can be slow, so it is a separate request that does not delay the listing.
+    const counts = children.some((child) => child.folder) ? this.queries.ask(`counts ${slot}`, page.revision, (signal) => listCounts(request, wanted, signal), { ...options, background: true }) : {};
+    const level = parent.level + 1;
+    for (const { key, folder = false } of children) {
+      const row = { id: `${folder ? "folder" : "key"} ${key}`, key, folder, level, parent, open: folder && this.expanded.has(key), count: counts.outdated ? undefined : counts.data?.get(key) };
+      rows.push(row);
+      if (!row.open) continue;
+      const inner = this.addRows(rows, page, row);
+      if (!inner.data && inner.failure) rows.push({ id: `failure ${key}`, level: level + 1, parent: row, note: `Cannot load these keys: ${inner.failure.message}` });
     }
+    if (more) rows.push({ id: `more ${parent.key}`, level, parent, more });
+    return listing;
+  }
+
+  reportDenial(failure, slot) {
+    // A denied listing is repeated as the store changes, which should not repeat the alert.
+    if (failure.code === PERMISSION_DENIED && this.deniedSlot !== slot) {
+      this.deniedSlot = slot;
+      this.showError(failure);
+    }
+    throw failure;
+  }
+
+  row(row, { focused, selected, sought }) {
+    const ref = (element) => {
+      if (!element || this.soughtId !== row.id) return;
+      this.soughtId = null;
+      element.scrollIntoView({ block: "nearest" });
+    };
+    const style = { paddingLeft: `${0.6 + (row.level - 1) * 1.1}rem` };
+    const props = (kind) => ({ role: "treeitem", "aria-level": String(row.level), id: focused ? "focused-row" : null, class: `${kind} ${focused ? "focused" : ""}`, style, onclick: () => this.activate(row), ref: sought ? ref : null });
+    if (row.note) return h("div", props("error"), row.note);
+    if (row.more) return h("div", props("load-more"), `Load ${PAGE_SIZE} more…`);
+    const key = fromBase64(row.key);
+    const name = key.subarray(fromBase64(row.parent.key).length);
+    if (!row.folder) {
+      const label = name.length === 0 ? h("em", {}, "(key equals the prefix)") : renderName(name, 300);
+      return h("div", { ...props(""), "aria-selected": String(selected), title: escapeToString(truncate(key, 1000)) }, h("span", { class: "expander" }), label);
+    }
+    const counted = row.count !== undefined;
     return h(
       "div",
-      { ...props, class: `${props.class} folder`, "aria-expanded": String(node.open) },
-      h("span", { class: "expander" }, node.open ? "▾" : "▸"),
-      renderBytes(name, { maxBytes: 300 }),
-      h("span", { class: "count", title: node.count === null ? "" : `${count(node.count)} keys` }, node.count === null ? "" : short(node.count)),
+      { ...props("folder"), "aria-expanded": String(row.open) },
+      h("span", { class: "expander" }, row.open ? "▾" : "▸"),
+      renderName(name, 300),
+      h("span", { class: "count", title: counted ? `${count(row.count)} keys` : "" }, counted ? short(row.count) : ""),
     );
   }
 
-  key(event) {
-    const rows = this.rows();
-    const index = rows.findIndex((row) => this.isFocused(row));
-    const go = (to) => {
-      this.focused = rows[Math.max(0, Math.min(rows.length - 1, to))];
-      this.draw();
-    };
+  activate(row) {
+    if (!row || row.note) return;
+    this.focusedId = row.id;
+    this.soughtId = null;
+    if (row.more) this.pages.set(row.parent.key, (this.pages.get(row.parent.key) ?? 1) + 1);
+    else if (!row.folder) amend({ key: row.key });
+    else if (this.expanded.delete(row.key)) this.pages.delete(row.key);
+    else this.expanded.add(row.key);
+    this.redraw();
+  }
+
+  onKeyDown(event, rows) {
+    const index = rows.findIndex(({ id }) => id === this.focusedId);
     const row = rows[index];
-    const node = row?.node;
+    const go = (to) => {
+      this.soughtId = this.focusedId = rows[Math.max(0, Math.min(rows.length - 1, to))]?.id;
+      this.redraw();
+    };
     const actions = {
       ArrowDown: () => go(index + 1),
       ArrowUp: () => go(index < 0 ? rows.length - 1 : index - 1),
@@ -226,16 +146,11 @@ export class KeyTree {
       PageUp: () => go(index - 20),
       Enter: () => this.activate(row),
       " ": () => this.activate(row),
-      ArrowRight: () => (node?.folder && !node.open ? this.toggle(node, true) : go(index + 1)),
-      ArrowLeft: () => (node?.folder && node.open ? this.toggle(node, false) : go(rows.findIndex((other) => other.node === row?.parent))),
+      ArrowRight: () => (row?.folder && !row.open ? this.activate(row) : go(index + 1)),
+      ArrowLeft: () => (row?.open ? this.activate(row) : go(rows.indexOf(row?.parent))),
     };
     if (!actions[event.key] || event.ctrlKey || event.metaKey || event.altKey) return;
     event.preventDefault();
     actions[event.key]();
   }
-}
-
-/** Encodes the separator that the user entered; the default is "/". */
-export function separatorOf(text) {
-  return new TextEncoder().encode(text === "" ? "/" : text);
 }

@@ -1,13 +1,14 @@
 // The Watchers view: each member's watchers by state, and who watches a key.
 
-import { call } from "./api.js";
-import { fromBase64, bytesEqual, parseInput, prefixEnd, renderBytes, toBase64, utf8 } from "./bytes.js";
+import { amend } from "./address.js";
+import { call, PERMISSION_DENIED } from "./api.js";
+import { bytesEqual, formatInput, fromBase64, parseInput, prefixEnd, renderName, toBase64, utf8 } from "./bytes.js";
 import { parseMembers } from "./cluster.js";
-import { count, empty, h, heading, short, show, size } from "./dom.js";
+import { count, short, size } from "./format.js";
 import { Poller } from "./poller.js";
+import { editPrefix, empty, field, h, heading, table, toolbar } from "./ui.js";
 
 const POLL_MS = 1000;
-const PERMISSION_DENIED = 7;
 const COLUMNS = ["Member", "Client", "User", "Key range", "State", "Pending events", "Next revision", "Lag behind leader"];
 const PILLS = { synced: "good", unsynced: "warn", victim: "bad" };
 const STATES = [
@@ -45,11 +46,11 @@ function card(member) {
 function range(watcher) {
   const key = fromBase64(watcher.key);
   const end = fromBase64(watcher.range_end);
-  if (end.length === 0) return renderBytes(key, { maxBytes: 200 });
+  if (end.length === 0) return renderName(key, 200);
   const open = end.length === 1 && end[0] === 0;
   if (open && (key.length === 0 || (key.length === 1 && key[0] === 0))) return h("em", {}, "all keys");
-  if (!open && bytesEqual(end, prefixEnd(key))) return [renderBytes(key, { maxBytes: 200 }), h("span", { class: "esc" }, "*")];
-  return [renderBytes(key, { maxBytes: 100 }), " … ", open ? "" : renderBytes(end, { maxBytes: 100 })];
+  if (!open && bytesEqual(end, prefixEnd(key))) return [renderName(key, 200), h("span", { class: "esc" }, "*")];
+  return [renderName(key, 100), " … ", open ? "" : renderName(end, 100)];
 }
 
 function row({ member, watcher }, leaderRevision) {
@@ -59,7 +60,7 @@ function row({ member, watcher }, leaderRevision) {
     {},
     h("td", {}, member.name),
     h("td", { title: `Watch ID ${watcher.watch_id ?? 0}` }, watcher.client || h("em", {}, "internal")),
-    h("td", {}, watcher.user ? renderBytes(utf8(watcher.user), { maxBytes: 100 }) : "-"),
+    h("td", {}, watcher.user ? renderName(utf8(watcher.user), 100) : "-"),
     h("td", { class: "key" }, range(watcher), watcher.range_truncated ? h("em", {}, " (truncated)") : null),
     h("td", {}, h("span", { class: `pill ${PILLS[watcher.state]}` }, watcher.state)),
     h("td", { class: "number" }, count(watcher.pending_events ?? 0)),
@@ -81,44 +82,73 @@ function listing(members, leaderRevision) {
   if (!total && !unknown.length) return empty("No watchers", "No member has a watcher of these keys.");
   const rows = known.flatMap((member) => (member.watchers.list.slowest ?? []).map((watcher) => ({ member, watcher })));
   rows.sort((a, b) => a.watcher.next_revision - b.watcher.next_revision);
-  const head = h("thead", {}, h("tr", {}, COLUMNS.map((name) => h("th", {}, name))));
   return [
     h("p", { class: "status" }, `Showing ${count(rows.length)} of ${count(total)} watchers on ${known.length} of ${members.length} members, slowest first.`),
-    h("table", { class: "watchers" }, head, h("tbody", {}, unknown.map(unknownRow), rows.map((entry) => row(entry, leaderRevision)))),
+    table("watchers", COLUMNS, [unknown.map(unknownRow), rows.map((entry) => row(entry, leaderRevision))]),
   ];
 }
 
-export function create() {
-  const cards = h("div", { class: "cards" });
-  const results = h("div", {});
-  const key = h("input", { type: "text", class: "prefix", placeholder: "Key (empty for all keys)", "aria-label": "Key", spellcheck: "false", autocomplete: "off" });
-  const prefix = h("input", { type: "checkbox", onchange: submit });
-  const form = h("form", { class: "toolbar", onsubmit: submit }, key, h("label", {}, prefix, "Prefix"), h("button", { type: "submit" }, "Find"));
-  const element = h("div", {}, heading("Watchers", "Each watcher is served by the member that its client is connected to."), cards, h("h2", { class: "section-title" }, "Who watches a key"), form, results);
+function queryOf(address) {
+  const key = address.bytes("key");
+  return { key: toBase64(key), range_end: address.text("match") === "prefix" || !key.length ? toBase64(prefixEnd(key)) : "" };
+}
+
+function form(address) {
+  const submit = (fields) => {
+    const key = parseInput(fields.key.value);
+    amend({ key: key.length ? key : null, match: fields.prefix.checked ? "prefix" : null });
+  };
+  return toolbar(
+    submit,
+    field(formatInput(address.bytes("key")), { name: "key", class: "prefix", placeholder: "Key (empty for all keys)", "aria-label": "Key" }),
+    h("label", {}, h("input", { type: "checkbox", name: "prefix", checked: address.text("match") === "prefix", onchange: (event) => event.target.form.requestSubmit() }), "Prefix"),
+    h("button", { type: "submit" }, "Find"),
+  );
+}
+
+export function create({ redraw }) {
   // This view polls by itself, so that members list their watchers only while it is open.
-  const poller = new Poller(POLL_MS, load);
+  const poller = new Poller(POLL_MS, load, redraw);
+
+  // Undefined once the user turns out not to be root.
   let watchers;
 
-  function submit(event) {
-    event?.preventDefault();
-    const bytes = parseInput(key.value);
-    watchers = { key: toBase64(bytes), range_end: prefix.checked || !bytes.length ? toBase64(prefixEnd(bytes)) : "" };
-    show(results);
-    return poller.start();
-  }
+  // The last response, with the query that it answers.
+  let answer = null;
 
   async function load(timeout) {
+    const query = watchers;
     try {
-      const response = await call("/console/api/members", { watchers }, timeout());
-      const members = parseMembers(response);
-      show(cards, members.map(card));
-      show(results, watchers ? listing(members, Number(response.leader_revision ?? 0)) : empty("Listing watchers requires the root role", "The list reveals keys and users."));
+      const response = await call("/console/api/members", { watchers: query }, timeout());
+      answer = { query, members: parseMembers(response), leaderRevision: Number(response.leader_revision ?? 0) };
     } catch (failure) {
-      if (!watchers || failure.code !== PERMISSION_DENIED) throw failure;
+      if (!query || failure.code !== PERMISSION_DENIED) throw failure;
       watchers = undefined;
       await load(timeout);
     }
   }
 
-  return { element, start: () => submit(), stop: () => poller.stop(), freshness: () => poller, keys: { "/": () => key.select() } };
+  function results(address) {
+    if (!answer.query) return empty("Listing watchers requires the root role", "The list reveals keys and users.");
+    return JSON.stringify(answer.query) === JSON.stringify(queryOf(address)) && listing(answer.members, answer.leaderRevision);
+  }
+
+  function render(address) {
+    return h(
+      "div",
+      {},
+      heading("Watchers", "Each watcher is served by the member that its client is connected to."),
+      h("div", { class: "cards" }, answer?.members.map(card)),
+      h("h2", { class: "section-title" }, "Who watches a key"),
+      form(address),
+      h("div", {}, answer && results(address)),
+    );
+  }
+
+  function start(address) {
+    watchers = queryOf(address);
+    poller.start();
+  }
+
+  return { start, render, stop: () => poller.stop(), freshness: () => poller, keys: { "/": editPrefix } };
 }

@@ -121,7 +121,7 @@ class ConsoleAssetHandlerTest {
               .matcher(Files.readString(SOURCES.resolve(name)));
       while (from.find()) {
         String target = from.group(1) == null ? from.group(2) : from.group(1);
-        if (!ConsoleAssetHandler.FILES.contains(target)) {
+        if (get("/console/" + target).status() != 200) {
           unknown.add(name + " -> " + target);
         }
       }
