@@ -1,5 +1,6 @@
 package io.tidemark.member.bootstrap;
 
+import java.util.Optional;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.api.peerpb.JoinRequest;
@@ -129,6 +130,7 @@ public final class ClusterBootstrap implements AutoCloseable {
           return resume();
         }
         case FORCE -> {
+          requireNoUnresponsivePeer();
           return ForceNewCluster.apply(flags, metadata, bumpRevision);
         }
         case REFUSE, FENCE -> {
@@ -147,6 +149,18 @@ public final class ClusterBootstrap implements AutoCloseable {
           peers = poll(peers);
         }
       }
+    }
+  }
+
+  /** Such a peer may have a leader, and the fence would stop it once the two can talk. */
+  private void requireNoUnresponsivePeer() throws IOException {
+    Optional<URI> url = client.findUnresponsiveProcess();
+    if (url.isPresent()) {
+      throw new IOException(
+          ("--force-new-cluster is refused, because a process listens at the peer URL %s, but does"
+                  + " not tell whether it has a leader (%s); nothing was changed. Give this member"
+                  + " its usual peer TLS flags, or stop that process or block its port first")
+              .formatted(url.get(), client.failures().get(url.get())));
     }
   }
 

@@ -1,5 +1,14 @@
 package io.tidemark.member.bootstrap;
 
+import io.tidemark.clusterconfig.types.HostPort;
+import io.tidemark.clusterconfig.types.Urls;
+import java.net.SocketTimeoutException;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.Socket;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.Optional;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
@@ -37,9 +46,15 @@ import org.jspecify.annotations.Nullable;
 final class InitialClusterClient implements AutoCloseable {
   static final Duration RPC_TIMEOUT = Duration.ofSeconds(5);
 
+  private static final int SOCKET_TIMEOUT_MILLIS = 1000;
+
   private final RaftMemberConfig config;
   private final PeerAddressMapper addressMapper;
   private final Map<URI, String> failures = new LinkedHashMap<>();
+
+  /** The URLs of the targets that responded at none of theirs in the last request. */
+  private final Set<URI> unanswered = new LinkedHashSet<>();
+
   private @Nullable PeerTransport transport;
 
   InitialClusterClient(RaftMemberConfig config, PeerAddressMapper addressMapper) {
@@ -90,6 +105,7 @@ final class InitialClusterClient implements AutoCloseable {
     Map<URI, CompletableFuture<R>> inFlight = new HashMap<>();
     Map<PeerInfo, R> responses = new LinkedHashMap<>();
     failures.clear();
+    unanswered.clear();
     try {
       for (URI url :
           targets.stream().flatMap(peer -> peer.peerUrls().stream()).distinct().toList()) {
@@ -105,10 +121,37 @@ final class InitialClusterClient implements AutoCloseable {
             failures.put(url, describeFailure(e));
           }
         }
+        if (!responses.containsKey(peer)) {
+          unanswered.addAll(peer.peerUrls());
+        }
       }
       return responses;
     } finally {
       channels.forEach(ManagedChannel::shutdownNow);
+    }
+  }
+
+  /**
+   * Returns a URL that failed in the last request although a process serves it, such as a member
+   * that is frozen or rejects the local TLS settings. A proxy without its backend closes the
+   * connection instead.
+   */
+  Optional<URI> findUnresponsiveProcess() {
+    return unanswered.stream().filter(url -> !Urls.isUnix(url)).filter(this::staysConnected).findFirst();
+  }
+
+  private boolean staysConnected(URI url) {
+    HostPort address = addressMapper.map(HostPort.of(url));
+    try (Socket socket = new Socket(Proxy.NO_PROXY)) {
+      socket.connect(new InetSocketAddress(address.host(), address.port()), SOCKET_TIMEOUT_MILLIS);
+      socket.setSoTimeout(SOCKET_TIMEOUT_MILLIS);
+      try {
+        return socket.getInputStream().read() >= 0;
+      } catch (SocketTimeoutException waitsForTheClient) {
+        return true;
+      }
+    } catch (IOException absent) {
+      return false;
     }
   }
 

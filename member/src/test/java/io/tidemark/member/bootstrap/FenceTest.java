@@ -176,6 +176,21 @@ final class FenceTest {
     }
   }
 
+  /** To the forced member, a frozen peer looks like one that rejects its certificate. */
+  @Tag("long")
+  @Test
+  void peerThatListensButDoesNotRespondIsNotTakenForLost() throws Exception {
+    try (TestCluster cluster = start(2)) {
+      List.of(0, 1).forEach(cluster::abort);
+      int port = cluster.initialMembers().get(1).peerUrls().get(0).getPort();
+      try (ServerSocket frozen = new ServerSocket()) {
+        frozen.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+        assertRefused(() -> cluster.forceNewCluster(0));
+      }
+      assertTrue(cluster.forceNewCluster(0).awaitReady(READY));
+    }
+  }
+
   private static void assertRefused(Executable force) {
     String refusal = assertThrows(IOException.class, force).toString();
     assertTrue(refusal.contains("--force-new-cluster is refused"), refusal);
