@@ -1,5 +1,7 @@
 package io.tidemark.backup;
 
+import java.util.HashSet;
+import java.util.Set;
 import com.google.protobuf.InvalidProtocolBufferException;
 import java.io.Closeable;
 import java.io.EOFException;
@@ -30,13 +32,14 @@ public final class EtcdDatabase implements Closeable {
    * Compares a database with its WAL.
    *
    * @param path a data directory, the database in one, or a file from {@code snapshot save}
-   * @param walDirectory etcd's {@code --wal-dir}, or null for the default
+   * @param walDirectory etcd's {@code --wal-dir}, or null; a WAL in the data directory takes precedence
    * @throws IOException with a user-facing message, if etcd is running, or if the database may lack
    *     a write
    */
   public static EtcdDatabase open(Path path, @Nullable Path walDirectory) throws IOException {
     Path file = Files.isDirectory(path) ? path.resolve(FILE) : path;
-    Path directory = walDirectory != null ? walDirectory : defaultWalDirectory(file);
+    Path own = defaultWalDirectory(file);
+    Path directory = walDirectory == null || (own != null && EtcdWal.exists(own)) ? own : walDirectory;
     EtcdWal wal = directory != null && EtcdWal.exists(directory) ? EtcdWal.open(directory) : null;
     EtcdDatabase database = new EtcdDatabase(file, wal);
     try {
@@ -60,9 +63,11 @@ public final class EtcdDatabase implements Closeable {
               .formatted(file, SAVE));
     }
     long applied;
+    Set<String> members = new HashSet<>();
     try (SnapshotFileReader reader =
         SnapshotFileReader.open(file, SnapshotFileReader.HashCheck.IF_PRESENT)) {
       applied = MetaBucket.consistentIndex(reader.bbolt());
+      reader.bbolt().forEachEntry("members", (id, member) -> members.add(id.toStringUtf8()));
     }
     if (SnapshotFileReader.hasChecksum(Files.size(file))) {
       return;
@@ -84,6 +89,11 @@ public final class EtcdDatabase implements Closeable {
           "%s may lack writes, because etcd's WAL is torn or damaged. Start etcd again, %s"
               .formatted(file, SAVE),
           e);
+    }
+    if (wal.highestIndex() < applied || !members.contains(Long.toHexString(wal.memberId()))) {
+      throw new IOException(
+          "the WAL is not that of %s, or its member was removed. Check --etcd-wal-dir, or %s"
+              .formatted(file, SAVE));
     }
   }
 

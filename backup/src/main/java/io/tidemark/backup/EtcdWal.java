@@ -26,6 +26,7 @@ final class EtcdWal implements Closeable {
   /** A file's name is its sequence number and the index of its first entry. */
   private static final String FILE_NAME = "\\p{XDigit}{16}-\\p{XDigit}{16}\\.wal";
 
+  private static final long METADATA_RECORD = 1;
   private static final long ENTRY_RECORD = 2;
   private static final long SNAPSHOT_RECORD = 5;
   private static final long NORMAL_ENTRY = 0;
@@ -43,6 +44,8 @@ final class EtcdWal implements Closeable {
 
   private final List<Path> files;
   private final FileChannel last;
+  private long highestIndex;
+  private long memberId;
 
   private EtcdWal(List<Path> files) throws IOException {
     this.files = files;
@@ -85,6 +88,7 @@ final class EtcdWal implements Closeable {
     while (first > 0 && Long.parseUnsignedLong(name(files.get(first)), 17, 33, 16) > index) {
       first--;
     }
+    highestIndex = Long.parseUnsignedLong(name(files.get(first)), 17, 33, 16) - 1;
     long firstWrite = NONE;
     for (Path file : files.subList(first, files.size() - 1)) {
       try (InputStream in = Files.newInputStream(file)) {
@@ -95,10 +99,20 @@ final class EtcdWal implements Closeable {
     return scan(Channels.newInputStream(last.position(0)), index, firstWrite) != NONE;
   }
 
+  /** Returns the highest index that {@link #hasWritesAfter} has read. */
+  long highestIndex() {
+    return highestIndex;
+  }
+
+  /** Returns the ID of the member that wrote the log, once {@link #hasWritesAfter} has read it. */
+  long memberId() {
+    return memberId;
+  }
+
   /**
    * Returns the index of the first write after {@code applied}, given that of the earlier files.
    */
-  private static long scan(InputStream file, long applied, long earlier) throws IOException {
+  private long scan(InputStream file, long applied, long earlier) throws IOException {
     InputStream in = new BufferedInputStream(file);
     long firstWrite = earlier;
     for (byte[] frame = readFrame(in); frame.length > 0; frame = readFrame(in)) {
@@ -106,13 +120,17 @@ final class EtcdWal implements Closeable {
       if (number(record, 1) == ENTRY_RECORD) {
         UnknownFieldSet entry = UnknownFieldSet.parseFrom(bytes(record, 3));
         long index = number(entry, 3);
+        highestIndex = Math.max(highestIndex, index);
         // An entry replaces those of earlier terms from its index on.
         if (index <= firstWrite) {
           firstWrite = index > applied && isWrite(entry) ? index : NONE;
         }
-      } else if (number(record, 1) == SNAPSHOT_RECORD
-          && number(UnknownFieldSet.parseFrom(bytes(record, 3)), 1) > applied) {
-        firstWrite = 0; // no entry replaces a snapshot
+      } else if (number(record, 1) == SNAPSHOT_RECORD) {
+        long index = number(UnknownFieldSet.parseFrom(bytes(record, 3)), 1);
+        highestIndex = Math.max(highestIndex, index);
+        firstWrite = index > applied ? 0 : firstWrite; // no entry replaces a snapshot
+      } else if (number(record, 1) == METADATA_RECORD) {
+        memberId = number(UnknownFieldSet.parseFrom(bytes(record, 3)), 1);
       }
     }
     return firstWrite;

@@ -55,6 +55,11 @@ final class EtcdImportIT {
 
     Path wal = Files.move(data.resolve("member/wal"), directory.resolve("log"));
     assertRefused("--etcd-wal-dir", data.toString());
+    ProcessCluster other = clusters.start(ClusterSpec.of(1, Product.ETCD));
+    other.kill(0);
+    Path foreign = other.member(0).spec().dataDir().resolve("member/wal");
+    Result mixed = run(data.toString(), "--etcd-wal-dir=" + foreign);
+    assertTrue(mixed.err().contains("the WAL is not that of"), mixed::describe);
     Result imported = run(data.toString(), "--etcd-wal-dir=" + wal);
     assertEquals(0, imported.exitCode(), imported::describe);
     assertTrue(imported.out().contains(": revision 2, "), imported::describe);
