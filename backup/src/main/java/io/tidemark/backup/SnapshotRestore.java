@@ -1,5 +1,7 @@
 package io.tidemark.backup;
 
+import io.tidemark.backup.storage.ObjectStore;
+import io.tidemark.member.monitor.ArchiveMemory;
 import io.tidemark.backup.SnapshotFileReader.FileStatus;
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
@@ -183,6 +185,11 @@ public final class SnapshotRestore {
    */
   public static Path checkDataDirectory(List<String> flags) throws IOException {
     return newMemberConfig(flags).dataDirectory();
+  }
+
+  /** Lets a restored member notice if the archive that it came from has vanished. */
+  public static void recordArchive(Path dataDirectory, String url, String timeline) throws IOException {
+    ArchiveMemory.recordOrigin(dataDirectory, ObjectStore.normalize(url), timeline);
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.tidemark.server;
 
+import io.tidemark.backup.storage.ObjectStore;
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.api.tidemarkpb.BackupStatus;
 import io.tidemark.backup.archive.Archive;
@@ -44,7 +45,7 @@ final class ArchiveWiring {
                         Archive.open(settings.url(), settings.keyFile()),
                         settings,
                         source,
-                        raft.archiveMemory(settings.url()))));
+                        raft.archiveMemory(ObjectStore.normalize(settings.url())))));
     Supplier<Optional<BackupStatus>> status = () -> backup.map(ContinuousBackup::status);
     raft.statusReporter().setBackupStatus(status);
     metrics.registerGauge("tidemark_backup_enabled", () -> backup.isPresent() ? 1 : 0);

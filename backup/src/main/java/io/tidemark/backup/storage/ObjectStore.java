@@ -72,6 +72,16 @@ public interface ObjectStore extends Closeable {
             + "\"; use a directory, or s3://BUCKET/PREFIX, for which an embedded member needs the artifact tidemark-backup-s3");
   }
 
+  /** Returns a form of a valid location that is the same for all usual spellings of it. */
+  static String normalize(String location) {
+    return location.contains("://") && !location.startsWith("file:")
+        ? location.replaceFirst("/*(\\?.*)?$", "")
+        : (location.startsWith("file://") ? Path.of(URI.create(location)) : Path.of(location))
+            .toAbsolutePath()
+            .normalize()
+            .toString();
+  }
+
   /**
    * Creates or replaces an object, using a bounded amount of memory. The object is durable on
    * return. It never becomes visible in part, but may exist after a failure.

@@ -1,5 +1,6 @@
 package io.tidemark.it.backup;
 
+import io.tidemark.tools.process.MemberSpec;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -71,6 +72,24 @@ final class VanishedArchiveIT {
             .mapToDouble(member -> cluster.metrics(member).get("tidemark_backup_gaps_total"))
             .max()
             .orElseThrow());
+  }
+
+  @Test
+  void restoredMemberKnowsItsArchiveUnderAnotherSpelling(@TempDir Path directory) throws IOException {
+    Path share = directory.resolve("share");
+    ArchiveFixture archive = ArchiveFixture.create(share.toString(), directory);
+    ProcessCluster cluster = clusters.startEmbedded(ClusterSpec.of(1).flags(archive.memberFlags()));
+    archive.awaitRevision(1);
+    cluster.kill(0);
+    cluster.eraseData(0);
+    MemberSpec spec = cluster.member(0).spec();
+    assertEquals(0, archive.run("restore", "--latest", "--data-dir=" + spec.dataDir()).exitCode());
+
+    Files.move(share, directory.resolve("unmounted"));
+    cluster.member(0).setSpec(spec.withFlags("--backup-url=file://" + share + "/", "--backup-interval=50ms"));
+    cluster.restart(0);
+    awaitFailures(cluster, 0);
+    assertFalse(Files.exists(share));
   }
 
   private static void awaitFailures(ProcessCluster cluster, int leader) {

@@ -1,5 +1,7 @@
 package io.tidemark.member.monitor;
 
+import java.util.function.Predicate;
+import java.nio.file.Path;
 import io.tidemark.api.peerpb.ArchiveMark;
 import io.tidemark.member.datadir.MetadataFile;
 import java.io.IOException;
@@ -16,11 +18,17 @@ public final class ArchiveMemory {
   private final PeerProber prober;
   private final int location;
 
-  /** Creates the memory for one value of {@code --backup-url}. */
+  /** Creates the memory for the normalized form of a {@code --backup-url}. */
   public ArchiveMemory(MetadataFile metadata, PeerProber prober, String url) {
     this.metadata = metadata;
     this.prober = prober;
-    this.location = url.replaceFirst("/+$", "").hashCode();
+    this.location = url.hashCode();
+  }
+
+  /** Records in a new data directory the archive and the timeline that it was restored from. */
+  public static void recordOrigin(Path dataDirectory, String url, String timeline) throws IOException {
+    ArchiveMark mark = ArchiveMark.newBuilder().setLocation(url.hashCode()).setTimeline(timeline).build();
+    MetadataFile.open(dataDirectory.resolve("member")).update(stored -> stored.withArchive(mark));
   }
 
   /** Records that the archive has a snapshot of the cluster's current timeline. */
@@ -30,14 +38,18 @@ public final class ArchiveMemory {
 
   /** Records the same if a peer has. */
   public void learnFromPeers() throws IOException {
-    if (!hasCurrentTimeline() && prober.hasSeen(current())) {
+    if (!stored().equals(current()) && prober.hasSeen(current()::equals)) {
       record();
     }
   }
 
-  /** Returns whether the archive has had a snapshot of the cluster's current timeline. */
+  /**
+   * Returns whether an archive at any URL has had a snapshot of the cluster's current timeline. The
+   * members may reach one share by different paths.
+   */
   public boolean hasCurrentTimeline() {
-    return stored().equals(current());
+    Predicate<ArchiveMark> isCurrent = mark -> mark.getTimeline().equals(metadata.get().timeline());
+    return isCurrent.test(stored()) || prober.hasSeen(isCurrent);
   }
 
   /** Returns whether the archive has had a snapshot, possibly before a recovery. */

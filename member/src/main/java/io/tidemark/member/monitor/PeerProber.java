@@ -1,5 +1,6 @@
 package io.tidemark.member.monitor;
 
+import java.util.function.Predicate;
 import io.tidemark.api.peerpb.ArchiveMark;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
@@ -180,11 +181,11 @@ public final class PeerProber {
     return response == null || response.getMemberId() != id ? 0 : response.getServingMillis();
   }
 
-  /** Returns whether a peer reported an archive mark at its last probe. Thread-safe. */
-  boolean hasSeen(ArchiveMark mark) {
+  /** Returns whether a peer reported such an archive mark at its last probe. Thread-safe. */
+  boolean hasSeen(Predicate<ArchiveMark> mark) {
     return probes.values().stream()
         .map(probe -> probe.lastResponse)
-        .anyMatch(response -> response != null && response.getArchive().equals(mark));
+        .anyMatch(response -> response != null && mark.test(response.getArchive()));
   }
 
   /** Returns whether this member has run for too short a time to rule out contact. Thread-safe. */

@@ -248,9 +248,10 @@ public final class BackupCommand {
       if (file != null) {
         checkOutput(file);
       }
+      Path target = file == null ? initialCluster.checkDataDirectory() : file;
       Path scratch =
           file == null
-              ? initialCluster.checkDataDirectory().resolve(SnapshotRestore.SCRATCH_DIRECTORY)
+              ? target.resolve(SnapshotRestore.SCRATCH_DIRECTORY)
               : file.resolveSibling(file.getFileName() + ".tidemark-restoring");
       Catalog catalog = archive.catalog(timeline, TIMELINE_FLAG);
       try (ArchiveRestorer restorer = new ArchiveRestorer(archive, scratch, this)) {
@@ -266,6 +267,7 @@ public final class BackupCommand {
                 archive.unusedRevision(RestoreConfig.DEFAULT_BUMP_REVISION) - result.revision());
           }
           initialCluster.restore(context(), result.file(), true, "timeline " + catalog.timeline());
+          SnapshotRestore.recordArchive(target, url, catalog.timeline());
         } else {
           Files.setPosixFilePermissions(
               result.file(), PosixFilePermissions.fromString("rw-------"));
@@ -278,6 +280,10 @@ public final class BackupCommand {
               .printf(
                   "Restored timeline %s into %s: revision %d%n",
                   catalog.timeline(), file, result.revision());
+          err()
+              .print(
+                  "So that no revision is used twice, restore it with --bump-revision %s --mark-compacted\n"
+                      .formatted(archive.unusedRevision(RestoreConfig.DEFAULT_BUMP_REVISION) - result.revision()));
         }
       }
     }
