@@ -69,6 +69,8 @@ spec:
             - |
               if [ "$ETCD_INITIAL_CLUSTER_STATE" = existing ] || [ -e /var/lib/etcd/data/member ]; then
                 echo "skipping the import: this member has data, or the snapshot has been imported before"
+              elif [ -n "$HAD_CLUSTER" ] && [ "$BUMP_REVISION" != 0 ]; then
+                exec "$@" --bump-revision="$BUMP_REVISION" --mark-compacted
               else
                 exec "$@"
               fi
@@ -80,6 +82,11 @@ spec:
             - --initial-cluster=$(ETCD_INITIAL_CLUSTER)
             {{- include "tidemark.memberFlags" . | nindent 12 }}
           env: {{- include "tidemark.clusterEnv" . | nindent 12 }}
+            {{- /* A migration keeps the revisions, but an earlier cluster's clients have seen later ones. */}}
+            - name: HAD_CLUSTER
+              valueFrom:
+                configMapKeyRef: {name: {{ $name }}, key: formed, optional: true}
+            - {name: BUMP_REVISION, value: {{ int64 (dig "bumpRevision" 1000000000 $restore) | quote }}}
           resources: {{ toJson .Values.resources }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/etcd}
