@@ -168,6 +168,19 @@ final class ConfigFileParser {
       flags.addHint("unrecognized key in " + file + ": " + UnknownNames.show(displayKey));
       return;
     }
+    // YAML reads a password that begins with # as a comment, which would leave the cluster open.
+    if (name.equals("root-password")
+        && value instanceof ScalarNode password
+        && password.isPlain()
+        && !hidesText(password)
+        && (password.getValue().isEmpty() || password.getAnchor().isPresent())) {
+      flags.addError(
+          "invalid value for root-password in "
+              + file
+              + ": YAML reads # as a comment and & as an anchor; put the value in single quotes, or"
+              + " remove the key for no password");
+      return;
+    }
     // If both "x" and its old name "experimental-x" are set, "x" wins.
     if (isNull(value) || (!name.equals(flag.name()) && flags.isSet(flag.name()))) {
       return;

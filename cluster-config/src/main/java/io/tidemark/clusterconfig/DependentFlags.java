@@ -11,7 +11,8 @@ enum DependentFlags {
   RESTORE(
       "restore-url", "restore-key-file,restore-timeline,restore-to-revision,restore-bump-revision"),
   AUDIT_LOG("audit-log-path", "audit-log-level,audit-log-rotation-config-json"),
-  AUTOPILOT("autopilot", "instance-id,read-replica");
+  AUTOPILOT("autopilot", "instance-id,read-replica"),
+  FORCE_NEW_CLUSTER("force-new-cluster", "force-new-cluster-bump-revision");
 
   private final String required;
   private final String dependents;

@@ -259,6 +259,14 @@ class ConfigFileParserTest {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"#abc", "", "&abc def"})
+  void rejectsARootPasswordThatYamlWouldDropOrShorten(String text) throws IOException {
+    String file = writeConfigFile("root-password: " + text + "\n");
+    String error = ConfigTestUtils.errors("--config-file=" + file).get(0);
+    assertTrue(error.contains("YAML reads # as a comment"), error);
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"!abc", "!abc def", "&abc", "!!binary YQ=="})
   void rejectsTextThatYamlReadsAsSyntax(String text) throws IOException {
     String file = writeConfigFile("root-password: " + text + "\n");

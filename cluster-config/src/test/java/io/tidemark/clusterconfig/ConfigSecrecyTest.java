@@ -219,4 +219,15 @@ final class ConfigSecrecyTest {
   private static String variable(String flag) {
     return "ETCD_" + flag.toUpperCase(Locale.ROOT).replace('-', '_');
   }
+
+  @ParameterizedTest
+  @CsvSource({
+    "q83vEjRWeJCrze8SNFZ4kKvN7xI0Vni/q83vEjRWeJA=, true",
+    "0123456789abcdef0123456789abcdef, true",
+    "/etc/tidemark/pki/backup.key, false",
+    "/var/run/secrets/tidemark/backup/key, false"
+  })
+  void anUnreadableFileIsNotNamedIfItsNameLooksLikeAKey(String path, boolean masked) {
+    assertEquals(masked ? Redaction.MASK : path, Redaction.path(Path.of(path)));
+  }
 }

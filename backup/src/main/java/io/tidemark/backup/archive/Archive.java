@@ -57,7 +57,7 @@ public final class Archive implements Closeable {
     try {
       return new Archive(ObjectStore.open(location), keys);
     } catch (IllegalArgumentException e) {
-      throw new IOException("invalid archive URL: " + e.getMessage(), e);
+      throw new IOException("invalid archive URL: " + (location.contains("@") && String.valueOf(e.getMessage()).contains("@") ? "it must not hold credentials" : e.getMessage()));
     }
   }
 

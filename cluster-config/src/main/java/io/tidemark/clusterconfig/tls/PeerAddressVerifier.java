@@ -71,6 +71,10 @@ public record PeerAddressVerifier(Executor executor) {
   }
 
   private static boolean resolvesTo(String name, InetAddress address) {
+    // The JDK reads 127.1 as an address, and Go does not.
+    if (name.matches("[\\d.]+") && !SubjectNames.isIpLiteral(name)) {
+      return false;
+    }
     try {
       return List.of(InetAddress.getAllByName(name)).contains(address);
     } catch (UnknownHostException e) {

@@ -1,5 +1,7 @@
 package io.tidemark.clusterconfig.tls;
 
+import java.nio.file.FileSystemException;
+import io.tidemark.clusterconfig.types.Redaction;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
@@ -26,7 +28,7 @@ final class TlsFile {
     try {
       return Files.readAllBytes(file);
     } catch (IOException e) {
-      throw new IOException("cannot read " + file + ": " + describe(e), e);
+      throw new IOException("cannot read " + Redaction.path(file) + ": " + describe(e));
     }
   }
 
@@ -52,6 +54,6 @@ final class TlsFile {
     }
     return failure instanceof NoSuchFileException
         ? "no such file"
-        : String.valueOf(failure.getMessage());
+        : String.valueOf(failure instanceof FileSystemException named ? named.getReason() : failure.getMessage());
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.clusterconfig.types;
 
+import java.nio.file.Path;
 import java.util.regex.Pattern;
 
 /** Keeps out of messages the secrets that turn up in settings not meant for them. Stateless. */
@@ -15,6 +16,9 @@ public final class Redaction {
   private static final Pattern ASSIGNMENT =
       Pattern.compile(
           "(?i)(?:passw(?:or)?d|[-_]token|secret)[\"']?\\s*=|passw(?:or)?d[\"']?[:\\s]");
+
+  /** A path nearly always has a dot or a hyphen, or is shorter. */
+  private static final Pattern BASE64 = Pattern.compile("(?=.*[A-Z])(?=.*\\d|.*=)[A-Za-z0-9+/]{32,}+={0,2}|\\p{XDigit}{32,}+");
 
   private Redaction() {}
 
@@ -36,6 +40,20 @@ public final class Redaction {
         || (value.contains("://") && value.contains("#"))
         || value.contains("PRIVATE KEY-----")
         || ASSIGNMENT.matcher(value).find();
+  }
+
+  /**
+   * Returns the path of a file that could not be read, or the mask if it may be the key that the file
+   * was meant to hold, as text or in Base64.
+   */
+  public static String path(Path file) {
+    String text = file.toString();
+    return isSuspect(text) || BASE64.matcher(text).matches() ? MASK : text;
+  }
+
+  /** Masks a value in which a lost line break has left the assignment of a secret. */
+  public static String setting(String value) {
+    return ASSIGNMENT.matcher(value).find() ? MASK : value;
   }
 
   /** Returns {@code part} of an invalid value, or the mask if the value {@link #isSuspect}. */

@@ -31,6 +31,7 @@ final class PeerAddressVerifierTest {
     "7:::1, 127.0.0.1, false",
     "2:localhost, 127.0.0.1, true",
     "7:127.0.0.9 2:LOCALHOST, 127.0.0.1, true",
+    "2:127.1, 127.0.0.1, false",
     "2:*.invalid, 127.0.0.1, false",
     "2:*.0.0.1, 127.0.0.1, false",
     "6:spiffe://cluster/member, 127.0.0.1, true"

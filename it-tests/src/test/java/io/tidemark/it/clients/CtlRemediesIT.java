@@ -69,6 +69,7 @@ class CtlRemediesIT {
   @ParameterizedTest(name = "{0}")
   @CsvSource(
       delimiter = '¦',
+      quoteCharacter = '§', // none
       textBlock =
           """
           # Command ¦ Remedy ¦ Corrected command ¦ Part of its output
