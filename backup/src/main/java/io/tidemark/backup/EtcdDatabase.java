@@ -1,13 +1,13 @@
 package io.tidemark.backup;
 
-import java.util.HashSet;
-import java.util.Set;
 import com.google.protobuf.InvalidProtocolBufferException;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,14 +32,16 @@ public final class EtcdDatabase implements Closeable {
    * Compares a database with its WAL.
    *
    * @param path a data directory, the database in one, or a file from {@code snapshot save}
-   * @param walDirectory etcd's {@code --wal-dir}, or null; a WAL in the data directory takes precedence
+   * @param walDirectory etcd's {@code --wal-dir}, or null; a WAL in the data directory takes
+   *     precedence
    * @throws IOException with a user-facing message, if etcd is running, or if the database may lack
    *     a write
    */
   public static EtcdDatabase open(Path path, @Nullable Path walDirectory) throws IOException {
     Path file = Files.isDirectory(path) ? path.resolve(FILE) : path;
     Path own = defaultWalDirectory(file);
-    Path directory = walDirectory == null || (own != null && EtcdWal.exists(own)) ? own : walDirectory;
+    Path directory =
+        walDirectory == null || (own != null && EtcdWal.exists(own)) ? own : walDirectory;
     EtcdWal wal = directory != null && EtcdWal.exists(directory) ? EtcdWal.open(directory) : null;
     EtcdDatabase database = new EtcdDatabase(file, wal);
     try {

@@ -1,8 +1,7 @@
 package io.tidemark.backup;
 
-import io.tidemark.backup.storage.ObjectStore;
-import io.tidemark.member.monitor.ArchiveMemory;
 import io.tidemark.backup.SnapshotFileReader.FileStatus;
+import io.tidemark.backup.storage.ObjectStore;
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
@@ -11,6 +10,7 @@ import io.tidemark.member.bootstrap.RestoredDataDir;
 import io.tidemark.member.config.RaftConfigMapper;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.datadir.RecoveryAdvice;
+import io.tidemark.member.monitor.ArchiveMemory;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.rocksdb.RocksDbLibrary;
@@ -188,7 +188,8 @@ public final class SnapshotRestore {
   }
 
   /** Lets a restored member notice if the archive that it came from has vanished. */
-  public static void recordArchive(Path dataDirectory, String url, String timeline) throws IOException {
+  public static void recordArchive(Path dataDirectory, String url, String timeline)
+      throws IOException {
     ArchiveMemory.recordOrigin(dataDirectory, ObjectStore.normalize(url), timeline);
   }
 

@@ -1,6 +1,7 @@
 package io.tidemark.clusterconfig;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.clusterconfig.model.Password;
 import io.tidemark.clusterconfig.model.TlsInfo;

@@ -1,11 +1,11 @@
 package io.tidemark.server;
 
-import io.tidemark.backup.storage.ObjectStore;
 import com.codahale.metrics.MetricRegistry;
 import io.tidemark.api.tidemarkpb.BackupStatus;
 import io.tidemark.backup.archive.Archive;
 import io.tidemark.backup.archive.BackupSource;
 import io.tidemark.backup.archive.ContinuousBackup;
+import io.tidemark.backup.storage.ObjectStore;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.model.BackupConfig;
 import io.tidemark.common.io.ResourceCloser;

@@ -59,8 +59,8 @@ final class StartupLog {
     flags.put("corrupt-check-time", config.corruption().checkInterval().toSeconds() + "s");
     flags.put("auto-compaction-mode", config.compaction().mode().name().toLowerCase(Locale.ROOT));
     flags.put("auto-compaction-retention", retention(config.compaction()));
-    flags.replaceAll(
-        (name, value) -> Redaction.setting(value.toString()).equals(Redaction.MASK) ? Redaction.MASK : value);
+    flags.replaceAll((name, value) ->
+        Redaction.setting(value.toString()).equals(Redaction.MASK) ? Redaction.MASK : value);
     return flags;
   }
 

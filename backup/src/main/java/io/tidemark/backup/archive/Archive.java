@@ -57,7 +57,11 @@ public final class Archive implements Closeable {
     try {
       return new Archive(ObjectStore.open(location), keys);
     } catch (IllegalArgumentException e) {
-      throw new IOException("invalid archive URL: " + (location.contains("@") && String.valueOf(e.getMessage()).contains("@") ? "it must not hold credentials" : e.getMessage()));
+      throw new IOException(
+          "invalid archive URL: "
+              + (location.contains("@") && String.valueOf(e.getMessage()).contains("@")
+                  ? "it must not hold credentials"
+                  : e.getMessage()));
     }
   }
 

@@ -1,9 +1,9 @@
 package io.tidemark.backup.archive;
 
-import io.tidemark.clusterconfig.types.Redaction;
 import com.google.crypto.tink.StreamingAead;
 import com.google.crypto.tink.subtle.AesGcmHkdfStreaming;
 import com.google.crypto.tink.subtle.Hkdf;
+import io.tidemark.clusterconfig.types.Redaction;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -61,7 +61,8 @@ public final class ArchiveKeys {
     } catch (CharacterCodingException binary) {
       lines = List.of();
     } catch (IOException e) {
-      throw new IOException("cannot read the key file: " + e.getClass().getName() + ": " + Redaction.path(file));
+      throw new IOException(
+          "cannot read the key file: " + e.getClass().getName() + ": " + Redaction.path(file));
     }
     if (lines.isEmpty() || lines.stream().anyMatch(line -> line.length() < KEY_BYTES)) {
       throw new IOException(

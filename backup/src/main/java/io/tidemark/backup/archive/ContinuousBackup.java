@@ -238,7 +238,8 @@ public final class ContinuousBackup implements AutoCloseable {
       failures.incrementAndGet();
       LOG.atWarn()
           .addKeyValue("timeline", writer.timeline())
-          .log("this archive has none of the objects that the cluster has written; starting again from a snapshot");
+          .log(
+              "this archive has none of the objects that the cluster has written; starting again from a snapshot");
     } else if (writer.start() == Start.AFTER_GAP) {
       gaps.incrementAndGet();
       LOG.atWarn()

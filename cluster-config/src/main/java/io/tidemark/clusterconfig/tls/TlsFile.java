@@ -1,10 +1,10 @@
 package io.tidemark.clusterconfig.tls;
 
-import java.nio.file.FileSystemException;
 import io.tidemark.clusterconfig.types.Redaction;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -54,6 +54,9 @@ final class TlsFile {
     }
     return failure instanceof NoSuchFileException
         ? "no such file"
-        : String.valueOf(failure instanceof FileSystemException named ? named.getReason() : failure.getMessage());
+        : String.valueOf(
+            failure instanceof FileSystemException named
+                ? named.getReason()
+                : failure.getMessage());
   }
 }

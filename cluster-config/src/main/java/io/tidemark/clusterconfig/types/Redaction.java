@@ -18,7 +18,8 @@ public final class Redaction {
           "(?i)(?:passw(?:or)?d|[-_]token|secret)[\"']?\\s*=|passw(?:or)?d[\"']?[:\\s]");
 
   /** A path nearly always has a dot or a hyphen, or is shorter. */
-  private static final Pattern BASE64 = Pattern.compile("(?=.*[A-Z])(?=.*\\d|.*=)[A-Za-z0-9+/]{32,}+={0,2}|\\p{XDigit}{32,}+");
+  private static final Pattern BASE64 =
+      Pattern.compile("(?=.*[A-Z])(?=.*\\d|.*=)[A-Za-z0-9+/]{32,}+={0,2}|\\p{XDigit}{32,}+");
 
   private Redaction() {}
 
@@ -43,8 +44,8 @@ public final class Redaction {
   }
 
   /**
-   * Returns the path of a file that could not be read, or the mask if it may be the key that the file
-   * was meant to hold, as text or in Base64.
+   * Returns the path of a file that could not be read, or the mask if it may be the key that the
+   * file was meant to hold, as text or in Base64.
    */
   public static String path(Path file) {
     String text = file.toString();

@@ -1,6 +1,5 @@
 package io.tidemark.it.backup;
 
-import io.tidemark.tools.process.MemberSpec;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -9,6 +8,7 @@ import io.tidemark.member.datadir.MetadataFile;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.MemberSpec;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -75,7 +75,8 @@ final class VanishedArchiveIT {
   }
 
   @Test
-  void restoredMemberKnowsItsArchiveUnderAnotherSpelling(@TempDir Path directory) throws IOException {
+  void restoredMemberKnowsItsArchiveUnderAnotherSpelling(@TempDir Path directory)
+      throws IOException {
     Path share = directory.resolve("share");
     ArchiveFixture archive = ArchiveFixture.create(share.toString(), directory);
     ProcessCluster cluster = clusters.startEmbedded(ClusterSpec.of(1).flags(archive.memberFlags()));
@@ -86,7 +87,9 @@ final class VanishedArchiveIT {
     assertEquals(0, archive.run("restore", "--latest", "--data-dir=" + spec.dataDir()).exitCode());
 
     Files.move(share, directory.resolve("unmounted"));
-    cluster.member(0).setSpec(spec.withFlags("--backup-url=file://" + share + "/", "--backup-interval=50ms"));
+    cluster
+        .member(0)
+        .setSpec(spec.withFlags("--backup-url=file://" + share + "/", "--backup-interval=50ms"));
     cluster.restart(0);
     awaitFailures(cluster, 0);
     assertFalse(Files.exists(share));

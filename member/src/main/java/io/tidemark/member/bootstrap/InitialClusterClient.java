@@ -1,14 +1,5 @@
 package io.tidemark.member.bootstrap;
 
-import io.tidemark.clusterconfig.types.HostPort;
-import io.tidemark.clusterconfig.types.Urls;
-import java.net.SocketTimeoutException;
-import java.net.InetSocketAddress;
-import java.net.Proxy;
-import java.net.Socket;
-import java.util.LinkedHashSet;
-import java.util.Set;
-import java.util.Optional;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
@@ -16,6 +7,8 @@ import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.api.peerpb.JoinRequest;
 import io.tidemark.api.peerpb.JoinResponse;
+import io.tidemark.clusterconfig.types.HostPort;
+import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.datadir.RecoveryAdvice;
 import io.tidemark.member.peer.DiscoveryRpc;
@@ -24,15 +17,22 @@ import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.locks.LockSupport;
@@ -137,7 +137,10 @@ final class InitialClusterClient implements AutoCloseable {
    * connection instead.
    */
   Optional<URI> findUnresponsiveProcess() {
-    return unanswered.stream().filter(url -> !Urls.isUnix(url)).filter(this::staysConnected).findFirst();
+    return unanswered.stream()
+        .filter(url -> !Urls.isUnix(url))
+        .filter(this::staysConnected)
+        .findFirst();
   }
 
   private boolean staysConnected(URI url) {

@@ -1,10 +1,10 @@
 package io.tidemark.member.monitor;
 
-import java.util.function.Predicate;
-import java.nio.file.Path;
 import io.tidemark.api.peerpb.ArchiveMark;
 import io.tidemark.member.datadir.MetadataFile;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.Predicate;
 
 /**
  * Remembers in the data directory that the cluster has written an archive to a backup URL. A share
@@ -26,8 +26,10 @@ public final class ArchiveMemory {
   }
 
   /** Records in a new data directory the archive and the timeline that it was restored from. */
-  public static void recordOrigin(Path dataDirectory, String url, String timeline) throws IOException {
-    ArchiveMark mark = ArchiveMark.newBuilder().setLocation(url.hashCode()).setTimeline(timeline).build();
+  public static void recordOrigin(Path dataDirectory, String url, String timeline)
+      throws IOException {
+    ArchiveMark mark =
+        ArchiveMark.newBuilder().setLocation(url.hashCode()).setTimeline(timeline).build();
     MetadataFile.open(dataDirectory.resolve("member")).update(stored -> stored.withArchive(mark));
   }
 

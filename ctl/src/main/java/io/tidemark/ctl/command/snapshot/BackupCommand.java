@@ -283,7 +283,9 @@ public final class BackupCommand {
           err()
               .print(
                   "So that no revision is used twice, restore it with --bump-revision %s --mark-compacted\n"
-                      .formatted(archive.unusedRevision(RestoreConfig.DEFAULT_BUMP_REVISION) - result.revision()));
+                      .formatted(
+                          archive.unusedRevision(RestoreConfig.DEFAULT_BUMP_REVISION)
+                              - result.revision()));
         }
       }
     }
