@@ -215,7 +215,7 @@ final class CodingRulesTest {
           .and()
           .resideOutsideOfPackages(HTTP2, WORKAROUND, TOOLS)
           .and()
-          .haveNameNotMatching(".*[.](server[.]Main|TopCommand|TidemarkCluster)([$].*)?")
+          .haveNameNotMatching(".*[.](server[.]Main|ctl[.]Terminals|TidemarkCluster)([$].*)?")
           .should()
           .dependOnClassesThat(resideInAnyPackage("java.lang.reflect", "sun.."))
           .because(LISTED);
