@@ -95,7 +95,7 @@ class CtlRemediesIT {
           tidemarkctl backup list archive ¦ give --key-file to read them ¦ tidemarkctl backup verify archive --key-file=keys && echo verified ¦ verified
           tidemarkctl backup restore archive --key-file=keys --output=x.db ¦ give exactly one of --to-revision, --to-time and --latest ¦ tidemarkctl backup restore archive --key-file=keys --output=x.db --latest && ls x.db ¦ x.db
           etcdutl defrag --data-dir=m0/member ¦ check --data-dir ¦ etcdutl defrag --data-dir=m0 2>&1 ¦ Nothing was changed
-          etcdutl defrag --data-dir=m0 ¦ 'etcdctl defrag' waits for that ¦ etcdctl defrag ¦ Finished defragmenting
+          etcdutl defrag --data-dir=m0 ¦ and 'etcdctl defrag' waits for that ¦ etcdctl defrag ¦ Finished defragmenting
           etcdutl hashkv ¦ run 'etcdctl endpoint hashkv' against a running member ¦ etcdctl endpoint hashkv -w json ¦ "hash":\\d+
           etcdutl migrate ¦ run 'etcdctl downgrade enable' ¦ etcdctl downgrade enable 0.5 && etcdctl downgrade cancel ¦ enable success
           etcdutl completion fish ¦ --help lists the commands and options ¦ etcdutl --help ¦ snapshot
