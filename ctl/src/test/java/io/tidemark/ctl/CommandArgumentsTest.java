@@ -202,6 +202,9 @@ class CommandArgumentsTest {
         "128 Error: endpoint \"nowhere\" is not host:port or a URL",
         runFailing("get", "a", "--endpoints=nowhere"));
     assertEquals(
+        "128 Error: an endpoint cannot hold credentials; use --user",
+        runFailing("endpoint", "health", "--endpoints=http://root:secret@127.0.0.1:1"));
+    assertEquals(
         "128 Error: endpoint \"elsewhere\" is not host:port or a URL",
         runFailing(Map.of("TIDEMARKCTL_ENDPOINTS", "elsewhere"), "get", "a"));
     assertEquals(

@@ -40,6 +40,9 @@ public record ClientEndpoint(String text, String host, int port, boolean tls, bo
     if (unix.matches()) {
       return new ClientEndpoint(text, unix.group(2), 0, !unix.group(1).isEmpty(), false);
     }
+    if (text.contains("@")) {
+      throw CommandException.badArguments("an endpoint cannot hold credentials; use --user");
+    }
     Matcher tcp = TCP.matcher(text);
     if (!tcp.matches()) {
       throw CommandException.badArguments("endpoint \"" + text + "\" is not host:port or a URL");
