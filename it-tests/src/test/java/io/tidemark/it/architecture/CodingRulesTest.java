@@ -67,7 +67,7 @@ final class CodingRulesTest {
           .that()
           .resideOutsideOfPackages("io.tidemark.ctl..", TOOLS)
           .and()
-          .doNotHaveFullyQualifiedName("io.tidemark.server.Main")
+          .haveNameNotMatching("io[.]tidemark[.]server[.](Main|ProcessExit)")
           .should()
           .callMethod(System.class, "exit", int.class)
           .orShould()
@@ -215,7 +215,7 @@ final class CodingRulesTest {
           .and()
           .resideOutsideOfPackages(HTTP2, WORKAROUND, TOOLS)
           .and()
-          .haveNameNotMatching(".*[.](server[.]Main|ctl[.]Terminals|TidemarkCluster)([$].*)?")
+          .haveNameNotMatching(".*[.](server[.]ProcessExit|ctl[.]Terminals|TidemarkCluster)([$].*)?")
           .should()
           .dependOnClassesThat(resideInAnyPackage("java.lang.reflect", "sun.."))
           .because(LISTED);

@@ -69,7 +69,6 @@ class CtlRemediesIT {
   @ParameterizedTest(name = "{0}")
   @CsvSource(
       delimiter = '¦',
-      quoteCharacter = '§', // none
       textBlock =
           """
           # Command ¦ Remedy ¦ Corrected command ¦ Part of its output
