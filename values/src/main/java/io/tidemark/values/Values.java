@@ -38,9 +38,32 @@ public final class Values {
     // Only JSON can have its kind elsewhere, and few values are worth parsing for that.
     return Secrets.hasPrefix(value)
         || (!value.startsWith(KubernetesDecoder.MAGIC)
-            && value.toString(StandardCharsets.ISO_8859_1).contains("\"Secret\"")
+            && contains(value, "\"Secret\"")
             && parse(value) instanceof Fields object
             && Secrets.isSecret(object));
+  }
+
+  /** Returns the owners of a value, or null unless it is a Kubernetes object that has some. */
+  public @Nullable Dependent asDependent(ByteString value) {
+    if ((value.startsWith(KubernetesDecoder.MAGIC) || contains(value, "\"ownerReferences\""))
+        && parse(value) instanceof Fields object
+        && isKubernetesObject(object)
+        && object.fields().get("metadata") instanceof Fields metadata
+        && metadata.fields().get("ownerReferences") instanceof Items owners
+        && !owners.items().isEmpty()) {
+      return new Dependent(uidOf(metadata), owners.items().stream().map(Values::uidOf).toList());
+    }
+    return null;
+  }
+
+  private static String uidOf(Node node) {
+    return node instanceof Fields object && object.fields().get("uid") instanceof Node.Text uid
+        ? uid.text()
+        : "";
+  }
+
+  private static boolean contains(ByteString value, String ascii) {
+    return value.toString(StandardCharsets.ISO_8859_1).contains(ascii);
   }
 
   /** Returns whether a value must not be shown as text or bytes. */

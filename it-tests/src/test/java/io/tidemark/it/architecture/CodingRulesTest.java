@@ -215,7 +215,8 @@ final class CodingRulesTest {
           .and()
           .resideOutsideOfPackages(HTTP2, WORKAROUND, TOOLS)
           .and()
-          .haveNameNotMatching(".*[.](server[.]ProcessExit|ctl[.]Terminals|TidemarkCluster)([$].*)?")
+          .haveNameNotMatching(
+              ".*[.](server[.]ProcessExit|ctl[.]Terminals|TidemarkCluster)([$].*)?")
           .should()
           .dependOnClassesThat(resideInAnyPackage("java.lang.reflect", "sun.."))
           .because(LISTED);

@@ -406,6 +406,27 @@ final class HistoryIT {
   }
 
   @Test
+  void dependentsOfDependentsFollowInOneLaterTransaction() {
+    try (TidemarkCluster cluster = TidemarkCluster.builder().start()) {
+      MemberClient client = use(cluster.member(0));
+      String object =
+          "{\"apiVersion\":\"v1\",\"kind\":\"K\",\"metadata\":{\"uid\":\"%s\",\"ownerReferences\":[%s]}}";
+      List<String> uids = List.of("a", "b", "aa", "aaa", "bb", "bbb");
+      for (String uid : uids) {
+        String owner = uid.length() == 1 ? "" : "{\"uid\":\"" + uid.substring(1) + "\"}";
+        ctl("put /" + uid + " " + object.formatted(uid, owner));
+      }
+      ctl("del --prefix /");
+      ctl("revert --revision 8");
+      assertEquals(
+          List.of(9L, 9L, 9L, 10L, 9L, 10L),
+          uids.stream()
+              .map(uid -> client.get("/" + uid).orThrow().getKvs(0).getModRevision())
+              .toList());
+    }
+  }
+
+  @Test
   void returnToARevisionCreatesNoKeyWhoseDeletionACompactionMayHide() {
     try (TidemarkCluster cluster = TidemarkCluster.builder().start()) {
       use(cluster.member(0));

@@ -8,6 +8,9 @@ import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.api.tidemarkpb.CompareTargetExtension;
 import io.tidemark.mvcc.model.KeyComparator;
+import io.tidemark.values.Dependent;
+import io.tidemark.values.Meter;
+import io.tidemark.values.Values;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -121,6 +124,13 @@ record KeyRevert(
       op.getRequestPutBuilder().setKey(key).setValue(target.getValue()).setLease(target.getLease());
     }
     return op.build();
+  }
+
+  /** Returns the Kubernetes object that this creates, or null unless it is one with owners. */
+  @Nullable Dependent createdDependent() {
+    return current == null && target != null
+        ? new Values(Meter.NONE, false).asDependent(target.getValue())
+        : null;
   }
 
   String action() {

@@ -1,5 +1,6 @@
 package io.tidemark.ctl.command.history;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.api.errors.EtcdError;
@@ -37,6 +38,7 @@ final class RevertWriter {
   private final boolean force;
   private final PrintStream out;
   private final List<KeyRevert> batch = new ArrayList<>();
+  private final OwnerBarrier owners = new OwnerBarrier();
   private long batchBytes;
   private long reverted;
   private long failed;
@@ -100,9 +102,13 @@ final class RevertWriter {
     long bytes =
         toNestedTxn(change).getSerializedSize()
             + (replaced == null ? 0L : replaced.getSerializedSize());
-    boolean isFull = batch.size() == MAX_KEYS || batchBytes + bytes > MAX_BYTES;
+    boolean waits = owners.isNeededBefore(change);
+    boolean isFull = waits || batch.size() == MAX_KEYS || batchBytes + bytes > MAX_BYTES;
     if (isFull) {
       flush();
+    }
+    if (waits) {
+      Uninterruptibles.sleepUninterruptibly(OwnerBarrier.WAIT);
     }
     batch.add(change);
     batchBytes += bytes;
