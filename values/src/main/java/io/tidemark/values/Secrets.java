@@ -4,8 +4,10 @@ import com.google.protobuf.ByteString;
 import io.tidemark.values.Node.Fields;
 import io.tidemark.values.Node.Hidden;
 import io.tidemark.values.Node.Text;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /** Recognizes Kubernetes Secrets, and hides their data. Stateless. */
 final class Secrets {
@@ -15,6 +17,11 @@ final class Secrets {
           ByteString.copyFromUtf8("k8s\0\n\014\n\002v1\022\006Secret"),
           ByteString.copyFromUtf8("{\"kind\":\"Secret\",\"apiVersion\":\"v1\""));
 
+  /** The kind in YAML, in JSON and in CBOR, for a value that is not parsed. */
+  private static final Pattern KIND =
+      Pattern.compile(
+          "(?m)^kind: *+[\"']?Secret\\b|\"kind\"\\s*+:\\s*+\"Secret\"|[Dd]kind[Ff]Secret");
+
   private static final Set<String> SHOWN_FIELDS =
       Set.of("apiVersion", "kind", "metadata", "type", "immutable");
 
@@ -22,6 +29,10 @@ final class Secrets {
 
   static boolean hasPrefix(ByteString value) {
     return PREFIXES.stream().anyMatch(value::startsWith);
+  }
+
+  static boolean namesTheKind(ByteString value) {
+    return KIND.matcher(value.toString(StandardCharsets.ISO_8859_1)).find();
   }
 
   static boolean isSecret(Fields object) {

@@ -35,12 +35,15 @@ public final class Values {
 
   /** Returns whether a value is a Kubernetes Secret, whose bytes reveal its data. */
   public boolean isSecret(ByteString value) {
-    // Only JSON can have its kind elsewhere, and few values are worth parsing for that.
     return Secrets.hasPrefix(value)
-        || (!value.startsWith(KubernetesDecoder.MAGIC)
-            && contains(value, "\"Secret\"")
-            && parse(value) instanceof Fields object
-            && Secrets.isSecret(object));
+        || (Secrets.namesTheKind(value) && isSecret(value, parse(value)));
+  }
+
+  private static boolean isSecret(ByteString value, @Nullable Node parsed) {
+    return Secrets.hasPrefix(value)
+        || (parsed == null
+            ? Secrets.namesTheKind(value)
+            : parsed instanceof Fields object && Secrets.isSecret(object));
   }
 
   /** Returns the owners of a value, or null unless it is a Kubernetes object that has some. */
@@ -68,9 +71,7 @@ public final class Values {
 
   /** Returns whether a value must not be shown as text or bytes. */
   private boolean isHidden(ByteString value, @Nullable Node parsed) {
-    return !showsSecrets
-        && (Secrets.hasPrefix(value)
-            || (parsed instanceof Fields object && Secrets.isSecret(object)));
+    return !showsSecrets && isSecret(value, parsed);
   }
 
   /**

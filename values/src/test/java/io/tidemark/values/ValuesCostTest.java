@@ -122,7 +122,14 @@ final class ValuesCostTest {
     ByteString protobuf =
         object("Secret", field(2, field(1, text("password")).concat(field(2, text("PRIVATE")))));
     List<ByteString> secrets =
-        List.of(json.apply(1), json.apply(2), protobuf, protobuf.concat(text("\017")));
+        List.of(
+            json.apply(1),
+            json.apply(2),
+            protobuf,
+            protobuf.concat(text("\017")),
+            text("apiVersion: v1\ndata:\n  a: PRIVATE\nkind: Secret\n"),
+            text("\0DdataAaGPRIVATEDkindFSecret"),
+            text("{\"data\":[\"PRIVATE\"," + join(60_000, i -> "0") + "],\"kind\": \"Secret\"}"));
     Values values = new Values(Meter.NONE, false);
     for (ByteString secret : secrets) {
       assertTrue(values.isSecret(secret));

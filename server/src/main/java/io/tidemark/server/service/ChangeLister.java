@@ -157,6 +157,8 @@ final class ChangeLister implements EventFilter {
     if (change.previous() != null) {
       version.setPrevKv(change.previous());
     }
+    // A key that one revision has created and deleted has no version.
+    version.setSuperseded(!change.deletion());
     view.forEachVersion(
         kv.getKey(),
         0,

@@ -43,14 +43,14 @@ export function kubernetesSummary(value) {
 export function isSecret(value) {
   if (SECRET_PREFIXES.some((prefix) => startsWith(value, prefix))) return true;
   if (startsWith(value, MAGIC)) return kubernetesSummary(value)?.slice(0, 2).map(asText).join(" ") === "v1 Secret";
-  // Only JSON can have its kind elsewhere, and few values are worth parsing for that.
+  // The kind in YAML, in JSON and in CBOR. Few values are worth parsing for it.
   const text = LENIENT_DECODER.decode(value);
-  if (!text.includes('"Secret"')) return false;
+  if (!/^kind: *["']?Secret\b|"kind"\s*:\s*"Secret"|[Dd]kind[Ff]Secret/m.test(text)) return false;
   try {
     const { kind, apiVersion } = JSON.parse(text);
     return kind === "Secret" && apiVersion === "v1";
   } catch {
-    return false;
+    return true;
   }
 }
 
