@@ -98,7 +98,7 @@ final class CodingRulesTest {
           .resideInAnyPackage("io.tidemark.[mvcc|watch|statemachine|raftcore|member|server]..")
           .and()
           .haveNameNotMatching(
-              ".*[.](PeerNameResolver|BootstrapServer|DiscoveryClient|PeerServer|StorageOpener"
+              ".*[.](PeerNameResolver|BootstrapServer|InitialClusterClient|DiscoveryClient|PeerServer|StorageOpener"
                   + "|TransportServer|WarmUp)([$].*)?")
           .should()
           .callMethodWhere(

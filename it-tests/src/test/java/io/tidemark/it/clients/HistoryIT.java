@@ -401,7 +401,27 @@ final class HistoryIT {
                 .startsWith("0 The changes before revision 14 have been compacted."));
       }
       assertEquals("0 ", error("history /y"));
+      assertTrue(error("history /y --since 1h").contains("have been compacted"));
+      assertEquals("0 ", error("history /z --since " + mark()));
+      ctl("put /y 2");
+      ctl("revert /y --from-revision 15 --until 2999-01-01T00:00:00Z");
+      assertEquals("1\n", ctl("get /y --print-value-only"));
       assertEquals(1, run("revert --prefix / --deleted --from-revision 12").exitCode());
+    }
+  }
+
+  @Test
+  void resumedRevertRemembersTheKeysThatItSkips() {
+    try (TidemarkCluster cluster = TidemarkCluster.builder().start()) {
+      use(cluster.member(0));
+      List.of("put /a 1", "put /b 1", "del --prefix /", "put /b 2").forEach(this::ctl);
+      Runnable compaction = () -> List.of("put /c 1", "compaction 6").forEach(this::ctl);
+      runWithConcurrentWrites("revert --revision 4", Map.of("to change", compaction));
+      Result resumed = run("revert --revision 4 --force");
+      assertEquals(1, resumed.exitCode());
+      assertTrue(
+          resumed.out().startsWith("skip \"/b\": it has changed since\n"), resumed::describe);
+      assertEquals("1\n2\n1\n", ctl("get --prefix / --print-value-only"));
     }
   }
 

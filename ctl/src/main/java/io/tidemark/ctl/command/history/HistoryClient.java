@@ -26,12 +26,7 @@ public final class HistoryClient {
    */
   public static long revisionAt(ClusterConnection connection, Instant time, boolean linearizable) {
     long millis = time.toEpochMilli();
-    RevisionTimeRequest request =
-        RevisionTimeRequest.newBuilder()
-            .setTimeMillis(millis)
-            .setLinearizable(linearizable)
-            .build();
-    RevisionTimeResponse response = call(connection, stub -> stub.revisionTime(request));
+    RevisionTimeResponse response = search(connection, millis, linearizable);
     if (response.getRevision() != 0) {
       return response.getRevision();
     }
@@ -49,6 +44,25 @@ public final class HistoryClient {
     }
     throw CommandException.failure(
         "no revision is known for " + TimeArgument.format(millis) + ": " + cause);
+  }
+
+  /**
+   * Like {@link #revisionAt}, but returns the maximum for a time that the member has not reached.
+   */
+  static long lastRevisionUpTo(ClusterConnection connection, Instant time) {
+    return time.toEpochMilli() > search(connection, time.toEpochMilli(), true).getNowMillis()
+        ? Long.MAX_VALUE
+        : revisionAt(connection, time, true);
+  }
+
+  static RevisionTimeResponse search(
+      ClusterConnection connection, long millis, boolean linearizable) {
+    RevisionTimeRequest request =
+        RevisionTimeRequest.newBuilder()
+            .setTimeMillis(millis)
+            .setLinearizable(linearizable)
+            .build();
+    return call(connection, stub -> stub.revisionTime(request));
   }
 
   /** Returns the cluster's timeline, or the empty string if the server does not tell it. */

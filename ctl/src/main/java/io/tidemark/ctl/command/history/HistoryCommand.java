@@ -14,8 +14,10 @@ import io.tidemark.ctl.command.CliCommand;
 import io.tidemark.ctl.output.JsonPrinter;
 import io.tidemark.ctl.output.TextTable;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -54,6 +56,8 @@ public final class HistoryCommand extends CliCommand implements Runnable {
   /** A table needs all rows for the widths of its columns. */
   private final List<List<String>> rows = new ArrayList<>();
 
+  private final Set<ByteString> createdInRevision = new HashSet<>();
+  private long diffedRevision;
   private long remaining;
   private long sinceMillis;
   private long untilMillis;
@@ -164,11 +168,26 @@ public final class HistoryCommand extends CliCommand implements Runnable {
         request.setBefore(version.getRevision());
       }
     } while (page.getMore());
-    // An oldest version that created the key is where a reader expects the history to end.
-    if ((newer == null || (addIfSelected(newer) && !isCreation(newer.build())))
-        && page.getCompactRevision() > Math.max(1, selection.firstRevision())) {
-      warnOfCompaction(page.getCompactRevision(), 0);
+    if (newer != null && !addIfSelected(newer)) {
+      return;
     }
+    long compacted = page.getCompactRevision();
+    if (compacted > 1 && startsBefore(connection, compacted, newer)) {
+      warnOfCompaction(compacted, 0);
+    }
+  }
+
+  /** Returns whether the selected part of a key's history begins before the compact revision. */
+  private boolean startsBefore(
+      ClusterConnection connection, long compacted, KeyVersion.@Nullable Builder oldest) {
+    if (selection.firstRevision() > 0) {
+      return selection.firstRevision() < compacted;
+    }
+    if (sinceMillis > 0) {
+      return sinceMillis < HistoryClient.search(connection, 1, false).getOldestTimeMillis();
+    }
+    // A version that created the key is where a reader expects the history to end.
+    return oldest == null || !isCreation(oldest.build());
   }
 
   private boolean addIfSelected(KeyVersion.Builder version) {
@@ -251,7 +270,15 @@ public final class HistoryCommand extends CliCommand implements Runnable {
   }
 
   private String diff(KeyVersion version) {
+    if (version.getRevision() != diffedRevision) {
+      diffedRevision = version.getRevision();
+      createdInRevision.clear();
+    }
+    if (version.getDeleted() && createdInRevision.contains(version.getKv().getKey())) {
+      return DiffPrinter.note("the same revision has created the key");
+    }
     if (isCreation(version)) {
+      createdInRevision.add(version.getKv().getKey());
       return diffs.format(null, version.getKv());
     }
     if (version.hasPrevKv()) {

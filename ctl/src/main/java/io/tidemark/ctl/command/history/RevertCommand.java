@@ -96,7 +96,7 @@ public final class RevertCommand extends CliCommand implements Runnable {
       lastRevision =
           until == null
               ? selection.lastRevision()
-              : HistoryClient.revisionAt(connection, until, true);
+              : HistoryClient.lastRevisionUpTo(connection, until);
       revert(connection, time, directory.toAbsolutePath());
     } catch (IOException | UncheckedIOException e) {
       throw CommandException.failure(
@@ -157,13 +157,22 @@ public final class RevertCommand extends CliCommand implements Runnable {
         return;
       }
       // The history is preferred to a saved plan, which does not know about later changes.
-      plan.save(changes::forEach);
+      plan.save(changes::forEach, preview.changedSince());
     } catch (StatusRuntimeException e) {
       if (!isCompacted(e) || preview.changes() + preview.skipped() > 0 || saved == null) {
         throw e;
       }
       plan = saved;
-      err().print("Revision " + target + " has been compacted; using " + plan.file() + "\n");
+      err()
+          .print(
+              "Revision "
+                  + target
+                  + " has been compacted; using "
+                  + plan.file()
+                  + ", which has the changes up to revision "
+                  + plan.from()
+                  + "\n");
+      plan.forEachSkipped(preview::skipChangedSince);
     }
     RevertWriter writer =
         new RevertWriter(connection, timeline.isEmpty() ? 0 : plan.from(), force, out());

@@ -26,7 +26,8 @@ import java.util.function.ObjLongConsumer;
 /**
  * The changes of a revert in a local file, from which it can be finished after the history has been
  * compacted. The file has the three numbers below, the number of changes that are known to be done,
- * and then one length-delimited {@link Event} per key. Methods block.
+ * and then one length-delimited {@link Event} per key. An event of the type DELETE is a key that is
+ * skipped, because it has changed since. Methods block.
  *
  * @param from the revision that was current when the changes were read
  * @param target the revision to return to
@@ -75,7 +76,7 @@ record RevertPlan(Path file, long from, long target, long timeMillis) {
    *
    * @param changes passes every change to its argument
    */
-  void save(Consumer<Consumer<KeyRevert>> changes) throws IOException {
+  void save(Consumer<Consumer<KeyRevert>> changes, List<ByteString> skipped) throws IOException {
     Path directory = file.resolveSibling("");
     if (!Files.isDirectory(directory)) {
       Files.createDirectories(directory);
@@ -94,6 +95,11 @@ record RevertPlan(Path file, long from, long target, long timeMillis) {
           throw new UncheckedIOException(e);
         }
       });
+      for (ByteString key : skipped) {
+        Event.Builder event = Event.newBuilder().setType(Event.EventType.DELETE);
+        event.getKvBuilder().setKey(key);
+        event.build().writeDelimitedTo(out);
+      }
       out.flush();
       stream.getFD().sync();
       Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
@@ -110,6 +116,15 @@ record RevertPlan(Path file, long from, long target, long timeMillis) {
    * done are {@linkplain KeyRevert#asDone marked}.
    */
   void forEach(ObjLongConsumer<KeyRevert> visitor) throws IOException {
+    read(visitor, key -> {});
+  }
+
+  void forEachSkipped(Consumer<ByteString> visitor) throws IOException {
+    read((change, number) -> {}, visitor);
+  }
+
+  private void read(ObjLongConsumer<KeyRevert> visitor, Consumer<ByteString> skipped)
+      throws IOException {
     try (DataInputStream in =
         new DataInputStream(new BufferedInputStream(Files.newInputStream(file)))) {
       // The guards of these changes hold only for the revision at which they were read.
@@ -122,7 +137,11 @@ record RevertPlan(Path file, long from, long target, long timeMillis) {
       long number = 0;
       for (Event event; (event = Event.parseDelimitedFrom(in)) != null; number++) {
         KeyRevert change = KeyRevert.of(event);
-        visitor.accept(number < done ? change.asDone() : change, number);
+        if (event.getType() == Event.EventType.DELETE) {
+          skipped.accept(change.key());
+        } else {
+          visitor.accept(number < done ? change.asDone() : change, number);
+        }
       }
     }
   }

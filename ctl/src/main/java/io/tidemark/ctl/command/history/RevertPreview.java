@@ -5,7 +5,9 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.output.JsonPrinter;
 import java.io.PrintStream;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -18,8 +20,7 @@ final class RevertPreview {
   private final boolean json;
   private long changes;
   private long skipped;
-  private long changedSince;
-  private ByteString lastChangedSince = ByteString.EMPTY;
+  private final List<ByteString> changedSince = new ArrayList<>();
 
   RevertPreview(PrintStream out, DiffPrinter diffs, boolean json) {
     this.out = out;
@@ -65,16 +66,20 @@ final class RevertPreview {
 
   void skipChangedSince(ByteString key) {
     skip(key, "it has changed since");
-    changedSince++;
-    lastChangedSince = key;
+    changedSince.add(key);
+  }
+
+  List<ByteString> changedSince() {
+    return changedSince;
   }
 
   /** Returns how to revert the keys that have changed since, or nothing if there are none. */
   String adviceForChangedKeys(long target) {
-    return changedSince == 0
+    return changedSince.isEmpty()
         ? ""
         : "To discard the later changes of a key as well, run: revert %s --to-revision %s\n"
-            .formatted(changedSince == 1 ? GoFormat.quote(lastChangedSince) : "KEY", target);
+            .formatted(
+                changedSince.size() == 1 ? GoFormat.quote(changedSince.get(0)) : "KEY", target);
   }
 
   /** Prints the totals, after a title for the text format. */
