@@ -215,7 +215,11 @@ final class ArchiveRecoveryIT {
         case 2 -> Files.write(segment, new byte[(int) Files.size(segment)]);
         case 3 -> Files.write(snapshot, new byte[0]);
         case 4 -> Files.delete(file(segments.get(segments.size() - 2)));
-        default -> Files.move(Path.of(archive.url()), directory.resolve("moved"));
+        default -> {
+          Files.move(Path.of(archive.url()), directory.resolve("moved"));
+          // Without this directory, the leader would wait for the archive to return.
+          Files.createDirectories(Path.of(archive.url(), "snapshots"));
+        }
       }
       long losses = loss;
       Await.until("the alert", TIMEOUT, () -> metric("gaps_total") == losses);

@@ -2,8 +2,8 @@ package io.tidemark.it.security.tls;
 
 import static io.tidemark.it.security.tls.Expected.ACCEPTED;
 import static io.tidemark.it.security.tls.Expected.REJECTED;
-import static io.tidemark.it.security.tls.Expected.REJECTED_BY_ETCD_PEER_PORT_ONLY;
 import static io.tidemark.it.security.tls.Expected.REJECTED_BY_PKIX_ONLY;
+import static io.tidemark.it.security.tls.Expected.REJECTED_ON_PEER_PORT;
 import static io.tidemark.it.security.tls.TestCertificate.ca;
 import static io.tidemark.it.security.tls.TestCertificate.dns;
 import static io.tidemark.it.security.tls.TestCertificate.generateKeys;
@@ -108,10 +108,7 @@ final class CertificateTable {
     TestCertificate other = ca().issuedBy(one);
     row("cycle of CAs", REJECTED, leaf().issuedBy(other), other, ca().sameAs(one).issuedBy(other));
     row("no alternative names", ACCEPTED, leaf().onlyNames());
-    row(
-        "address of another host",
-        REJECTED_BY_ETCD_PEER_PORT_ONLY,
-        leaf().onlyNames(ip("10.0.0.1")));
+    row("address of another host", REJECTED_ON_PEER_PORT, leaf().onlyNames(ip("10.0.0.1")));
   }
 
   private void addCrossSigning() {

@@ -11,8 +11,8 @@ enum Expected {
   REJECTED,
   /** Go accepts the chain, but the JDK's PKIX validator, and therefore Tidemark, does not. */
   REJECTED_BY_PKIX_ONLY,
-  /** etcd's peer port compares the client's address with its certificate. */
-  REJECTED_BY_ETCD_PEER_PORT_ONLY,
+  /** The peer port compares the client's address with its certificate. */
+  REJECTED_ON_PEER_PORT,
   /** Tidemark's client port honors a CA file together with auto TLS. */
   REJECTED_BY_TIDEMARK_CLIENT_PORT_ONLY;
 
@@ -21,7 +21,7 @@ enum Expected {
       case ACCEPTED -> true;
       case REJECTED -> false;
       case REJECTED_BY_PKIX_ONLY -> product == Product.ETCD;
-      case REJECTED_BY_ETCD_PEER_PORT_ONLY -> !(product == Product.ETCD && peerPort);
+      case REJECTED_ON_PEER_PORT -> !peerPort;
       case REJECTED_BY_TIDEMARK_CLIENT_PORT_ONLY -> !(product == Product.TIDEMARK && !peerPort);
     };
   }
