@@ -107,9 +107,8 @@
     <!-- The testkit is compiled with JUnit 5, so that its extension works with both JUnit 5 and 6. -->
     <junit.oldest.version>5.14.5</junit.oldest.version>
     <java-diff-utils.version>4.18</java-diff-utils.version>
-    <!-- The source of the names of Kubernetes' fields, and the protobuf that its classes need in the build. -->
+    <!-- The source of the names of Kubernetes' fields. -->
     <kubernetes-proto.version>27.0.1</kubernetes-proto.version>
-    <kubernetes-proto.protobuf.version>4.35.1</kubernetes-proto.protobuf.version>
     <logback.version>1.6.10</logback.version>
     <metrics.version>4.2.40</metrics.version>
     <prometheus.version>1.10.0</prometheus.version>
@@ -120,8 +119,8 @@
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <picocli.version>4.7.7</picocli.version>
     <preact.version>10.28.0</preact.version>
-    <!-- The version grpc-protobuf is built against; generated code and runtime must not differ. -->
-    <protobuf.version>3.25.9</protobuf.version>
+    <!-- Both protoc and the runtime. The runtime also runs what gRPC and Ratis generated with protobuf 3. -->
+    <protobuf.version>4.37.1</protobuf.version>
     <ratis.version>3.3.1</ratis.version>
     <rocksdb.version>11.14.0</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -255,13 +254,6 @@
         <groupId>com.google.crypto.tink</groupId>
         <artifactId>tink</artifactId>
         <version>${tink.version}</version>
-        <!-- Only the streaming AEAD is used, which needs none of them. Tink's keysets need a later protobuf. -->
-        <exclusions>
-          <exclusion>
-            <groupId>*</groupId>
-            <artifactId>*</artifactId>
-          </exclusion>
-        </exclusions>
       </dependency>
       <dependency>
         <groupId>at.favre.lib</groupId>
@@ -636,7 +628,8 @@
           <parameters>true</parameters>
           <showWarnings>true</showWarnings>
           <compilerArgs>
-            <arg>-Xlint:all,-processing,-serial,-classfile,-exports,-options</arg>
+            <!-- protoc generates cases that fall through. Error Prone finds those in our own code. -->
+            <arg>-Xlint:all,-fallthrough,-processing,-serial,-classfile,-exports,-options</arg>
           </compilerArgs>
         </configuration>
         <executions>

@@ -19,9 +19,6 @@ updates:
     ignore:
       # See pom.xml.
       - dependency-name: net.jqwik:*
-      # gRPC is built against protobuf 3.
-      - dependency-name: com.google.protobuf:*
-        update-types: [version-update:semver-major]
   - package-ecosystem: github-actions
     directories: [/, /.github/actions/setup]
     schedule:

@@ -25,37 +25,26 @@
       <groupId>io.github.java-diff-utils</groupId>
       <artifactId>java-diff-utils</artifactId>
     </dependency>
+    <dependency>
+      <!-- Only the build loads these classes, to extract the descriptors that are shipped. -->
+      <groupId>io.kubernetes</groupId>
+      <artifactId>client-java-proto</artifactId>
+      <version>${kubernetes-proto.version}</version>
+      <scope>provided</scope>
+    </dependency>
   </dependencies>
 
   <build>
     <plugins>
       <plugin>
-        <!-- These jars are not dependencies. Only their descriptors are shipped, and they need another protobuf. -->
+        <!-- Sets a property to the path of each dependency's jar. -->
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <id>kubernetes-classes</id>
-            <phase>process-classes</phase>
+            <id>jar-paths</id>
             <goals>
-              <goal>copy</goal>
+              <goal>properties</goal>
             </goals>
-            <configuration>
-              <outputDirectory>${project.build.directory}/kubernetes</outputDirectory>
-              <stripVersion>true</stripVersion>
-              <overWriteReleases>true</overWriteReleases>
-              <artifactItems>
-                <artifactItem>
-                  <groupId>io.kubernetes</groupId>
-                  <artifactId>client-java-proto</artifactId>
-                  <version>${kubernetes-proto.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>com.google.protobuf</groupId>
-                  <artifactId>protobuf-java</artifactId>
-                  <version>${kubernetes-proto.protobuf.version}</version>
-                </artifactItem>
-              </artifactItems>
-            </configuration>
           </execution>
         </executions>
       </plugin>
@@ -71,13 +60,12 @@
             </goals>
             <configuration>
               <executable>${java.home}/bin/java</executable>
-              <workingDirectory>${project.build.directory}/kubernetes</workingDirectory>
               <arguments>
                 <argument>-XX:TieredStopAtLevel=1</argument>
                 <argument>-cp</argument>
-                <argument>client-java-proto.jar${path.separator}protobuf-java.jar</argument>
+                <argument>${io.kubernetes:client-java-proto:jar}${path.separator}${com.google.protobuf:protobuf-java:jar}</argument>
                 <argument>${project.basedir}/src/build/java/ExtractDescriptors.java</argument>
-                <argument>client-java-proto.jar</argument>
+                <argument>${io.kubernetes:client-java-proto:jar}</argument>
                 <argument>${project.build.outputDirectory}/io/tidemark/values/kubernetes.binpb</argument>
               </arguments>
             </configuration>
