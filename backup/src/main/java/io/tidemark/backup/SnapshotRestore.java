@@ -205,8 +205,16 @@ public final class SnapshotRestore {
   }
 
   private static RaftMemberConfig newMemberConfig(List<String> flags) throws IOException {
-    ConfigResult parsed = MemberConfigReader.read(flags.toArray(String[]::new), Map.of());
-    MemberConfig config = parsed.accept(new ConfigExtractor());
+    MemberConfig config =
+        switch (MemberConfigReader.read(flags.toArray(String[]::new), Map.of())) {
+          case ConfigResult.Valid(MemberConfig valid, _) -> valid;
+          case ConfigResult.Invalid(List<String> errors, _) ->
+              throw new IllegalArgumentException(String.join("\n", errors));
+          case ConfigResult.Help _ ->
+              throw new IllegalArgumentException("--help is not a valid restore flag");
+          case ConfigResult.Version _ ->
+              throw new IllegalArgumentException("--version is not a valid restore flag");
+        };
     RaftMemberConfig raftConfig =
         RaftConfigMapper.map(config, RaftConfigMapper.memoryBudget(config.limits()), null);
     requireEmpty("data-dir", raftConfig.dataDirectory());
@@ -234,28 +242,6 @@ public final class SnapshotRestore {
                 + directory
                 + "\" not empty or could not be read; it has files, so move it aside or give another directory");
       }
-    }
-  }
-
-  private static final class ConfigExtractor implements ConfigResult.Visitor<MemberConfig> {
-    @Override
-    public MemberConfig valid(ConfigResult.Valid valid) {
-      return valid.config();
-    }
-
-    @Override
-    public MemberConfig invalid(ConfigResult.Invalid invalid) {
-      throw new IllegalArgumentException(String.join("\n", invalid.errors()));
-    }
-
-    @Override
-    public MemberConfig help(ConfigResult.Help help) {
-      throw new IllegalArgumentException("--help is not a valid restore flag");
-    }
-
-    @Override
-    public MemberConfig version() {
-      throw new IllegalArgumentException("--version is not a valid restore flag");
     }
   }
 }

@@ -5,27 +5,10 @@ import java.util.List;
 /** The result of parsing and validating the command line, environment and configuration file. */
 public sealed interface ConfigResult {
 
-  <R> R accept(Visitor<R> visitor);
-
-  interface Visitor<R> {
-    R valid(Valid valid);
-
-    R invalid(Invalid invalid);
-
-    R help(Help help);
-
-    R version();
-  }
-
   /** A valid configuration, with warnings that the caller should log. */
   record Valid(MemberConfig config, List<String> warnings) implements ConfigResult {
     public Valid {
       warnings = List.copyOf(warnings);
-    }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.valid(this);
     }
   }
 
@@ -35,26 +18,11 @@ public sealed interface ConfigResult {
       errors = List.copyOf(errors);
       warnings = List.copyOf(warnings);
     }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.invalid(this);
-    }
   }
 
   /** {@code --help} was given: the caller prints {@code text} and exits. */
-  record Help(String text) implements ConfigResult {
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.help(this);
-    }
-  }
+  record Help(String text) implements ConfigResult {}
 
   /** {@code --version} was given: the caller prints the version and exits. */
-  record Version() implements ConfigResult {
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.version();
-    }
-  }
+  record Version() implements ConfigResult {}
 }

@@ -1,5 +1,7 @@
 package io.tidemark.clusterconfig;
 
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+
 import java.util.List;
 import java.util.Map;
 
@@ -20,51 +22,21 @@ final class ConfigTestUtils {
   }
 
   static ConfigResult.Valid valid(Map<String, String> env, String... args) {
-    return MemberConfigReader.read(args, env)
-        .accept(
-            new FailingVisitor<ConfigResult.Valid>() {
-              @Override
-              public ConfigResult.Valid valid(ConfigResult.Valid valid) {
-                return valid;
-              }
-            });
+    return read(ConfigResult.Valid.class, env, args);
   }
 
   static List<String> errors(Map<String, String> env, String... args) {
-    return MemberConfigReader.read(args, env)
-        .accept(
-            new FailingVisitor<List<String>>() {
-              @Override
-              public List<String> invalid(ConfigResult.Invalid invalid) {
-                return invalid.errors();
-              }
-            });
+    return read(ConfigResult.Invalid.class, env, args).errors();
   }
 
   static List<String> errors(String... args) {
     return errors(Map.of(), args);
   }
 
-  /** Fails for every variant that the test does not expect. */
-  static class FailingVisitor<R> implements ConfigResult.Visitor<R> {
-    @Override
-    public R valid(ConfigResult.Valid valid) {
-      throw new AssertionError("unexpected: " + valid);
-    }
-
-    @Override
-    public R invalid(ConfigResult.Invalid invalid) {
-      throw new AssertionError("unexpected: " + invalid);
-    }
-
-    @Override
-    public R help(ConfigResult.Help help) {
-      throw new AssertionError("unexpected: " + help);
-    }
-
-    @Override
-    public R version() {
-      throw new AssertionError("unexpected: version");
-    }
+  /** Fails unless the result is of the expected kind. */
+  static <R extends ConfigResult> R read(
+      Class<R> expected, Map<String, String> env, String... args) {
+    ConfigResult result = MemberConfigReader.read(args, env);
+    return assertInstanceOf(expected, result, result::toString);
   }
 }

@@ -336,25 +336,10 @@ class MemberConfigReaderTest {
   @Test
   void helpAndVersionWinOverEverything() {
     String help =
-        MemberConfigReader.read(new String[] {"--nonsense", "-h"}, Map.of())
-            .accept(
-                new ConfigTestUtils.FailingVisitor<String>() {
-                  @Override
-                  public String help(ConfigResult.Help help) {
-                    return help.text();
-                  }
-                });
+        ConfigTestUtils.read(ConfigResult.Help.class, Map.of(), "--nonsense", "-h").text();
     assertTrue(help.contains("  --listen-client-urls 'http://localhost:2379'\n"));
     assertEquals(
-        "version",
-        MemberConfigReader.read(new String[] {"--version"}, Map.of())
-            .accept(
-                new ConfigTestUtils.FailingVisitor<String>() {
-                  @Override
-                  public String version() {
-                    return "version";
-                  }
-                }));
+        new ConfigResult.Version(), MemberConfigReader.read(new String[] {"--version"}, Map.of()));
   }
 
   @Test

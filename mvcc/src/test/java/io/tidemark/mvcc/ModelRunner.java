@@ -41,7 +41,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Applies each step to both a store and the reference model, and compares the results. */
-public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable {
+public final class ModelRunner implements AutoCloseable {
   private static final ModelStep.Entry NO_COMMANDS = new ModelStep.Entry(List.of());
 
   // Small enough that splits and merges occur within a few revisions.
@@ -74,39 +74,42 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
     return reference;
   }
 
-  @Override
-  public Void entry(ModelStep.Entry step) {
+  void run(ModelStep step) {
+    switch (step) {
+      case ModelStep.Entry entry -> entry(entry);
+      case ModelStep.Action.ADVANCE -> advance();
+      case ModelStep.Action.FLUSH -> flush();
+      case ModelStep.Action.REOPEN -> reopen();
+      case ModelStep.Action.CRASH -> crash();
+      case ModelStep.Action.AWAIT_COMPACTION -> awaitCompaction();
+      case ModelStep.Action.CHECKPOINT -> checkpoint();
+    }
+  }
+
+  void entry(ModelStep.Entry step) {
     log.add(step);
     apply(store, reference, step, log.size());
-    return null;
   }
 
-  @Override
-  public Void advance() {
+  void advance() {
     log.add(NO_COMMANDS);
     store.advance(1, log.size());
-    return null;
   }
 
-  @Override
-  public Void flush() {
+  void flush() {
     store.flush();
     flushed = log.size();
-    return null;
   }
 
-  @Override
-  public Void reopen() {
+  void reopen() {
     store.close();
     assertTrue(store.released().isDone());
     flushed = log.size();
     store = open(directory.resolve("db"));
     assertEquals(log.size(), appliedEntries(store));
-    return null;
   }
 
-  @Override
-  public Void crash() {
+  void crash() {
     store.closeWithoutFlush();
     store = open(directory.resolve("db"));
     int kept = appliedEntries(store);
@@ -120,13 +123,10 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
       apply(store, prefix, log.get(i), i + 1);
     }
     reference = prefix;
-    return null;
   }
 
-  @Override
-  public Void awaitCompaction() {
+  void awaitCompaction() {
     awaitCompaction(store);
-    return null;
   }
 
   private static void awaitCompaction(MvccStore store) {
@@ -184,8 +184,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
     assertEquals(expectedEvents, events);
   }
 
-  @Override
-  public Void checkpoint() {
+  void checkpoint() {
     Path copy = directory.resolve("copy" + checkpoints++);
     LogPosition position = store.checkpoint(copy);
     flushed = log.size();
@@ -194,7 +193,6 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
     try (MvccStore opened = open(copy)) {
       check(opened, reference);
     }
-    return null;
   }
 
   void check() {
@@ -363,7 +361,7 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
       for (ModelStep.Command command : entry.commands()) {
         AtomicReference<EarlierWrites> writes = new AtomicReference<>(new EarlierWrites());
         for (ModelStep.Op op : command.ops()) {
-          op.accept(new ComparingOpVisitor(txn, reference, writes, laterReads));
+          new OpComparer(txn, reference, writes, laterReads).apply(op);
           assertEquals(reference.hasChanges(), txn.hasChanges());
         }
         assertEquals(reference.finishCommand(), txn.finishCommand());
@@ -384,7 +382,12 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
   private static void applyToReference(ReferenceMvccStore reference, ModelStep.Entry entry) {
     for (ModelStep.Command command : entry.commands()) {
       for (ModelStep.Op op : command.ops()) {
-        op.accept(new ReferenceOpVisitor(reference));
+        switch (op) {
+          case ModelStep.Put(ByteString key, ByteString value, long lease) ->
+              reference.put(key, value, lease);
+          case ModelStep.Delete(KeyRange range) -> reference.deleteRange(range);
+          case ModelStep.Read _ -> {}
+        }
       }
       reference.finishCommand();
       long at = compactTarget(reference, command);
@@ -425,14 +428,20 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
    * @param writes receives its writes
    * @param laterReads receives the reads that need a view of the committed transaction
    */
-  private record ComparingOpVisitor(
+  private record OpComparer(
       WriteTxn txn,
       ReferenceMvccStore reference,
       AtomicReference<EarlierWrites> writes,
-      List<Consumer<ReadView>> laterReads)
-      implements ModelStep.OpVisitor<Void> {
-    @Override
-    public Void put(ModelStep.Put op) {
+      List<Consumer<ReadView>> laterReads) {
+    void apply(ModelStep.Op op) {
+      switch (op) {
+        case ModelStep.Put put -> put(put);
+        case ModelStep.Delete delete -> delete(delete);
+        case ModelStep.Read read -> read(read);
+      }
+    }
+
+    private void put(ModelStep.Put op) {
       writes.updateAndGet(earlier -> earlier.thenPut(op.key(), reference.nextSub()));
       KeyValue expected = reference.put(op.key(), op.value(), op.lease());
       assertEquals(expected == null ? 0 : expected.getValue().size(), txn.valueBytes(op.key()));
@@ -445,11 +454,9 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
       KeyValue now = txn.get(op.key(), true);
       assertNotNull(now);
       assertEquals(op.value(), now.getValue());
-      return null;
     }
 
-    @Override
-    public Void delete(ModelStep.Delete op) {
+    private void delete(ModelStep.Delete op) {
       writes.updateAndGet(earlier -> earlier.thenDelete(op.range()));
       txn.prefetch(List.of(op.range().key(), ByteString.EMPTY));
       List<KeyValue> existing = new ArrayList<>();
@@ -459,11 +466,9 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
       assertEquals(reference.deleteRange(op.range()), existing);
       assertEquals(existing.stream().map(KeyValue::getKey).toList(), deleted);
       assertEquals(existing.size(), count);
-      return null;
     }
 
-    @Override
-    public Void read(ModelStep.Read op) {
+    private void read(ModelStep.Read op) {
       RangeQuery query = op.query();
       ReferenceMvccStore.Result expected = reference.range(query);
       boolean latest = query.revision() <= 0;
@@ -477,27 +482,6 @@ public final class ModelRunner implements ModelStep.Visitor<Void>, AutoCloseable
         EarlierWrites earlier = latest ? requireNonNull(writes.get()) : EarlierWrites.NONE;
         laterReads.add(view -> checkScan(view, pinned, earlier, expected));
       }
-      return null;
-    }
-  }
-
-  private record ReferenceOpVisitor(ReferenceMvccStore reference)
-      implements ModelStep.OpVisitor<Void> {
-    @Override
-    public Void put(ModelStep.Put op) {
-      reference.put(op.key(), op.value(), op.lease());
-      return null;
-    }
-
-    @Override
-    public Void delete(ModelStep.Delete op) {
-      reference.deleteRange(op.range());
-      return null;
-    }
-
-    @Override
-    public Void read(ModelStep.Read op) {
-      return null;
     }
   }
 }

@@ -7,31 +7,9 @@ import java.util.List;
 
 /** One step of the model test. */
 sealed interface ModelStep {
-  <R> R accept(Visitor<R> visitor);
-
-  interface Visitor<R> {
-    R entry(Entry step);
-
-    R advance();
-
-    R flush();
-
-    R reopen();
-
-    R crash();
-
-    R awaitCompaction();
-
-    R checkpoint();
-  }
 
   /** One log entry. */
-  record Entry(List<Command> commands) implements ModelStep {
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.entry(this);
-    }
-  }
+  record Entry(List<Command> commands) implements ModelStep {}
 
   /** Steps without arguments. */
   enum Action implements ModelStep {
@@ -40,19 +18,7 @@ sealed interface ModelStep {
     REOPEN,
     CRASH,
     AWAIT_COMPACTION,
-    CHECKPOINT;
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return switch (this) {
-        case ADVANCE -> visitor.advance();
-        case FLUSH -> visitor.flush();
-        case REOPEN -> visitor.reopen();
-        case CRASH -> visitor.crash();
-        case AWAIT_COMPACTION -> visitor.awaitCompaction();
-        case CHECKPOINT -> visitor.checkpoint();
-      };
-    }
+    CHECKPOINT
   }
 
   /**
@@ -64,36 +30,11 @@ sealed interface ModelStep {
   }
 
   /** One operation of a command. */
-  sealed interface Op {
-    <R> R accept(OpVisitor<R> visitor);
-  }
+  sealed interface Op {}
 
-  interface OpVisitor<R> {
-    R put(Put op);
+  record Put(ByteString key, ByteString value, long lease) implements Op {}
 
-    R delete(Delete op);
+  record Delete(KeyRange range) implements Op {}
 
-    R read(Read op);
-  }
-
-  record Put(ByteString key, ByteString value, long lease) implements Op {
-    @Override
-    public <R> R accept(OpVisitor<R> visitor) {
-      return visitor.put(this);
-    }
-  }
-
-  record Delete(KeyRange range) implements Op {
-    @Override
-    public <R> R accept(OpVisitor<R> visitor) {
-      return visitor.delete(this);
-    }
-  }
-
-  record Read(RangeQuery query) implements Op {
-    @Override
-    public <R> R accept(OpVisitor<R> visitor) {
-      return visitor.read(this);
-    }
-  }
+  record Read(RangeQuery query) implements Op {}
 }

@@ -53,7 +53,7 @@ class MvccModelTest {
     Path directory = Files.createTempDirectory("mvcc-model");
     try (ModelRunner runner = new ModelRunner(directory, LIMITS)) {
       for (ModelStep modelStep : steps) {
-        modelStep.accept(runner);
+        runner.run(modelStep);
         runner.checkCounts(queries.stream().map(RangeQuery::range).toList());
         try (ReadView view = runner.store().view()) {
           queries.forEach(query -> ModelRunner.checkQuery(view, runner.reference(), query));

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * reliable, atomic, resumable and bookmarkable), as far as one stream can show them. It treats
  * every header revision as a bookmark.
  */
-final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
+final class VerifyingWatchClient {
   static final String PART = "part";
 
   /** The client-side state of one watcher. */
@@ -176,7 +176,7 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
       startedWatchId = start.watchId();
     }
     WatchMessage message = assembler.add(polled);
-    return message == null ? PART : message.accept(this);
+    return message == null ? PART : verify(message);
   }
 
   /** Reads all that is available, and returns whether there was anything. */
@@ -221,8 +221,23 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
     assertEquals(List.of(), recorder.violations(log, aborted ? 0 : until), "violations");
   }
 
-  @Override
-  public String created(WatchMessage.Created message) {
+  /** Checks a whole message, and returns its description. */
+  private String verify(WatchMessage message) {
+    return switch (message) {
+      case WatchMessage.Created created -> created(created);
+      case WatchMessage.Rejected rejected -> rejected(rejected);
+      case WatchMessage.Canceled canceled -> canceled(canceled);
+      case WatchMessage.Compacted compacted -> compacted(compacted);
+      case WatchMessage.Failed failed -> failed(failed);
+      case WatchMessage.Events events -> events(events);
+      case WatchMessage.Progress progress -> progress(progress);
+      case WatchMessage.Aborted abort -> aborted(abort);
+      case WatchMessage.Start _, WatchMessage.Part _ ->
+          throw new AssertionError("not a whole message");
+    };
+  }
+
+  private String created(WatchMessage.Created message) {
     checkNoFragmentPending(-1);
     PendingCreate pending = nextCreate();
     WatchSpec spec = pending.spec();
@@ -240,15 +255,13 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
     return "created " + message.watchId() + " @" + message.revision();
   }
 
-  @Override
-  public String rejected(WatchMessage.Rejected message) {
+  private String rejected(WatchMessage.Rejected message) {
     checkNoFragmentPending(-1);
     nextCreate();
     return "rejected @" + message.revision() + " " + message.reason();
   }
 
-  @Override
-  public String canceled(WatchMessage.Canceled message) {
+  private String canceled(WatchMessage.Canceled message) {
     fragmentedWatchId = -1;
     assertTrue(
         pendingCancels.remove(message.watchId()), "canceled response without a cancel request");
@@ -257,8 +270,7 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
     return "canceled " + message.watchId() + " @" + message.revision();
   }
 
-  @Override
-  public String compacted(WatchMessage.Compacted message) {
+  private String compacted(WatchMessage.Compacted message) {
     checkNoFragmentPending(message.watchId());
     fragmentedWatchId = -1;
     ObservedWatcher watcher = activeWatcher(message.watchId());
@@ -277,8 +289,7 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
     return "compacted " + message.watchId() + " " + message.compactRevision();
   }
 
-  @Override
-  public String failed(WatchMessage.Failed message) {
+  private String failed(WatchMessage.Failed message) {
     checkNoFragmentPending(message.watchId());
     fragmentedWatchId = -1;
     activeWatcher(message.watchId()).compactRevision = Long.MAX_VALUE;
@@ -286,8 +297,7 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
     return "failed " + message.watchId() + " @" + message.revision() + " " + message.reason();
   }
 
-  @Override
-  public String events(WatchMessage.Events message) {
+  private String events(WatchMessage.Events message) {
     long id = message.watchId();
     checkNoFragmentPending(id);
     ObservedWatcher watcher = activeWatcher(id);
@@ -317,18 +327,7 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
     return "events " + id + " @" + message.revision() + " x" + expected.size();
   }
 
-  @Override
-  public String start(WatchMessage.Start message) {
-    throw new AssertionError("not a whole message");
-  }
-
-  @Override
-  public String part(WatchMessage.Part message) {
-    throw new AssertionError("not a whole message");
-  }
-
-  @Override
-  public String aborted(WatchMessage.Aborted message) {
+  private String aborted(WatchMessage.Aborted message) {
     ObservedWatcher watcher =
         activeWatcher(fragmentedWatchId == -1 ? startedWatchId : fragmentedWatchId);
     assertTrue(
@@ -338,8 +337,7 @@ final class VerifyingWatchClient implements WatchMessage.Visitor<String> {
     return "aborted @" + message.revision();
   }
 
-  @Override
-  public String progress(WatchMessage.Progress message) {
+  private String progress(WatchMessage.Progress message) {
     checkNoFragmentPending(-1);
     long revision = message.revision();
     assertTrue(revision > 0, "progress 0");

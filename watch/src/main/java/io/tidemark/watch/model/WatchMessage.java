@@ -15,77 +15,26 @@ public sealed interface WatchMessage {
   /** Returns the revision for the response header. */
   long revision();
 
-  /** Calls the method of {@code visitor} for this message type. */
-  <R> R accept(Visitor<R> visitor);
-
-  /** A visitor with one method per message type. */
-  interface Visitor<R> {
-    R created(Created message);
-
-    R rejected(Rejected message);
-
-    R canceled(Canceled message);
-
-    R compacted(Compacted message);
-
-    R failed(Failed message);
-
-    R events(Events message);
-
-    R start(Start message);
-
-    R part(Part message);
-
-    R aborted(Aborted message);
-
-    R progress(Progress message);
-  }
-
   /** A watcher was created. {@code revision} is the store's revision at that time. */
-  record Created(long watchId, long revision) implements WatchMessage {
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.created(this);
-    }
-  }
+  record Created(long watchId, long revision) implements WatchMessage {}
 
   /**
    * A create request was rejected. Sent with {@code created} and {@code canceled} set and watch ID
    * -1.
    */
-  record Rejected(String reason, long revision) implements WatchMessage {
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.rejected(this);
-    }
-  }
+  record Rejected(String reason, long revision) implements WatchMessage {}
 
   /** A watcher was canceled at the client's request. */
-  record Canceled(long watchId, long revision) implements WatchMessage {
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.canceled(this);
-    }
-  }
+  record Canceled(long watchId, long revision) implements WatchMessage {}
 
   /** A watcher was canceled because a revision that it needed was compacted. */
-  record Compacted(long watchId, long compactRevision, long revision) implements WatchMessage {
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.compacted(this);
-    }
-  }
+  record Compacted(long watchId, long compactRevision, long revision) implements WatchMessage {}
 
   /**
    * The server canceled a watcher, for example because its client lost permission or a revision is
    * too large to send.
    */
-  record Failed(long watchId, String reason, long revision) implements WatchMessage {
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.failed(this);
-    }
-  }
+  record Failed(long watchId, String reason, long revision) implements WatchMessage {}
 
   /**
    * The events of whole revisions, or a fragment of them. If {@code fragment} is true, the stream's
@@ -98,11 +47,6 @@ public sealed interface WatchMessage {
       long watchId, long revision, List<EncodedEvent> events, boolean fragment, long publishedNanos)
       implements WatchMessage {
     public static final long FROM_HISTORY = Long.MIN_VALUE;
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.events(this);
-    }
   }
 
   /**
@@ -112,44 +56,24 @@ public sealed interface WatchMessage {
    * @param size the size of the events, by the stream's sizer
    */
   record Start(long watchId, long revision, boolean fragment, long size, long publishedNanos)
-      implements WatchMessage {
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.start(this);
-    }
-  }
+      implements WatchMessage {}
 
   /**
    * The next bytes of the {@linkplain EncodedEvent#field events} of a message, cut anywhere.
    *
    * @param last whether they end the message
    */
-  record Part(long revision, List<ByteString> bytes, boolean last) implements WatchMessage {
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.part(this);
-    }
-  }
+  record Part(long revision, List<ByteString> bytes, boolean last) implements WatchMessage {}
 
   /**
    * The rest of a started response can no longer be read, because it was compacted or the client
    * has lost its permission. The transport must end the stream.
    */
-  record Aborted(long revision) implements WatchMessage {
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.aborted(this);
-    }
-  }
+  record Aborted(long revision) implements WatchMessage {}
 
   /**
    * A progress notification: no more events at or below {@code revision} follow for the watcher, or
    * for any watcher if the ID is {@link #ALL_WATCHERS_ID}.
    */
-  record Progress(long watchId, long revision) implements WatchMessage {
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.progress(this);
-    }
-  }
+  record Progress(long watchId, long revision) implements WatchMessage {}
 }

@@ -276,7 +276,7 @@ final class WatchCall extends ServerCall.Listener<RawRequest>
 
   /** Adds a message or a part of one to the buffer, and returns its size. */
   private int write(WatchMessage message, long nowNanos) {
-    List<ByteString> encoded = message.accept(scheduler.encoder());
+    List<ByteString> encoded = scheduler.encoder().encode(message);
     if (message instanceof WatchMessage.Start start) {
       service.recordDelay(start.publishedNanos(), nowNanos);
       writer.startMessage(writer.sizer().applyAsLong(encoded) + start.size());

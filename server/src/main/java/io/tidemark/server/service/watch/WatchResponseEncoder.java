@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * all watchers, so this class only prepends the other fields. A message that is sent in parts gives
  * one result for each. Confined to one event loop.
  */
-final class WatchResponseEncoder implements WatchMessage.Visitor<List<ByteString>> {
+final class WatchResponseEncoder {
   private static final long INVALID_WATCH_ID = -1;
 
   private record Header(long revision, long term, ByteString field) {}
@@ -31,41 +31,31 @@ final class WatchResponseEncoder implements WatchMessage.Visitor<List<ByteString
     this.responseHeaders = responseHeaders;
   }
 
-  @Override
-  public List<ByteString> created(WatchMessage.Created message) {
-    return withHeader(
-        message, WatchResponse.newBuilder().setWatchId(message.watchId()).setCreated(true));
+  /** Returns the bytes of a message, which must not be {@link WatchMessage.Aborted}. */
+  List<ByteString> encode(WatchMessage message) {
+    return switch (message) {
+      case WatchMessage.Events events -> encodeEvents(events);
+      case WatchMessage.Start start ->
+          List.of(header(start.revision()), eventFields(start.watchId(), start.fragment()));
+      case WatchMessage.Part part -> part.bytes();
+      case WatchMessage.Created(long id, long revision) ->
+          withHeader(revision, WatchResponse.newBuilder().setWatchId(id).setCreated(true));
+      case WatchMessage.Rejected(String reason, long revision) ->
+          withHeader(
+              revision, cancellation(INVALID_WATCH_ID).setCreated(true).setCancelReason(reason));
+      case WatchMessage.Canceled(long id, long revision) -> withHeader(revision, cancellation(id));
+      case WatchMessage.Compacted(long id, long compactRevision, long revision) ->
+          withHeader(revision, cancellation(id).setCompactRevision(compactRevision));
+      case WatchMessage.Failed(long id, String reason, long revision) ->
+          withHeader(revision, cancellation(id).setCancelReason(reason));
+      case WatchMessage.Progress(long id, long revision) ->
+          withHeader(revision, WatchResponse.newBuilder().setWatchId(id));
+      case WatchMessage.Aborted _ ->
+          throw new IllegalArgumentException("an aborted response has no encoding");
+    };
   }
 
-  @Override
-  public List<ByteString> rejected(WatchMessage.Rejected message) {
-    return withHeader(
-        message, cancellation(INVALID_WATCH_ID).setCreated(true).setCancelReason(message.reason()));
-  }
-
-  @Override
-  public List<ByteString> canceled(WatchMessage.Canceled message) {
-    return withHeader(message, cancellation(message.watchId()));
-  }
-
-  @Override
-  public List<ByteString> compacted(WatchMessage.Compacted message) {
-    return withHeader(
-        message, cancellation(message.watchId()).setCompactRevision(message.compactRevision()));
-  }
-
-  @Override
-  public List<ByteString> failed(WatchMessage.Failed message) {
-    return withHeader(message, cancellation(message.watchId()).setCancelReason(message.reason()));
-  }
-
-  @Override
-  public List<ByteString> progress(WatchMessage.Progress message) {
-    return withHeader(message, WatchResponse.newBuilder().setWatchId(message.watchId()));
-  }
-
-  @Override
-  public List<ByteString> events(WatchMessage.Events message) {
+  private List<ByteString> encodeEvents(WatchMessage.Events message) {
     List<EncodedEvent> events = message.events();
     ByteString[] parts = new ByteString[2 + events.size()];
     parts[0] = header(message.revision());
@@ -74,21 +64,6 @@ final class WatchResponseEncoder implements WatchMessage.Visitor<List<ByteString
       parts[2 + i] = events.get(i).field();
     }
     return Arrays.asList(parts);
-  }
-
-  @Override
-  public List<ByteString> start(WatchMessage.Start message) {
-    return List.of(header(message.revision()), eventFields(message.watchId(), message.fragment()));
-  }
-
-  @Override
-  public List<ByteString> part(WatchMessage.Part message) {
-    return message.bytes();
-  }
-
-  @Override
-  public List<ByteString> aborted(WatchMessage.Aborted message) {
-    throw new IllegalArgumentException("an aborted response has no encoding");
   }
 
   private static ByteString eventFields(long id, boolean fragment) {
@@ -126,7 +101,7 @@ final class WatchResponseEncoder implements WatchMessage.Visitor<List<ByteString
     return header.field;
   }
 
-  private List<ByteString> withHeader(WatchMessage message, WatchResponse.Builder fields) {
-    return List.of(header(message.revision()), fields.build().toByteString());
+  private List<ByteString> withHeader(long revision, WatchResponse.Builder fields) {
+    return List.of(header(revision), fields.build().toByteString());
   }
 }

@@ -37,7 +37,7 @@ final class WatchResponseEncoderTest {
                 .build()
                 .toByteString(),
             ByteString.copyFrom(
-                encoder.events(new WatchMessage.Events(watchId, revision, events, false, 0))));
+                encoder.encode(new WatchMessage.Events(watchId, revision, events, false, 0))));
       }
     }
   }

@@ -336,11 +336,11 @@ public final class HistoryChecker {
           kvOperation,
           success);
     }
-    violations.addAll(kvOperation.request().accept(new ResponseChecker(kvOperation, success)));
+    violations.addAll(new ResponseChecker(kvOperation, success).check());
   }
 
   /** Checks the contents of a response against the event log. */
-  private final class ResponseChecker implements KvRequest.Visitor<List<Violation>> {
+  private final class ResponseChecker {
     private final KvOperation kvOperation;
     private final Success success;
 
@@ -349,20 +349,19 @@ public final class HistoryChecker {
       this.success = success;
     }
 
-    @Override
-    public List<Violation> put(KvRequest.Put put) {
-      return expectPrevious(Stream.of(StringKeyRange.of(put.key())));
+    List<Violation> check() {
+      return switch (kvOperation.request()) {
+        case KvRequest.Put(String key, _) -> expectPrevious(Stream.of(StringKeyRange.of(key)));
+        case KvRequest.Delete(String key) ->
+            success.changed()
+                ? expectPrevious(Stream.of(StringKeyRange.of(key)))
+                : expect(WRONG_READ, List.of(), log.rangeAt(key, "", success.revision()));
+        case KvRequest.Txn txn -> checkTxn(txn);
+        case KvRequest.Read read -> checkRead(read);
+      };
     }
 
-    @Override
-    public List<Violation> delete(KvRequest.Delete delete) {
-      return success.changed()
-          ? expectPrevious(Stream.of(StringKeyRange.of(delete.key())))
-          : expect(WRONG_READ, List.of(), log.rangeAt(delete.key(), "", success.revision()));
-    }
-
-    @Override
-    public List<Violation> txn(KvRequest.Txn txn) {
+    private List<Violation> checkTxn(KvRequest.Txn txn) {
       if (success.changed()) {
         return expectPrevious(
             Stream.concat(
@@ -377,8 +376,7 @@ public final class HistoryChecker {
           : expect(WRONG_READ, success.kvs(), compared);
     }
 
-    @Override
-    public List<Violation> read(KvRequest.Read read) {
+    private List<Violation> checkRead(KvRequest.Read read) {
       long revision = read.revision() == 0 ? success.revision() : read.revision();
       List<KeyValue> all = rangesAt(Stream.of(read.range()), revision);
       if (success.count() != all.size()) {

@@ -23,28 +23,16 @@ public sealed interface KvRequest {
     return Map.of();
   }
 
-  <R> R accept(Visitor<R> visitor);
-
   /** A put of one key, with {@code prev_kv}. */
   record Put(String key, String value) implements KvRequest {
     @Override
     public Map<String, String> puts() {
       return Map.of(key, value);
     }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.put(this);
-    }
   }
 
   /** A delete of one key, with {@code prev_kv}. */
-  record Delete(String key) implements KvRequest {
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.delete(this);
-    }
-  }
+  record Delete(String key) implements KvRequest {}
 
   /**
    * A transaction. If all comparisons hold it writes, with {@code prev_kv}; otherwise it reads the
@@ -86,11 +74,6 @@ public sealed interface KvRequest {
           || puts.containsKey(other)
           || deletes.stream().anyMatch(range -> range.contains(other));
     }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.txn(this);
-    }
   }
 
   /**
@@ -116,21 +99,5 @@ public sealed interface KvRequest {
     public boolean touches(String other) {
       return range.contains(other);
     }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.read(this);
-    }
-  }
-
-  /** A visitor over the kinds of request. */
-  interface Visitor<R> {
-    R put(Put put);
-
-    R delete(Delete delete);
-
-    R txn(Txn txn);
-
-    R read(Read read);
   }
 }

@@ -10,7 +10,6 @@ import java.util.Optional;
  * :ok}, {@code :fail} and {@code :info} completions.
  */
 public sealed interface KvResult {
-  <R> R accept(Visitor<R> visitor);
 
   /**
    * A successful response ({@code :ok}).
@@ -32,11 +31,6 @@ public sealed interface KvResult {
     public Success(long memberId, long revision, boolean changed, List<KeyValue> kvs) {
       this(memberId, revision, changed, kvs, kvs.size());
     }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.success(this);
-    }
   }
 
   /** A definite failure ({@code :fail}): the operation did not take effect. */
@@ -45,72 +39,21 @@ public sealed interface KvResult {
     boolean is(EtcdError expected) {
       return error.endsWith(expected.message());
     }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.rejected(this);
-    }
   }
 
   /**
    * An indeterminate failure ({@code :info}), such as a timeout: the operation may or may not have
    * taken effect.
    */
-  record Unknown(String error) implements KvResult {
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.unknown(this);
-    }
-  }
+  record Unknown(String error) implements KvResult {}
 
   /** Returns the response if the operation succeeded. */
   default Optional<Success> success() {
-    return accept(
-        new Visitor<>() {
-          @Override
-          public Optional<Success> success(Success success) {
-            return Optional.of(success);
-          }
-
-          @Override
-          public Optional<Success> rejected(Rejected rejected) {
-            return Optional.empty();
-          }
-
-          @Override
-          public Optional<Success> unknown(Unknown unknown) {
-            return Optional.empty();
-          }
-        });
+    return this instanceof Success success ? Optional.of(success) : Optional.empty();
   }
 
   /** Returns whether the operation definitely did not take effect. */
   default boolean isRejected() {
-    return accept(
-        new Visitor<>() {
-          @Override
-          public Boolean success(Success success) {
-            return false;
-          }
-
-          @Override
-          public Boolean rejected(Rejected rejected) {
-            return true;
-          }
-
-          @Override
-          public Boolean unknown(Unknown unknown) {
-            return false;
-          }
-        });
-  }
-
-  /** A visitor over the kinds of result. */
-  interface Visitor<R> {
-    R success(Success success);
-
-    R rejected(Rejected rejected);
-
-    R unknown(Unknown unknown);
+    return this instanceof Rejected;
   }
 }

@@ -41,60 +41,55 @@ public final class RecordingClient {
   /** Sends the request without retrying, blocks until it completes, and records the operation. */
   public KvResult execute(KvRequest kvRequest) {
     long startNanos = System.nanoTime();
-    KvResult kvResult = kvRequest.accept(new Sender());
+    KvResult kvResult = send(kvRequest);
     history.accept(new KvOperation(name, kvRequest, startNanos, System.nanoTime(), kvResult));
     return kvResult;
   }
 
-  private final class Sender implements KvRequest.Visitor<KvResult> {
-    @Override
-    public KvResult put(KvRequest.Put put) {
-      return toResult(
-          client.put(putRequest(put.key(), put.value())),
-          response -> success(response.getHeader(), true, prevKvs(response)));
-    }
+  private KvResult send(KvRequest request) {
+    return switch (request) {
+      case KvRequest.Put(String key, String value) ->
+          toResult(
+              client.put(putRequest(key, value)),
+              response -> success(response.getHeader(), true, prevKvs(response)));
+      case KvRequest.Delete(String key) ->
+          toResult(
+              client.delete(deleteRequest(StringKeyRange.of(key))),
+              response ->
+                  success(
+                      response.getHeader(), response.getDeleted() > 0, response.getPrevKvsList()));
+      case KvRequest.Txn txn -> toResult(client.txn(txnRequest(txn)), RecordingClient::txnSuccess);
+      case KvRequest.Read read ->
+          toResult(client.range(rangeRequest(read)), RecordingClient::rangeSuccess);
+    };
+  }
 
-    @Override
-    public KvResult delete(KvRequest.Delete delete) {
-      return toResult(
-          client.delete(deleteRequest(StringKeyRange.of(delete.key()))),
-          response ->
-              success(response.getHeader(), response.getDeleted() > 0, response.getPrevKvsList()));
-    }
+  private static TxnRequest txnRequest(KvRequest.Txn txn) {
+    TxnRequest.Builder request = TxnRequest.newBuilder();
+    txn.expectedModRevisions()
+        .forEach((key, modRevision) -> {
+          request
+              .addCompareBuilder()
+              .setKey(bytes(key))
+              .setTarget(Compare.CompareTarget.MOD)
+              .setModRevision(modRevision);
+          request.addFailureBuilder().getRequestRangeBuilder().setKey(bytes(key));
+        });
+    txn.puts()
+        .forEach((key, value) -> request.addSuccessBuilder().setRequestPut(putRequest(key, value)));
+    txn.deletes()
+        .forEach(range -> request.addSuccessBuilder().setRequestDeleteRange(deleteRequest(range)));
+    return request.build();
+  }
 
-    @Override
-    public KvResult txn(KvRequest.Txn txn) {
-      TxnRequest.Builder request = TxnRequest.newBuilder();
-      txn.expectedModRevisions()
-          .forEach((key, modRevision) -> {
-            request
-                .addCompareBuilder()
-                .setKey(bytes(key))
-                .setTarget(Compare.CompareTarget.MOD)
-                .setModRevision(modRevision);
-            request.addFailureBuilder().getRequestRangeBuilder().setKey(bytes(key));
-          });
-      txn.puts()
-          .forEach(
-              (key, value) -> request.addSuccessBuilder().setRequestPut(putRequest(key, value)));
-      txn.deletes()
-          .forEach(
-              range -> request.addSuccessBuilder().setRequestDeleteRange(deleteRequest(range)));
-      return toResult(client.txn(request.build()), RecordingClient::txnSuccess);
-    }
-
-    @Override
-    public KvResult read(KvRequest.Read read) {
-      RangeRequest request =
-          RangeRequest.newBuilder()
-              .setKey(bytes(read.range().key()))
-              .setRangeEnd(bytes(read.range().end()))
-              .setLimit(read.limit())
-              .setRevision(read.revision())
-              .setSerializable(read.serializable())
-              .build();
-      return toResult(client.range(request), RecordingClient::rangeSuccess);
-    }
+  private static RangeRequest rangeRequest(KvRequest.Read read) {
+    return RangeRequest.newBuilder()
+        .setKey(bytes(read.range().key()))
+        .setRangeEnd(bytes(read.range().end()))
+        .setLimit(read.limit())
+        .setRevision(read.revision())
+        .setSerializable(read.serializable())
+        .build();
   }
 
   private static PutRequest putRequest(String key, String value) {
@@ -118,21 +113,13 @@ public final class RecordingClient {
   }
 
   private static <T> KvResult toResult(CallResult<T> callResult, Function<T, KvResult> onSuccess) {
-    return callResult.accept(
-        new CallResult.Visitor<>() {
-          @Override
-          public KvResult onSuccess(T response) {
-            return onSuccess.apply(response);
-          }
-
-          @Override
-          public KvResult onFailure(Status status) {
-            String error = status.getCode() + " " + status.getDescription();
-            return isDefiniteFailure(status)
-                ? new KvResult.Rejected(error)
-                : new KvResult.Unknown(error);
-          }
-        });
+    return switch (callResult) {
+      case CallResult.Success<T>(T response) -> onSuccess.apply(response);
+      case CallResult.Failure<T>(Status status) ->
+          isDefiniteFailure(status)
+              ? new KvResult.Rejected(callResult.describe())
+              : new KvResult.Unknown(callResult.describe());
+    };
   }
 
   /** Returns whether the status guarantees that the operation did not take effect. */
