@@ -103,7 +103,8 @@ final class MetadataCommandTest {
         run(1, command));
     Files.createFile(data.resolve("member/identity"));
     assertEquals(
-        "Error: " + TidemarkVersion.earlierRelease("the data directory " + data) + "\n",
+        "Error: Tidemark %s cannot use the data directory %s: %s\n"
+            .formatted(TidemarkVersion.TIDEMARK, data, TidemarkVersion.earlierRelease("it")),
         run(1, command));
   }
 }

@@ -45,7 +45,9 @@ public record MemberMetadata(MetadataRecord fields) {
    * @param action what the member is about to do, such as "join cluster 7"
    */
   public static Optional<String> checkLevel(String action, int level, String release) {
-    if (release.equals("0.4")) { // its level 1 has other formats than that of later releases
+    // The levels start again at 1 in release 0.5, so the number alone does not identify the
+    // formats.
+    if (release.matches("0\\.[1-4]")) {
       return Optional.of(
           "Tidemark %s cannot %s: %s"
               .formatted(TidemarkVersion.TIDEMARK, action, TidemarkVersion.earlierRelease("it")));

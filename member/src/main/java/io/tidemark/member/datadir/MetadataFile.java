@@ -2,7 +2,6 @@ package io.tidemark.member.datadir;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.tidemark.api.metadatapb.MetadataRecord;
-import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.common.concurrent.DaemonThreads;
 import io.tidemark.common.io.DurableFiles;
 import io.tidemark.raftcore.CorruptDataException;
@@ -17,6 +16,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the {@link MemberMetadata} of a data directory: the serialized record and its CRC-32C, in
@@ -34,9 +34,6 @@ public final class MetadataFile {
 
   /** The name of a file that is locked while the record is created. */
   public static final String LOCK_NAME = "metadata.lock";
-
-  /** The file that marks the directory of a release that this one cannot upgrade. */
-  private static final String UNSUPPORTED_NAME = "identity";
 
   private final Path directory;
   private volatile MemberMetadata metadata;
@@ -67,19 +64,9 @@ public final class MetadataFile {
    *     includes the remedy
    */
   public static Optional<MemberMetadata> read(Path directory) throws IOException {
-    if (Files.exists(directory.resolve(UNSUPPORTED_NAME))) {
-      throw new IOException(
-          TidemarkVersion.earlierRelease("the data directory " + directory.getParent()));
-    }
-    Path file = directory.resolve(Files.exists(directory.resolve(NAME)) ? NAME : PENDING_NAME);
-    if (!Files.exists(file)) {
+    MetadataRecord fields = readFields(directory);
+    if (fields == null) {
       return Optional.empty();
-    }
-    MetadataRecord fields;
-    try {
-      fields = decode(Files.readAllBytes(file));
-    } catch (IOException e) {
-      throw RecoveryAdvice.openFailure("the member's metadata", file, e);
     }
     Optional<String> error =
         MemberMetadata.checkLevel(
@@ -90,6 +77,22 @@ public final class MetadataFile {
       throw new IOException(error.get());
     }
     return Optional.of(new MemberMetadata(fields));
+  }
+
+  private static @Nullable MetadataRecord readFields(Path directory) throws IOException {
+    // Up to release 0.3, this file took the place of the record. Such a directory is not empty.
+    if (Files.exists(directory.resolve("identity"))) {
+      return MetadataRecord.newBuilder().setFeatureLevelRelease("0.3").build();
+    }
+    Path file = directory.resolve(Files.exists(directory.resolve(NAME)) ? NAME : PENDING_NAME);
+    if (!Files.exists(file)) {
+      return null;
+    }
+    try {
+      return decode(Files.readAllBytes(file));
+    } catch (IOException e) {
+      throw RecoveryAdvice.openFailure("the member's metadata", file, e);
+    }
   }
 
   private static MetadataRecord decode(byte[] content) throws IOException {

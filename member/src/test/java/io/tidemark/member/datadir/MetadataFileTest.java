@@ -128,24 +128,20 @@ final class MetadataFileTest {
   }
 
   @Test
-  void rejectsTheDirectoryOfAnUnsupportedRelease() throws IOException {
-    Files.writeString(directory.resolve("identity"), "1 a c\n");
-    assertEquals(
-        TidemarkVersion.earlierRelease("the data directory " + directory.getParent()), readError());
-  }
+  void rejectsEitherLayoutOfAnUnsupportedReleaseWithOneRemedy() throws IOException {
+    String refusal =
+        ("Tidemark %s cannot use the data directory %s: it belongs to a Tidemark release before 0.5,"
+                + " which this release cannot upgrade; nothing was changed. Run `snapshot save` with"
+                + " that release, and `snapshot restore` with this one")
+            .formatted(TidemarkVersion.TIDEMARK, directory.getParent());
+    Path identity = Files.writeString(directory.resolve("identity"), "1 a c\n");
+    assertEquals(refusal, readError());
 
-  @Test
-  void rejectsTheFirstLevelOfAnUnsupportedRelease() throws IOException {
+    Files.delete(identity);
     MetadataRecord earlier =
         MEMBER.fields().toBuilder().setFeatureLevel(1).setFeatureLevelRelease("0.4").build();
     MetadataFile.write(directory, new MemberMetadata(earlier));
-    assertEquals(
-        "Tidemark %s cannot use the data directory %s: %s"
-            .formatted(
-                TidemarkVersion.TIDEMARK,
-                directory.getParent(),
-                TidemarkVersion.earlierRelease("it")),
-        readError());
+    assertEquals(refusal, readError());
   }
 
   @Test

@@ -167,12 +167,6 @@ public final class EntryCodec {
       header =
           LogEntry.parseFrom(entry.substring(0, Math.min(entry.size(), HEADER_BYTES))).getHeader();
     } catch (IOException e) {
-      // An entry of those releases begins with its format number, which is not a valid tag.
-      if (entry.byteAt(0) == 1 || entry.byteAt(0) == 2) {
-        throw new EntryFormatException(
-            "the entry is from a Tidemark release before 0.5, which cannot be in one cluster with"
-                + " this release");
-      }
       throw new EntryFormatException("unreadable entry header: " + e.getMessage(), e);
     }
     // Only if all four fields are set does the header take exactly these bytes.

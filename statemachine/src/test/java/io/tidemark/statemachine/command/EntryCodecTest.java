@@ -139,18 +139,6 @@ final class EntryCodecTest {
     }
   }
 
-  /** Empty members of two releases can elect a leader before they know each other's release. */
-  @Test
-  void namesTheReleaseOfAnEntryInAnEarlierFormat() {
-    for (String format : List.of("01", "02")) {
-      ByteString entry = ByteString.fromHex(format + "00".repeat(40));
-      assertEquals(
-          "the entry is from a Tidemark release before 0.5, which cannot be in one cluster with"
-              + " this release",
-          assertThrows(EntryFormatException.class, () -> EntryCodec.decode(entry)).getMessage());
-    }
-  }
-
   @Test
   void rejectsMalformedEntries() throws IOException {
     LogEntry.Builder negativeTime = LogEntry.parseFrom(entry(List.of())).toBuilder();
