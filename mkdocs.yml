@@ -110,7 +110,7 @@ nav:
           - internals/known-bugs-tests.md
       - Design decisions:
           - adr/index.md
-          - 1. Java 17 and the launcher: adr/0001-java-and-the-launcher.md
+          - 1. Java 25 and the launcher: adr/0001-java-and-the-launcher.md
           - 2. Dependencies: adr/0002-dependencies.md
           - 3. gRPC and HTTP on one port: adr/0003-grpc-and-http-on-one-port.md
           - 4. Storage layout: adr/0004-storage-layout.md

@@ -29,8 +29,7 @@ copy_sources() {
     tar -c --null -T - -f -) | tar -x -C "$1" -f -
 }
 
-# Sets JDK (a directory) and JDK_VERSION to TIDEMARK_JAVA_HOME, or else to the newest JDK installed:
-# from JDK 25 on, the AOT cache makes members start much faster.
+# Sets JDK (a directory) and JDK_VERSION to TIDEMARK_JAVA_HOME, or else to the newest JDK installed.
 find_jdk() {
   local candidate candidates=("${TIDEMARK_JAVA_HOME:-}") on_path rank best=0
   if [ -z "${TIDEMARK_JAVA_HOME:-}" ]; then
@@ -41,22 +40,11 @@ find_jdk() {
     [[ -x $candidate/bin/java && -r $candidate/release ]] || continue
     [[ $(<"$candidate/release") =~ JAVA_VERSION=\"(([0-9]+)(\.[0-9]+\.([0-9]+))?) ]] || continue
     rank=$((BASH_REMATCH[2] * 1000 + ${BASH_REMATCH[4]:-0}))
+    # shellcheck disable=SC2034 # used by the scripts that source this file
     if ((rank > best)); then best=$rank JDK=$candidate JDK_VERSION=${BASH_REMATCH[1]}; fi
   done
-  ((best >= 17000)) || die "no JDK 17 or newer in ${TIDEMARK_JAVA_HOME:-JAVA_HOME, PATH or /usr/lib/jvm}; install one"
+  ((best >= 25000)) || die "no JDK 25 or newer in ${TIDEMARK_JAVA_HOME:-JAVA_HOME, PATH or /usr/lib/jvm}; install one"
 }
-
-# Prints the directory of a JDK 17, the oldest Java that the jars support. Fails if none is installed.
-find_jdk_17() {
-  local release
-  for release in /usr/lib/jvm/*/release /Library/Java/JavaVirtualMachines/*/Contents/Home/release; do
-    if grep -qs '^JAVA_VERSION="17[."]' "$release"; then echo "${release%/*}" && return; fi
-  done
-  return 1
-}
-
-# Whether the JDK is older than a feature release.
-jdk_before() { [ "${JDK_VERSION%%.*}" -lt "$1" ]; }
 
 # exec_installed NAME ARGUMENTS: runs a script of the installation in this shell, on find_jdk's JDK.
 exec_installed() {
@@ -90,8 +78,8 @@ exec_devtool() {
   fi
   for module in "${modules[@]}"; do path+=:$ROOT/$module/target/classes; done
   find_jdk
-  if ! jdk_before 24; then set -- --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow "$@"; fi
-  exec "$JDK/bin/java" -XX:+UseSerialGC -XX:-UsePerfData -cp "$path" "$@"
+  exec "$JDK/bin/java" -XX:+UseSerialGC -XX:-UsePerfData \
+    --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -cp "$path" "$@"
 }
 
 # Sets REPLY to the letter for the state of a process, or to nothing.

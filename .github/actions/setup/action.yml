@@ -1,15 +1,12 @@
 name: Set up the toolchains
-description: Installs JDK 17 and 25, Maven, Go, Python, Node.js and GCC, and restores the tools that scripts/tools built earlier.
+description: Installs JDK 25, Maven, Go, Python, Node.js and GCC, and restores the tools that scripts/tools built earlier.
 runs:
   using: composite
   steps:
-    # Maven uses the JDK that is listed last.
     - uses: actions/setup-java@v4
       with:
         distribution: temurin
-        java-version: |
-          17
-          25
+        java-version: 25
         cache: maven
     - uses: stCarolas/setup-maven@v5
       with:
@@ -30,7 +27,6 @@ runs:
         key: tools-${{ runner.os }}-${{ github.job }}-${{ hashFiles('it-tests/etcd/go.sum', 'scripts/tools') }}
     - shell: bash
       run: |
-        sudo ln -s "$JAVA_HOME_17_X64" /usr/lib/jvm/jdk-17
         "$CONDA/bin/conda" create -qy -p "$RUNNER_TEMP/gcc" --override-channels -c conda-forge gcc=16
         echo "$RUNNER_TEMP/gcc/bin" >>"$GITHUB_PATH"
         # etcd's test suites run in network namespaces, which Ubuntu denies to unprivileged users.

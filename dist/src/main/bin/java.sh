@@ -6,11 +6,11 @@ jdk=${JAVA_HOME:-}
 if [ -d "${home:?}/runtime" ]; then jdk=$home/runtime; fi # in the image and the Debian package
 jdk=${TIDEMARK_JAVA_HOME:-$jdk}
 java=$(command -v "${jdk:+$jdk/bin/}java") ||
-  die "no java in ${jdk:-PATH}; install Java 17 or newer, and set JAVA_HOME or TIDEMARK_JAVA_HOME to it"
+  die "no java in ${jdk:-PATH}; install Java 25 or newer, and set JAVA_HOME or TIDEMARK_JAVA_HOME to it"
 jdk=$(readlink -f "$java")
 release=$(cat "${jdk%/bin/java}/release" 2>/dev/null) || true # absent if java is a wrapper script
-if [[ $release =~ JAVA_VERSION=\"([0-9]+) ]]; then feature=${BASH_REMATCH[1]}; else feature=17; fi
-((feature >= 17)) || die "$java is too old; set JAVA_HOME or TIDEMARK_JAVA_HOME to Java 17 or newer"
+if [[ $release =~ JAVA_VERSION=\"([0-9]+) ]]; then feature=${BASH_REMATCH[1]}; else feature=25; fi
+((feature >= 25)) || die "$java is too old; set JAVA_HOME or TIDEMARK_JAVA_HOME to Java 25 or newer"
 
 # JDK 25 may use an AOT cache that was made from other jars, so the name is a checksum of the JDK's
 # version and our jars. The manifest of tidemark.jar names the other jars with their versions.
@@ -23,7 +23,7 @@ flags=("-Djava.library.path=$home/lib/native:$home/lib/native/META-INF/native"
   --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow -XX:-UsePerfData
   -Xlog:disable -Xlog:all=error:stderr) # by default the JVM logs to standard output
 if [ -d /sys/kernel/mm/transparent_hugepage ]; then flags+=(-XX:+UseTransparentHugePages); fi
-# A member replaces final fields of Ratis (docs/internals/ratis.md). JDK 26 warns of that (JEP 500); older JDKs reject the flag.
+# A member replaces final fields of Ratis (docs/internals/ratis.md). JDK 26 warns of that (JEP 500); JDK 25 rejects the flag.
 if ((feature >= 26)); then flags+=(--enable-final-field-mutation=ALL-UNNAMED); fi
 
 c1_only=-XX:TieredStopAtLevel=1
@@ -37,13 +37,10 @@ use_cache() {
     if [ -r "$file" ]; then flags+=("-XX:AOTCache=$file"); fi
   done
   if [ -r "$cache.options" ]; then flags+=("@$cache.options"); fi
-  if [ -r "$cache.jsa" ]; then flags+=("-XX:SharedArchiveFile=$cache.jsa"); fi
 }
 
 # The method profiles in the cache are those of a member under load.
-ignore_profiles() {
-  if ((feature >= 25)); then flags+=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining); fi
-}
+ignore_profiles() { flags+=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining); }
 
 # Appends the user's flags. The last value of a flag wins, but two selected GCs are an error.
 add_flags() {

@@ -34,20 +34,7 @@ final class Terminals {
     }
   }
 
-  /**
-   * Since Java 22, a console can exist without a terminal, and only {@code Console.isTerminal}
-   * distinguishes the two.
-   */
   private static boolean isInteractive(@Nullable Console console) {
-    if (console == null) {
-      return false;
-    }
-    try {
-      return Boolean.TRUE.equals(Console.class.getMethod("isTerminal").invoke(console));
-    } catch (NoSuchMethodException olderJava) {
-      return true;
-    } catch (ReflectiveOperationException e) {
-      return false;
-    }
+    return console != null && console.isTerminal();
   }
 }

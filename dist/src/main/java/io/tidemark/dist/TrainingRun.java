@@ -29,8 +29,7 @@ import java.util.stream.Stream;
 
 /**
  * Exercises what a member does at startup and in production, and what {@code tidemarkctl} does, so
- * that the JVM can write one AOT cache or CDS archive when it exits. {@code bin/train} runs this
- * class.
+ * that the JVM can write one AOT cache when it exits. {@code bin/train} runs this class.
  *
  * <p>A leader and two followers run in this JVM on loopback ports, and all receive requests. One of
  * them restarts from its data directory, and then the leader fails. The run is done once in

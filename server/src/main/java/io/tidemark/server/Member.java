@@ -320,11 +320,6 @@ public final class Member implements AutoCloseable {
     }
   }
 
-  /** Keeps RocksDB's compactions from delaying the exit of such a process. */
-  void cancelBackgroundWork() {
-    raft.cancelBackgroundWork();
-  }
-
   private void addTransportMetrics(Scrape scrape, @Nullable TransportServer metricsTransport) {
     scrape.addConnections(transport.connectionQuota());
     scrape.addTls("client", transport.tlsStats());

@@ -1,8 +1,8 @@
 package io.tidemark.server;
 
-import java.lang.invoke.MethodHandle;
-import java.lang.reflect.Array;
-import java.util.Optional;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.ValueLayout;
 import sun.misc.Signal;
 
 /**
@@ -38,35 +38,19 @@ final class ProcessExit {
 
   /**
    * Exits at once, from a shutdown hook. Even {@link Runtime#halt} runs RocksDB's destructors,
-   * which wait for a flush with its many fsyncs. Returns only on a JDK without {@code
-   * java.lang.foreign}, which is also why that is called by reflection.
+   * which wait for a flush with its many fsyncs. Does not return.
    */
+  @SuppressWarnings("restricted") // RocksDB needs native access anyway.
   static void exitWithoutCleanup() {
+    Linker linker = Linker.nativeLinker();
     try {
-      Class<?> linkerType = foreign("Linker");
-      Object linker = linkerType.getMethod("nativeLinker").invoke(null);
-      Object libc = linkerType.getMethod("defaultLookup").invoke(linker);
-      Optional<?> symbol =
-          (Optional<?>)
-              foreign("SymbolLookup").getMethod("find", String.class).invoke(libc, "_exit");
-      Object parameters = Array.newInstance(foreign("MemoryLayout"), 1);
-      Array.set(parameters, 0, foreign("ValueLayout").getField("JAVA_INT").get(null));
-      Class<?> descriptorType = foreign("FunctionDescriptor");
-      Object descriptor =
-          descriptorType.getMethod("ofVoid", parameters.getClass()).invoke(null, parameters);
-      Object options = Array.newInstance(foreign("Linker$Option"), 0);
-      Object exit =
-          linkerType
-              .getMethod(
-                  "downcallHandle", foreign("MemorySegment"), descriptorType, options.getClass())
-              .invoke(linker, symbol.orElseThrow(), descriptor, options);
-      ((MethodHandle) exit).invokeExact(status);
-    } catch (Throwable unavailable) {
-      // The caller goes on with an ordinary exit.
+      linker
+          .downcallHandle(
+              linker.defaultLookup().findOrThrow("_exit"),
+              FunctionDescriptor.ofVoid(ValueLayout.JAVA_INT))
+          .invokeExact(status);
+    } catch (Throwable e) {
+      throw new IllegalStateException("cannot call the C library's _exit", e);
     }
-  }
-
-  private static Class<?> foreign(String name) throws ClassNotFoundException {
-    return Class.forName("java.lang.foreign." + name);
   }
 }

@@ -50,11 +50,11 @@ final class NotifyAllocationTest {
         InMemoryWatchHistory.Op op = new InMemoryWatchHistory.Op("k" + i % 100, "v");
         entries.add(List.of(Objects.requireNonNull(harness.model.write(List.of(op)))));
       }
-      long before = threads.getThreadAllocatedBytes(Thread.currentThread().getId());
+      long before = threads.getCurrentThreadAllocatedBytes();
       for (List<RevisionBatch> entry : entries) {
         harness.store.notify(entry);
       }
-      long after = threads.getThreadAllocatedBytes(Thread.currentThread().getId());
+      long after = threads.getCurrentThreadAllocatedBytes();
       least = Math.min(least, after - before);
     }
     return least;

@@ -56,7 +56,7 @@ public enum HandshakeFailureLogger {
     if (text.contains("Empty client certificate chain")) {
       return "tls: client didn't provide a certificate";
     }
-    // Newer JDKs prefix the certificate error with the TLS alert, so use the cause's message.
+    // The JDK prefixes the certificate error with the TLS alert, so use the cause's message.
     return "tls: "
         + (cause.getCause() instanceof CertificateException check ? check.getMessage() : text);
   }

@@ -3,12 +3,10 @@ package io.tidemark.it.deploy;
 import static io.tidemark.it.deploy.Commands.at;
 import static io.tidemark.it.deploy.Commands.run;
 import static io.tidemark.it.deploy.Commands.strings;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
 import io.tidemark.clusterconfig.TidemarkVersion;
-import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.Product;
 import java.io.IOException;
@@ -31,7 +29,6 @@ record ContainerImage(Path root, List<String> command, String path) {
 
   /** Returns the image of the current installation. Test JVMs build it once and share it. */
   static synchronized ContainerImage get() throws IOException {
-    assumeTrue(ClusterSpec.installedJdk(25).isPresent(), "building the image needs JDK 25");
     Path config = Files.createDirectories(OUTPUT).resolve("bundle/config.json");
     try (FileChannel lock =
         FileChannel.open(

@@ -144,13 +144,13 @@ class JvmRemediesIT {
 
   @ParameterizedTest
   @CsvSource({
-    "missing, JAVA_HOME, 'install Java 17 or newer, and set JAVA_HOME or TIDEMARK_JAVA_HOME to it'",
-    "old, TIDEMARK_JAVA_HOME, set JAVA_HOME or TIDEMARK_JAVA_HOME to Java 17 or newer"
+    "missing, JAVA_HOME, 'install Java 25 or newer, and set JAVA_HOME or TIDEMARK_JAVA_HOME to it'",
+    "old, TIDEMARK_JAVA_HOME, set JAVA_HOME or TIDEMARK_JAVA_HOME to Java 25 or newer"
   })
   void theLauncherUsesTheJavaInEitherVariable(String wrong, String variable, String remedy) {
     shell(
         cluster,
-        "mkdir -p old/bin; install /dev/null old/bin/java; echo 'JAVA_VERSION=\"11.0.2\"' >old/release");
+        "mkdir -p old/bin; install /dev/null old/bin/java; echo 'JAVA_VERSION=\"24.0.2\"' >old/release");
     member.setProgram(Product.installation().resolve("bin/tidemark"));
     member.setSpec(spec.withEnvironment(Map.of("TIDEMARK_JAVA_HOME", "", "JAVA_HOME", wrong)));
     failToStart(member, remedy);
@@ -187,7 +187,7 @@ class JvmRemediesIT {
     member.kill();
 
     assertSucceeds(train.run(Duration.ofMinutes(8)));
-    shell(cluster, "test -s copy/cache/*.[aj]??");
+    shell(cluster, "test -s copy/cache/*.aot");
     assertStartsWithTheKey();
   }
 

@@ -39,7 +39,6 @@ import java.util.zip.ZipFile;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -194,12 +193,12 @@ class LauncherIT {
     ExternalCommand launcher = installedLauncher().env(unset).env(Map.of("JAVA_HOME", "/second"));
     Result first = launcher.env(Map.of("TIDEMARK_JAVA_HOME", "/first")).run(TIMEOUT);
     assertEquals(1, first.exitCode());
-    assertTrue(first.err().contains("no java in /first; install Java 17"), first::describe);
+    assertTrue(first.err().contains("no java in /first; install Java 25"), first::describe);
     assertTrue(launcher.run(TIMEOUT).err().contains("no java in /second;"));
 
     Path bin = Files.createDirectories(directory.resolve("old/bin"));
     assertTrue(Files.createFile(bin.resolve("java")).toFile().setExecutable(true));
-    Files.writeString(bin.resolveSibling("release"), "JAVA_VERSION=\"11.0.2\"\n");
+    Files.writeString(bin.resolveSibling("release"), "JAVA_VERSION=\"24.0.2\"\n");
     Result old =
         installedLauncher()
             .env(unset)
@@ -296,41 +295,9 @@ class LauncherIT {
     assertFalse(usesCache(launcher));
   }
 
-  /** The gate trains on the newest JDK. Older ones write another kind of cache. */
-  @Test
-  @Tag("long")
-  @Timeout(600)
-  void trainsOnTheOldestSupportedJdk() {
-    Path copy = directory.resolve("copy");
-    Map<String, String> jdk =
-        Map.of(
-            "TIDEMARK_JAVA_HOME",
-            ClusterSpec.installedJdk(17)
-                .orElseGet(() -> abort("JDK 17 is not installed"))
-                .toString());
-    Result trained =
-        ExternalCommand.of(
-                "sh",
-                "-c",
-                "mkdir \"$0\" && cp -Rp bin conf lib \"$0\" && \"$0/bin/train\"",
-                copy.toString())
-            .inDirectory(Product.installation())
-            .env(jdk)
-            .run(Duration.ofMinutes(8));
-    assertEquals(0, trained.exitCode(), trained::describe);
-    Result loaded =
-        ExternalCommand.of(copy.resolve("bin/tidemark").toString(), "--help")
-            .env(jdk)
-            .env(Map.of("TIDEMARK_JVM_FLAGS", "-Xshare:on -Xlog:class+load"))
-            .run(TIMEOUT);
-    assertTrue(
-        loaded.out().contains("io.tidemark.server.Main source: shared objects file"),
-        loaded::describe);
-  }
-
   private static boolean usesCache(ExternalCommand launcher) {
     Map<String, String> flags = Map.of("TIDEMARK_JVM_FLAGS", "-XX:+PrintVMOptions -version");
-    return launcher.env(flags).run(TIMEOUT).out().matches("(?s).*(AOTCache|SharedArchiveFile)=.*");
+    return launcher.env(flags).run(TIMEOUT).out().matches("(?s).*AOTCache=.*");
   }
 
   /** Returns the JVM's effective flags. The JVM exits without starting a member. */

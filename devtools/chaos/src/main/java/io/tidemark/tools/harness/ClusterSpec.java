@@ -5,9 +5,7 @@ import io.tidemark.tools.process.MemberSpec;
 import io.tidemark.tools.process.Product;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -22,7 +20,6 @@ public final class ClusterSpec {
   final int members;
   final Product product;
   final List<String> flags = new ArrayList<>();
-  final Map<Integer, Path> jdks = new HashMap<>();
   Set<Integer> smallDisks = Set.of();
   String peerScheme = "http";
   MemberProcess.@Nullable Launcher launcher;
@@ -39,7 +36,6 @@ public final class ClusterSpec {
   private ClusterSpec with(Consumer<ClusterSpec> change) {
     ClusterSpec copy = new ClusterSpec(members, product);
     copy.flags.addAll(flags);
-    copy.jdks.putAll(jdks);
     copy.smallDisks = smallDisks;
     copy.peerScheme = peerScheme;
     copy.launcher = launcher;
@@ -85,11 +81,6 @@ public final class ClusterSpec {
     return with(copy -> copy.peerScheme = "https");
   }
 
-  /** Returns a copy in which one member runs on the given JDK. */
-  public ClusterSpec withJdk(int member, Path home) {
-    return with(copy -> copy.jdks.put(member, home));
-  }
-
   /** Returns a copy in which the given members have a small disk. Requires permission to mount. */
   public ClusterSpec smallDisks(Set<Integer> memberIndexes) {
     return with(copy -> copy.smallDisks = Set.copyOf(memberIndexes));
@@ -132,11 +123,6 @@ public final class ClusterSpec {
   /** Starts the cluster like {@link #start()}, first passing each member to {@code prepare}. */
   public ProcessCluster startAfter(Consumer<MemberProcess> prepare) {
     return ProcessCluster.start(this, prepare);
-  }
-
-  /** Returns the home of an installed JDK with the given feature version, if there is one. */
-  public static Optional<Path> installedJdk(int feature) {
-    return InstalledJdks.find(feature);
   }
 
   /** Returns the home of the JDK that {@code scripts/tidemark} selects by default. */

@@ -394,10 +394,6 @@ public final class ProcessCluster implements AutoCloseable {
     Map<String, String> environment = new HashMap<>();
     String routes = links == null ? "" : " -Dtidemark.peer.routes=" + peerRoutes(links, index);
     environment.put("TIDEMARK_JVM_FLAGS", MemberProcess.JVM_FLAGS + routes);
-    Path jdk = clusterSpec.jdks.get(index);
-    if (jdk != null) {
-      environment.put("TIDEMARK_JAVA_HOME", jdk.toString());
-    }
     List<String> preloaded = new ArrayList<>();
     if (index < clocks.size()) {
       environment.putAll(clocks.get(index).environment());

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.tidemark.it.security.tls.CertificateTable.ClientRow;
 import io.tidemark.it.security.tls.CertificateTable.PeerRow;
 import io.tidemark.it.support.RequiresEtcd37;
-import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.process.EtcdBinaries;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.MemberProcess;
@@ -24,7 +23,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
@@ -46,8 +44,7 @@ class TlsDifferentialIT {
 
   enum Target {
     ETCD,
-    TIDEMARK,
-    TIDEMARK_ON_JDK_17;
+    TIDEMARK;
 
     Product product() {
       return this == ETCD ? Product.ETCD : Product.TIDEMARK;
@@ -59,13 +56,13 @@ class TlsDifferentialIT {
   private final List<String> differences = new ArrayList<>();
 
   @ParameterizedTest
-  @EnumSource(names = {"ETCD", "TIDEMARK"})
+  @EnumSource
   void verifiesClientCertificates(Target target) throws Exception {
     verifyClients(target, TABLE.clients);
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"ETCD", "TIDEMARK"})
+  @EnumSource
   void verifiesCertificatesOfDialedPeers(Target target) throws Exception {
     assumeTrue(
         target != Target.ETCD || System.getProperty(DISABLED_EXTENSIONS) != null,
@@ -108,13 +105,6 @@ class TlsDifferentialIT {
       }
     }
     assertEquals(List.of(), differences);
-  }
-
-  @Test
-  @Tag("long")
-  void verifiesTheSameOnJdk17() throws Exception {
-    verifiesClientCertificates(Target.TIDEMARK_ON_JDK_17);
-    verifiesCertificatesOfDialedPeers(Target.TIDEMARK_ON_JDK_17);
   }
 
   @ParameterizedTest
@@ -287,13 +277,7 @@ class TlsDifferentialIT {
 
   private static MemberProcess newMember(Target target, MemberSpec spec) {
     assumeTrue(target != Target.ETCD || EtcdBinaries.hasReference(), RequiresEtcd37.REASON);
-    if (target != Target.TIDEMARK_ON_JDK_17) {
-      return new MemberProcess(target.product(), spec);
-    }
-    Optional<Path> jdk = ClusterSpec.installedJdk(17);
-    assumeTrue(jdk.isPresent(), "needs JDK 17");
-    return new MemberProcess(
-        Product.TIDEMARK, spec.withEnvironment(Map.of("TIDEMARK_JAVA_HOME", jdk.get().toString())));
+    return new MemberProcess(target.product(), spec);
   }
 
   private Path write(String name, CharSequence content) throws IOException {
