@@ -169,6 +169,17 @@
       <groupId>org.springframework</groupId>
       <artifactId>spring-test</artifactId>
     </dependency>
+    <!-- The Spring Boot example uses these two. -->
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-webflux</artifactId>
+      <version>${spring.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.awaitility</groupId>
+      <artifactId>awaitility</artifactId>
+      <version>4.4.0</version>
+    </dependency>
     <dependency>
       <groupId>org.junit.platform</groupId>
       <artifactId>junit-platform-launcher</artifactId>
@@ -220,13 +231,20 @@
                 <!-- The test hooks use these. -->
                 <include>statemachine/src/testFixtures/java/**/*.java</include>
               </includes>
+              <!-- Every other Java file: tests, fixtures, benchmarks, examples and programs of the build. -->
               <testIncludes>
-                <include>*/src/test/java/**/*.java</include>
-                <include>*/*/src/test/java/**/*.java</include>
-                <include>raft-core/src/testFixtures/java/**/*.java</include>
-                <include>*/src/jmh/java/**/*.java</include>
-                <include>libraries/examples/jetcd/src/*/java/**/*.java</include>
+                <include>*/src/*/java/**/*.java</include>
+                <include>*/*/src/*/java/**/*.java</include>
+                <include>*/*/*/src/*/java/**/*.java</include>
               </testIncludes>
+              <testExcludes>
+                <exclude>*/src/main/java/**</exclude>
+                <exclude>*/*/src/main/java/**</exclude>
+                <exclude>statemachine/src/testFixtures/java/**</exclude>
+                <exclude>.tools/**</exclude>
+                <exclude>target/**</exclude>
+                <exclude>*/target/**</exclude>
+              </testExcludes>
               <createMissingPackageInfoClass>false</createMissingPackageInfoClass>
             </configuration>
           </execution>
