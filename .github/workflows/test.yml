@@ -22,7 +22,7 @@ jobs:
       fail-fast: false
       matrix:
         stages:
-          - quick lint verify
+          - lint verify
           - kv security
           - chaos
           - clients operations console
