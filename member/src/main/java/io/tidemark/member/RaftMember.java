@@ -434,7 +434,7 @@ public final class RaftMember implements AutoCloseable {
             .setName(config.name())
             .addAllClientURLs(config.clientUrls())
             .build();
-    Command command = new Command.PublishMember(member);
+    Command command = Command.of(m -> m.setPublishMember(member));
     Futures.logFailure(proposer.propose(command).thenAccept(this::onPublished));
   }
 

@@ -27,7 +27,8 @@ class IdleMemberTest {
     try (TestCluster cluster = new TestCluster(directory, 3).startAll()) {
       int leader = cluster.awaitLeader(-1);
       Command grant =
-          new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(1).setTTL(2).build());
+          Command.of(
+              m -> m.setLeaseGrant(LeaseGrantRequest.newBuilder().setID(1).setTTL(2).build()));
       cluster.member(leader).proposals().propose(grant).get();
       for (int i = 0; i < 3; i++) {
         assertInstanceOf(

@@ -7,6 +7,7 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.logpb.ExpireLeaseRequest;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.statemachine.auth.AuthStore;
@@ -15,7 +16,6 @@ import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.command.EntryCodec;
-import io.tidemark.statemachine.lease.LeaseExpiry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -54,8 +54,8 @@ public class ApplyBench {
   private static final long TERM = 1;
   private static final ByteString VALUE = ByteString.copyFromUtf8("v".repeat(256));
 
-  private final List<ByteString> puts = encodeEach(i -> new Command.Put(put(i).build()));
-  private final List<ByteString> txns = encodeEach(i -> new Command.Txn(guardedPut(put(i))));
+  private final List<ByteString> puts = encodeEach(i -> Command.put(put(i).build()));
+  private final List<ByteString> txns = encodeEach(i -> Command.txn(guardedPut(put(i))));
   private final List<List<ByteString>> leaseEntries = leaseEntries();
 
   private @Nullable MvccStore store;
@@ -91,7 +91,15 @@ public class ApplyBench {
   public void lifeOfALease() {
     long granted = index + 1;
     leaseEntries.forEach(this::apply);
-    apply(encodeEach(id -> new Command.ExpireLease(new LeaseExpiry(TERM, id, granted))));
+    apply(
+        encodeEach(id ->
+            Command.of(m ->
+                m.setExpireLease(
+                    ExpireLeaseRequest.newBuilder()
+                        .setTerm(TERM)
+                        .setId(id)
+                        .setGrantIndex(granted)
+                        .build()))));
   }
 
   private void apply(List<ByteString> commands) {
@@ -107,8 +115,9 @@ public class ApplyBench {
   private static List<List<ByteString>> leaseEntries() {
     return List.of(
         encodeEach(id ->
-            new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(1).build())),
-        encodeEach(id -> new Command.Put(put(id).setLease(id).build())));
+            Command.of(
+                m -> m.setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(1).build()))),
+        encodeEach(id -> Command.put(put(id).setLease(id).build())));
   }
 
   private static List<ByteString> encodeEach(IntFunction<Command> command) {

@@ -23,15 +23,28 @@ final class CommandResultCodec {
   static int size(List<CommandResult> results) {
     long size = Integer.BYTES;
     for (CommandResult result : results) {
-      size += result.accept(SizeVisitor.INSTANCE);
+      size +=
+          switch (result) {
+            case CommandResult.Success success ->
+                1 + Long.BYTES + Integer.BYTES + success.response().size();
+            case CommandResult.Rejected _ -> 2;
+          };
     }
     return (int) Math.min(Integer.MAX_VALUE, size);
   }
 
   static void write(List<CommandResult> results, ByteBuffer out) {
     out.putInt(results.size());
-    WriteVisitor writeVisitor = new WriteVisitor(out);
-    results.forEach(result -> result.accept(writeVisitor));
+    for (CommandResult result : results) {
+      switch (result) {
+        case CommandResult.Success(ByteString response, long revision, boolean complete) ->
+            out.put(complete ? SUCCESS : INCOMPLETE)
+                .putLong(revision)
+                .putInt(response.size())
+                .put(response.asReadOnlyByteBuffer());
+        case CommandResult.Rejected(EtcdError error) -> out.put(REJECTED).put((byte) error.id());
+      }
+    }
   }
 
   /**
@@ -59,33 +72,5 @@ final class CommandResultCodec {
     ByteBuffer response = in.slice(in.position(), length);
     in.position(in.position() + length);
     return new CommandResult.Success(ByteString.copyFrom(response), revision, complete);
-  }
-
-  private enum SizeVisitor implements CommandResult.Visitor<Integer> {
-    INSTANCE;
-
-    @Override
-    public Integer success(CommandResult.Success success) {
-      return 1 + Long.BYTES + Integer.BYTES + success.response().size();
-    }
-
-    @Override
-    public Integer rejected(CommandResult.Rejected rejected) {
-      return 2;
-    }
-  }
-
-  private record WriteVisitor(ByteBuffer out) implements CommandResult.Visitor<ByteBuffer> {
-    @Override
-    public ByteBuffer success(CommandResult.Success success) {
-      out.put(success.complete() ? SUCCESS : INCOMPLETE);
-      out.putLong(success.revision()).putInt(success.response().size());
-      return out.put(success.response().asReadOnlyByteBuffer());
-    }
-
-    @Override
-    public ByteBuffer rejected(CommandResult.Rejected rejected) {
-      return out.put(REJECTED).put((byte) rejected.error().id());
-    }
   }
 }

@@ -13,6 +13,7 @@ import io.tidemark.api.etcdserverpb.DowngradeInfo;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.logpb.HoldFeatureLevelRequest;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.statemachine.cluster.ActiveAlarms;
 import io.tidemark.statemachine.command.Command;
@@ -40,7 +41,7 @@ class AlarmApplyTest {
   private List<AlarmMember> applyAlarm(AlarmAction action, long member, AlarmType type) {
     AlarmRequest request =
         AlarmRequest.newBuilder().setAction(action).setMemberID(member).setAlarm(type).build();
-    CommandResult result = fixture.apply(new Command.Alarm(request)).results().get(0);
+    CommandResult result = fixture.apply(Command.of(m -> m.setAlarm(request))).results().get(0);
     AlarmResponse response = StateMachineFixture.parse(result, AlarmResponse::parseFrom);
     assertEquals(
         ResponseHeader.newBuilder().setRevision(fixture.store().revision()).build(),
@@ -52,9 +53,10 @@ class AlarmApplyTest {
   void alarmCountsAsRaisedUnlessAClientHasActivatedIt() {
     AlarmMember first = alarm(1, AlarmType.NOSPACE);
     AlarmMember second = alarm(2, AlarmType.NOSPACE);
-    fixture.apply(new Command.RaiseAlarm(first), new Command.RaiseAlarm(second));
+    fixture.apply(
+        Command.of(m -> m.setRaiseAlarm(first)), Command.of(m -> m.setRaiseAlarm(second)));
     applyAlarm(AlarmAction.ACTIVATE, 2, AlarmType.NOSPACE);
-    fixture.apply(new Command.RaiseAlarm(second));
+    fixture.apply(Command.of(m -> m.setRaiseAlarm(second)));
     ActiveAlarms expected = new ActiveAlarms(List.of(first, second), List.of(first));
     assertEquals(expected, fixture.stateMachine().alarms());
     fixture.reopen();
@@ -114,10 +116,10 @@ class AlarmApplyTest {
     assertEquals(EtcdError.CORRUPT, fixture.applyExpectingError(txn(true, deleteOp("kept"))));
     assertEquals(
         EtcdError.CORRUPT,
-        fixture.applyExpectingError(new Command.DeleteRange(TestRequests.delete("kept"))));
+        fixture.applyExpectingError(Command.deleteRange(TestRequests.delete("kept"))));
     assertEquals(
         EtcdError.CORRUPT,
-        fixture.applyExpectingError(new Command.Compact(TestRequests.compact(2))));
+        fixture.applyExpectingError(Command.of(m -> m.setCompact(TestRequests.compact(2)))));
     applyAlarm(AlarmAction.DEACTIVATE, 9, AlarmType.CORRUPT);
     assertEquals(EtcdError.NO_SPACE, fixture.applyExpectingError(put()));
     assertEquals(1, fixture.delete(TestRequests.delete("kept")).getDeleted());
@@ -126,7 +128,7 @@ class AlarmApplyTest {
   @Test
   void memberRaisesAlarmIdempotently() {
     AlarmMember mine = alarm(3, AlarmType.NOSPACE);
-    fixture.apply(new Command.RaiseAlarm(mine), new Command.RaiseAlarm(mine));
+    fixture.apply(Command.of(m -> m.setRaiseAlarm(mine)), Command.of(m -> m.setRaiseAlarm(mine)));
     assertEquals(List.of(mine), fixture.stateMachine().alarms().all());
     assertEquals(EtcdError.NO_SPACE, fixture.applyExpectingError(put()));
   }
@@ -135,7 +137,8 @@ class AlarmApplyTest {
   void unknownFieldsAreNotPartOfAnAlarm() throws Exception {
     AlarmMember alarm = alarm(3, AlarmType.NOSPACE);
     ByteString unknownField = ByteString.fromHex("f87f01");
-    fixture.apply(new Command.RaiseAlarm(alarm.toBuilder().mergeFrom(unknownField).build()));
+    AlarmMember extended = alarm.toBuilder().mergeFrom(unknownField).build();
+    fixture.apply(Command.of(m -> m.setRaiseAlarm(extended)));
     assertEquals(List.of(alarm), applyAlarm(AlarmAction.DEACTIVATE, 3, AlarmType.NOSPACE));
     assertEquals(List.of(), fixture.stateMachine().alarms().all());
   }
@@ -148,7 +151,8 @@ class AlarmApplyTest {
             .setMemberID(1)
             .setAlarm(AlarmType.NOSPACE)
             .build();
-    List<CommandResult> results = fixture.apply(put(), new Command.Alarm(raise), put()).results();
+    List<CommandResult> results =
+        fixture.apply(put(), Command.of(m -> m.setAlarm(raise)), put()).results();
     assertEquals(EtcdError.NO_SPACE, StateMachineFixture.error(results.get(2)));
     assertEquals(2, fixture.store().revision());
   }
@@ -157,12 +161,19 @@ class AlarmApplyTest {
   void downgradeInfoSurvivesRestart() {
     DowngradeInfo info =
         DowngradeInfo.newBuilder().setEnabled(true).setTargetVersion("3.6.0").build();
-    fixture.apply(new Command.Downgrade(1, info));
+    fixture.apply(
+        Command.of(m ->
+            m.setDowngrade(HoldFeatureLevelRequest.newBuilder().setLevel(1).setDowngrade(info))));
     fixture.reopen();
     try (ReadView view = fixture.store().view()) {
       assertEquals(info, ClusterVersion.load(view, SupportedLevels.IMPLEMENTED).downgrade());
     }
-    fixture.apply(new Command.Downgrade(1, DowngradeInfo.getDefaultInstance()));
+    fixture.apply(
+        Command.of(m ->
+            m.setDowngrade(
+                HoldFeatureLevelRequest.newBuilder()
+                    .setLevel(1)
+                    .setDowngrade(DowngradeInfo.getDefaultInstance()))));
     try (ReadView view = fixture.store().view()) {
       assertEquals(
           DowngradeInfo.getDefaultInstance(),
@@ -171,11 +182,11 @@ class AlarmApplyTest {
   }
 
   private static Command put() {
-    return new Command.Put(TestRequests.put("new", "1"));
+    return Command.put(TestRequests.put("new", "1"));
   }
 
   private static Command txn(boolean success, RequestOp operation) {
-    return new Command.Txn(txnRequest(success, operation));
+    return Command.txn(txnRequest(success, operation));
   }
 
   private static TxnRequest txnRequest(boolean success, RequestOp operation) {

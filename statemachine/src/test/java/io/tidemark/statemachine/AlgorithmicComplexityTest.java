@@ -182,9 +182,9 @@ final class AlgorithmicComplexityTest {
     enableAuthWithAWriter(fixture);
     AuthInfo alice = new AuthInfo("alice", fixture.authStore().state().revision());
     TxnRequest attach = nested(COUNT, i -> op(put("k" + i, "").toBuilder().setLease(7).build()));
-    List<Command> commands = new ArrayList<>(List.of(new Command.Txn(attach)));
+    List<Command> commands = new ArrayList<>(List.of(Command.txn(attach)));
     commands.addAll(Collections.nCopies(puts, ApplyCorpusCommands.attach("k", 7)));
-    commands.replaceAll(command -> new Command.Authenticated(alice, command));
+    commands.replaceAll(command -> command.withUser(alice));
     assertInstanceOf(CommandResult.Success.class, fixture.apply(commands).results().get(1));
   }
 
@@ -204,8 +204,8 @@ final class AlgorithmicComplexityTest {
 
   private static void compareAcrossDeletions(StateMachineFixture fixture, int compares) {
     List<Command> commands = new ArrayList<>();
-    commands.add(new Command.Txn(nested(COUNT, i -> op(delete("k" + i + "a", "k" + i + "b")))));
-    commands.addAll(Collections.nCopies(compares, new Command.Txn(isEmptyFrom("k"))));
+    commands.add(Command.txn(nested(COUNT, i -> op(delete("k" + i + "a", "k" + i + "b")))));
+    commands.addAll(Collections.nCopies(compares, Command.txn(isEmptyFrom("k"))));
     assertInstanceOf(CommandResult.Success.class, fixture.apply(commands).results().get(1));
   }
 
@@ -246,7 +246,7 @@ final class AlgorithmicComplexityTest {
     fixture.apply(
         IntStream.range(0, COUNT)
             .mapToObj(i -> LeaseGrantRequest.newBuilder().setID(id.apply(i)).setTTL(60).build())
-            .<Command>map(Command.LeaseGrant::new)
+            .<Command>map(request -> Command.of(m -> m.setLeaseGrant(request)))
             .toList());
   }
 

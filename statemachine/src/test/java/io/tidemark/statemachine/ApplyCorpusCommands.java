@@ -85,13 +85,14 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
-import io.tidemark.statemachine.auth.AuthChange;
+import io.tidemark.api.logpb.CheckpointLeasesRequest;
+import io.tidemark.api.logpb.ExpireLeaseRequest;
+import io.tidemark.api.logpb.HoldFeatureLevelRequest;
+import io.tidemark.api.logpb.RaiseFeatureLevelRequest;
 import io.tidemark.statemachine.auth.AuthInfo;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChanges;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.feature.FeatureLevel;
-import io.tidemark.statemachine.lease.LeaseCheckpoints;
-import io.tidemark.statemachine.lease.LeaseExpiry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -198,7 +199,7 @@ final class ApplyCorpusCommands {
           compare(CompareTarget.VERSION).setKey(bytes("a")).setRangeEnd(bytes(end));
       log.accept(
           "compare the range up to " + end,
-          new Command.Txn(
+          Command.txn(
               txn(List.of(compare.build()), List.of(op(range("a"))), List.of(op(range("b"))))));
     }
     for (int target = 0; target <= 4; target++) {
@@ -255,8 +256,8 @@ final class ApplyCorpusCommands {
         "empty keys",
         EMPTY_KEY,
         transaction(op(range(""))),
-        new Command.Txn(txn(List.of(exists("")), List.of(), List.of())),
-        new Command.Txn(txn(List.of(), List.of(), List.of(op(put("", ""))))));
+        Command.txn(txn(List.of(exists("")), List.of(), List.of())),
+        Command.txn(txn(List.of(), List.of(), List.of(op(put("", ""))))));
     log.reject(
         "unknown sort options",
         INVALID_SORT_OPTION,
@@ -304,8 +305,19 @@ final class ApplyCorpusCommands {
     log.reject(
         "commands of another term",
         LEADER_CHANGED,
-        new Command.CheckpointLeases(new LeaseCheckpoints(2, List.of())),
-        new Command.ExpireLease(new LeaseExpiry(2, 1, granted)));
+        Command.of(m ->
+            m.setCheckpointLeases(
+                CheckpointLeasesRequest.newBuilder()
+                    .setTerm(2)
+                    .addAllCheckpoints(List.of())
+                    .build())),
+        Command.of(m ->
+            m.setExpireLease(
+                ExpireLeaseRequest.newBuilder()
+                    .setTerm(2)
+                    .setId(1)
+                    .setGrantIndex(granted)
+                    .build())));
     log.reject(
         "expire an earlier or an unknown lease",
         LEASE_NOT_FOUND,
@@ -324,37 +336,35 @@ final class ApplyCorpusCommands {
         "unknown member",
         MEMBER_NOT_FOUND,
         publish(9),
-        change(new MemberChange.Remove(9, true)),
+        change(MemberChanges.remove(9, true)),
         update(9, "x"),
-        change(new MemberChange.Promote(9, true)));
+        change(MemberChanges.promote(9, true)));
     log.accept("add a learner", add(6, "c", true));
     log.reject("add a second learner", TOO_MANY_LEARNERS, add(7, "d", true));
     log.reject("add an existing ID", MEMBER_EXIST, add(6, "d", false));
     log.reject("URL in use", PEER_URL_EXIST, add(7, "c", false), update(5, "c"));
-    log.reject("promote a voter", MEMBER_NOT_LEARNER, change(new MemberChange.Promote(5, true)));
-    log.accept("update, promote", update(6, "d"), change(new MemberChange.Promote(6, true)));
+    log.reject("promote a voter", MEMBER_NOT_LEARNER, change(MemberChanges.promote(5, true)));
+    log.accept("update, promote", update(6, "d"), change(MemberChanges.promote(6, true)));
     log.accept("add a voter", publish(6), add(7, "e", false));
-    log.accept("remove", change(new MemberChange.Remove(7, true)));
+    log.accept("remove", change(MemberChanges.remove(7, true)));
     log.reject("add a removed ID", MEMBER_NOT_FOUND, add(7, "e", true));
     log.accept(
         "remove without the strict check",
-        change(new MemberChange.Remove(6, false)),
-        change(new MemberChange.Remove(-5, false)));
+        change(MemberChanges.remove(6, false)),
+        change(MemberChanges.remove(-5, false)));
     log.reject(
-        "remove the last voter",
-        MEMBER_NOT_ENOUGH_STARTED,
-        change(new MemberChange.Remove(5, false)));
+        "remove the last voter", MEMBER_NOT_ENOUGH_STARTED, change(MemberChanges.remove(5, false)));
     Command addReadReplica =
         change(
-            MemberChange.Add.ofReadReplica(
+            MemberChanges.addReadReplica(
                 Member.newBuilder().setID(10).addPeerURLs("http://r").build()));
     log.accept("add a read replica and a learner", addReadReplica, add(11, "l", true));
     log.reject("add the read replica again", MEMBER_EXIST, addReadReplica);
     log.reject(
         "promote a read replica",
         READ_REPLICA_NOT_PROMOTABLE,
-        change(new MemberChange.Promote(10, false)));
-    log.accept("remove a read replica", change(new MemberChange.Remove(10, true)));
+        change(MemberChanges.promote(10, false)));
+    log.accept("remove a read replica", change(MemberChanges.remove(10, true)));
   }
 
   private static void alarms(ApplyCorpusSection log) {
@@ -366,7 +376,7 @@ final class ApplyCorpusCommands {
         NO_SPACE,
         write("c", ""),
         grantLease(3, 1),
-        new Command.Txn(txn(List.of(), List.of(), List.of(op(txn(op(put("c", ""))))))));
+        Command.txn(txn(List.of(), List.of(), List.of(op(txn(op(put("c", ""))))))));
     log.accept(
         "NOSPACE allows the rest",
         remove(delete("a")),
@@ -435,8 +445,8 @@ final class ApplyCorpusCommands {
     log.reject(
         "a hash that is not Base64",
         AUTH_FAILED,
-        new Command.Auth(
-            new AuthChange.UserAdd(
+        Command.of(m ->
+            m.setUserAdd(
                 AuthUserAddRequest.newBuilder().setName("w").setHashedPassword("!").build())));
     log.reject(
         "unknown user",
@@ -518,8 +528,8 @@ final class ApplyCorpusCommands {
         as("u", now, write("r", "")),
         as("u", now, write(key("w").setPrevKv(true))),
         as("u", now, remove(delete("a", "f"))),
-        as("u", now, new Command.Txn(txn(List.of(exists("w")), List.of(), List.of()))),
-        as("u", now, new Command.Txn(txn(List.of(), List.of(), List.of(op(txn(op(range("w")))))))));
+        as("u", now, Command.txn(txn(List.of(exists("w")), List.of(), List.of()))),
+        as("u", now, Command.txn(txn(List.of(), List.of(), List.of(op(txn(op(range("w")))))))));
     log.reject(
         "no permission on the keys of a lease",
         PERMISSION_DENIED,
@@ -557,21 +567,37 @@ final class ApplyCorpusCommands {
     log.reject(
         "raise to the same, a lower and a skipped level",
         NOT_CAPABLE,
-        new Command.RaiseFeatureLevel(level, "9.9"),
-        new Command.RaiseFeatureLevel(level - 1, "9.9"),
-        new Command.RaiseFeatureLevel(level + 2, "9.9"));
+        Command.of(m ->
+            m.setRaiseFeatureLevel(
+                RaiseFeatureLevelRequest.newBuilder().setLevel(level).setRelease("9.9"))),
+        Command.of(m ->
+            m.setRaiseFeatureLevel(
+                RaiseFeatureLevelRequest.newBuilder().setLevel(level - 1).setRelease("9.9"))),
+        Command.of(m ->
+            m.setRaiseFeatureLevel(
+                RaiseFeatureLevelRequest.newBuilder().setLevel(level + 2).setRelease("9.9"))));
     log.reject(
         "a downgrade that was validated at another level",
         INVALID_DOWNGRADE_TARGET_VERSION,
-        new Command.Downgrade(level + 1, DowngradeInfo.newBuilder().setEnabled(true).build()));
+        Command.of(m ->
+            m.setDowngrade(
+                HoldFeatureLevelRequest.newBuilder()
+                    .setLevel(level + 1)
+                    .setDowngrade(DowngradeInfo.newBuilder().setEnabled(true).build()))));
     log.accept("enable a downgrade", downgrade(log.level(), true));
     log.reject(
         "raise during a downgrade",
         DOWNGRADE_IN_PROCESS,
-        new Command.RaiseFeatureLevel(level + 1, "9.9"));
+        Command.of(m ->
+            m.setRaiseFeatureLevel(
+                RaiseFeatureLevelRequest.newBuilder().setLevel(level + 1).setRelease("9.9"))));
     log.accept(
         "cancel at any level; enable twice",
-        new Command.Downgrade(level + 1, DowngradeInfo.getDefaultInstance()),
+        Command.of(m ->
+            m.setDowngrade(
+                HoldFeatureLevelRequest.newBuilder()
+                    .setLevel(level + 1)
+                    .setDowngrade(DowngradeInfo.getDefaultInstance()))),
         downgrade(log.level(), true),
         downgrade(log.level(), true));
   }
@@ -592,17 +618,22 @@ final class ApplyCorpusCommands {
   }
 
   private static Command as(String user, long authRevision, Command command) {
-    return new Command.Authenticated(new AuthInfo(user, authRevision), command);
+    return command.withUser(new AuthInfo(user, authRevision));
   }
 
   private static Command publish(long id) {
-    return new Command.PublishMember(
-        Member.newBuilder().setID(id).setName("m" + id).addClientURLs("http://m" + id).build());
+    return Command.of(m ->
+        m.setPublishMember(
+            Member.newBuilder()
+                .setID(id)
+                .setName("m" + id)
+                .addClientURLs("http://m" + id)
+                .build()));
   }
 
   private static Command add(long id, String host, boolean learner) {
     return change(
-        new MemberChange.Add(
+        MemberChanges.add(
             Member.newBuilder()
                 .setID(id)
                 .addPeerURLs("http://" + host)
@@ -613,37 +644,42 @@ final class ApplyCorpusCommands {
   }
 
   private static Command update(long id, String host) {
-    return change(new MemberChange.Update(id, List.of("http://" + host)));
+    return change(MemberChanges.update(id, List.of("http://" + host)));
   }
 
-  private static Command change(MemberChange change) {
-    return new Command.ChangeMembers(change);
+  private static Command change(Command change) {
+    return change;
   }
 
   private static Command compaction(long revision) {
-    return new Command.Compact(compact(revision));
+    return Command.of(m -> m.setCompact(compact(revision)));
   }
 
   private static Command autoCompaction(long revision) {
-    return new Command.AutoCompact(compact(revision));
+    return Command.of(m -> m.setAutoCompact(compact(revision)));
   }
 
   private static Command alarm(AlarmAction action, AlarmType type) {
-    return new Command.Alarm(
-        AlarmRequest.newBuilder().setAction(action).setMemberID(5).setAlarm(type).build());
+    return Command.of(m ->
+        m.setAlarm(
+            AlarmRequest.newBuilder().setAction(action).setMemberID(5).setAlarm(type).build()));
   }
 
   static Command raiseAlarm(AlarmType type) {
-    return new Command.RaiseAlarm(AlarmMember.newBuilder().setMemberID(5).setAlarm(type).build());
+    return Command.of(
+        m -> m.setRaiseAlarm(AlarmMember.newBuilder().setMemberID(5).setAlarm(type).build()));
   }
 
   static Command downgrade(FeatureLevel level, boolean enabled) {
-    return new Command.Downgrade(
-        level.number(),
-        DowngradeInfo.newBuilder()
-            .setEnabled(enabled)
-            .setTargetVersion(enabled ? level.release() : "")
-            .build());
+    return Command.of(m ->
+        m.setDowngrade(
+            HoldFeatureLevelRequest.newBuilder()
+                .setLevel(level.number())
+                .setDowngrade(
+                    DowngradeInfo.newBuilder()
+                        .setEnabled(enabled)
+                        .setTargetVersion(enabled ? level.release() : "")
+                        .build())));
   }
 
   static PutRequest.Builder key(String key) {
@@ -651,11 +687,11 @@ final class ApplyCorpusCommands {
   }
 
   static Command write(PutRequest.Builder request) {
-    return new Command.Put(request.build());
+    return Command.put(request.build());
   }
 
   static Command write(String key, String value) {
-    return new Command.Put(put(key, value));
+    return Command.put(put(key, value));
   }
 
   static Command attach(String key, long lease) {
@@ -663,7 +699,7 @@ final class ApplyCorpusCommands {
   }
 
   static Command remove(DeleteRangeRequest request) {
-    return new Command.DeleteRange(request);
+    return Command.deleteRange(request);
   }
 
   static Command transaction(RequestOp... operations) {
@@ -671,24 +707,40 @@ final class ApplyCorpusCommands {
   }
 
   static Command transaction(List<RequestOp> operations) {
-    return new Command.Txn(txn(List.of(), operations, List.of()));
+    return Command.txn(txn(List.of(), operations, List.of()));
   }
 
   static Command grantLease(long id, long ttlSeconds) {
-    return new Command.LeaseGrant(
-        LeaseGrantRequest.newBuilder().setID(id).setTTL(ttlSeconds).build());
+    return Command.of(
+        m -> m.setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttlSeconds).build()));
   }
 
   static Command revokeLease(long id) {
-    return new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build());
+    return Command.of(m -> m.setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
   }
 
   static Command checkpoint(long id, long grantIndex, long millis) {
-    return new Command.CheckpointLeases(
-        new LeaseCheckpoints(1, List.of(new LeaseCheckpoints.Checkpoint(id, grantIndex, millis))));
+    return Command.of(m ->
+        m.setCheckpointLeases(
+            CheckpointLeasesRequest.newBuilder()
+                .setTerm(1)
+                .addAllCheckpoints(
+                    List.of(
+                        CheckpointLeasesRequest.Checkpoint.newBuilder()
+                            .setId(id)
+                            .setGrantIndex(grantIndex)
+                            .setMillis(millis)
+                            .build()))
+                .build()));
   }
 
   static Command expire(long id, long grantIndex) {
-    return new Command.ExpireLease(new LeaseExpiry(1, id, grantIndex));
+    return Command.of(m ->
+        m.setExpireLease(
+            ExpireLeaseRequest.newBuilder()
+                .setTerm(1)
+                .setId(id)
+                .setGrantIndex(grantIndex)
+                .build()));
   }
 }

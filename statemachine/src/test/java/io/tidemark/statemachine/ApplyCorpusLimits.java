@@ -33,7 +33,7 @@ import io.tidemark.api.etcdserverpb.Compare;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChanges;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import java.util.ArrayList;
@@ -93,7 +93,7 @@ final class ApplyCorpusLimits {
     log.entry(
         "a transaction reaches the limit; the next must wait, but a put need not",
         List.of(OK, OK, TOO_MANY_REQUESTS, OK),
-        new Command.Txn(txn(List.of(), List.of(op(put("a", "1"))), unused)),
+        Command.txn(txn(List.of(), List.of(op(put("a", "1"))), unused)),
         transaction(op(put("a", "2"))),
         transaction(op(put("a", "3"))),
         write("a", "4"));
@@ -188,7 +188,7 @@ final class ApplyCorpusLimits {
   }
 
   private static Command comparing(List<Compare> compares) {
-    return new Command.Txn(txn(compares, List.of(), List.of()));
+    return Command.txn(txn(compares, List.of(), List.of()));
   }
 
   private static void expiredKeys(ApplyCorpusSection log) {
@@ -256,7 +256,7 @@ final class ApplyCorpusLimits {
     for (int depth = 0; depth < 200; depth += 2) {
       request = txn(op(request));
     }
-    return new Command.Txn(request);
+    return Command.txn(request);
   }
 
   private static void deduplication(ApplyCorpusSection log) {
@@ -278,10 +278,7 @@ final class ApplyCorpusLimits {
     log.entry("negative sequence", new BatchId(5, 1, -1), ok, put);
     log.entry("negative sequence, applied again", new BatchId(5, 1, -1), ok, put);
     log.entry(
-        "remove the other member",
-        new BatchId(5, 2, window),
-        ok,
-        new Command.ChangeMembers(new MemberChange.Remove(-5, false)));
+        "remove the other member", new BatchId(5, 2, window), ok, MemberChanges.remove(-5, false));
     log.entry("new, just outside the window", new BatchId(5, 2, 1), skipped, put);
     log.entry("new, the oldest in the window", new BatchId(5, 2, 2), ok, put);
     log.entry("duplicate outside the window", new BatchId(5, 2, 0), skipped, put);

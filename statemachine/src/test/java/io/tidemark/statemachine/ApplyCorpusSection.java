@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.logpb.RaiseFeatureLevelRequest;
 import io.tidemark.statemachine.ApplyCorpus.Block;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
@@ -44,7 +45,12 @@ final class ApplyCorpusSection {
       for (FeatureLevel level : SupportedLevels.IMPLEMENTED.levels()) {
         if (level.number() > 1) {
           section.accept(
-              "raise the level", new Command.RaiseFeatureLevel(level.number(), level.release()));
+              "raise the level",
+              Command.of(m ->
+                  m.setRaiseFeatureLevel(
+                      RaiseFeatureLevelRequest.newBuilder()
+                          .setLevel(level.number())
+                          .setRelease(level.release()))));
         }
       }
       scenario.accept(section);

@@ -21,6 +21,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.api.authpb.Permission;
+import io.tidemark.api.etcdserverpb.AuthEnableRequest;
 import io.tidemark.api.etcdserverpb.AuthRoleAddRequest;
 import io.tidemark.api.etcdserverpb.AuthRoleGrantPermissionRequest;
 import io.tidemark.api.etcdserverpb.AuthUserAddRequest;
@@ -32,7 +33,6 @@ import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.ResponseOp;
 import io.tidemark.api.etcdserverpb.TxnResponse;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
@@ -108,8 +108,8 @@ final class ApplyWorkLimitTest {
     apply(IntStream.range(0, keys).mapToObj(n -> attach(prefix + n, 1)).toArray(Command[]::new));
   }
 
-  private static Command.Txn putAnd(RequestOp operation, int times) {
-    return new Command.Txn(
+  private static Command putAnd(RequestOp operation, int times) {
+    return Command.txn(
         txn(
             op(put("p", "v")),
             op(txn(List.of(), Collections.nCopies(times, operation), List.of()))));
@@ -167,8 +167,9 @@ final class ApplyWorkLimitTest {
       assertEquals(List.of(OK), apply(putAnd(compare, 1)));
     }
     for (RangeRequest.Builder range : expensiveRanges()) {
-      Command.Txn command = putAnd(op(range.build()), 25);
-      TxnResponse ranges = responding.txn(command.request()).getResponses(1).getResponseTxn();
+      Command command = putAnd(op(range.build()), 25);
+      TxnResponse ranges =
+          responding.txn(command.toMessage().getTxn()).getResponses(1).getResponseTxn();
       assertEquals(List.of(OK), outcomes(other.applyWithoutResponding(command)));
       try (ReadView view = other.store().view()) {
         assertEquals(
@@ -210,12 +211,10 @@ final class ApplyWorkLimitTest {
     fill("k", LIMIT / 2);
     for (String name : List.of("root", "app")) {
       apply(
-          new Command.Auth(
-              new AuthChange.RoleAdd(AuthRoleAddRequest.newBuilder().setName(name).build())),
-          new Command.Auth(
-              new AuthChange.UserAdd(AuthUserAddRequest.newBuilder().setName(name).build())),
-          new Command.Auth(
-              new AuthChange.UserGrantRole(
+          Command.of(m -> m.setRoleAdd(AuthRoleAddRequest.newBuilder().setName(name).build())),
+          Command.of(m -> m.setUserAdd(AuthUserAddRequest.newBuilder().setName(name).build())),
+          Command.of(m ->
+              m.setUserGrantRole(
                   AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(name).build())));
     }
     Permission.Builder permission =
@@ -224,13 +223,13 @@ final class ApplyWorkLimitTest {
             .setKey(bytes("a"))
             .setRangeEnd(bytes("z"));
     apply(
-        new Command.Auth(
-            new AuthChange.RoleGrantPermission(
+        Command.of(m ->
+            m.setRoleGrantPermission(
                 AuthRoleGrantPermissionRequest.newBuilder()
                     .setName("app")
                     .setPerm(permission)
                     .build())),
-        new Command.Auth(new AuthChange.Enable()));
+        Command.of(m -> m.setAuthEnable(AuthEnableRequest.getDefaultInstance())));
     Command put = as("app", attach("a", 1));
     assertEquals(List.of(OK, TOO_MANY_REQUESTS), apply(put, put));
 
@@ -243,13 +242,12 @@ final class ApplyWorkLimitTest {
   }
 
   private Command as(String user, Command command) {
-    return new Command.Authenticated(
-        new AuthInfo(user, other.authStore().state().revision()), command);
+    return command.withUser(new AuthInfo(user, other.authStore().state().revision()));
   }
 
   @Test
   void aReadOnlyTransactionEndsWithItsCall() {
-    other.apply(new Command.Put(put("k", "v")));
+    other.apply(Command.put(put("k", "v")));
     Compare all = exists("k").toBuilder().setRangeEnd(bytes("l")).build();
     for (RequestOp read :
         List.of(

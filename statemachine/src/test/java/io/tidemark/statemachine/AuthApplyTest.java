@@ -83,7 +83,7 @@ final class AuthApplyTest {
   }
 
   private Command asRoot(Command command) {
-    return new Command.Authenticated(new AuthInfo("root", state().revision()), command);
+    return command.withUser(new AuthInfo("root", state().revision()));
   }
 
   private void addRootAndEnableAuth() {
@@ -133,17 +133,16 @@ final class AuthApplyTest {
 
   @Test
   void autoCompactionNeedsNoPermission() {
-    applyOk(
-        new Command.Put(TestRequests.put("k", "v")), new Command.Put(TestRequests.put("k", "w")));
+    applyOk(Command.put(TestRequests.put("k", "v")), Command.put(TestRequests.put("k", "w")));
     addRootAndEnableAuth();
     assertEquals(
         EtcdError.USER_EMPTY,
-        fixture.applyExpectingError(new Command.Compact(TestRequests.compact(2))));
-    applyOk(new Command.AutoCompact(TestRequests.compact(2)));
+        fixture.applyExpectingError(Command.of(m -> m.setCompact(TestRequests.compact(2)))));
+    applyOk(Command.of(m -> m.setAutoCompact(TestRequests.compact(2))));
     assertEquals(2, fixture.store().compactRevision());
     assertEquals(
         EtcdError.COMPACTED,
-        fixture.applyExpectingError(new Command.AutoCompact(TestRequests.compact(2))));
+        fixture.applyExpectingError(Command.of(m -> m.setAutoCompact(TestRequests.compact(2)))));
   }
 
   @Test

@@ -3,6 +3,8 @@ package io.tidemark.statemachine;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.api.etcdserverpb.RangeRequest;
+import io.tidemark.api.logpb.ExpireLeaseRequest;
+import io.tidemark.api.logpb.InternalRaftRequest;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.history.KvHash;
 import io.tidemark.mvcc.model.Change;
@@ -13,9 +15,6 @@ import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.kv.KvReader;
 import io.tidemark.statemachine.kv.RangeEvaluator;
 import io.tidemark.statemachine.lease.Lease;
-import io.tidemark.statemachine.lease.LeaseCheckpoints;
-import io.tidemark.statemachine.lease.LeaseCheckpoints.Checkpoint;
-import io.tidemark.statemachine.lease.LeaseExpiry;
 import io.tidemark.statemachine.lease.LeaseReader;
 import io.tidemark.statemachine.testing.CommandArbitraries;
 import io.tidemark.statemachine.testing.ReferenceStateMachine;
@@ -121,22 +120,16 @@ final class EntryApplierProperties {
     LongBinaryOperator index = (id, generated) -> generated < 0 ? -1 : grants.applyAsLong(id);
     List<Command> resolved = new ArrayList<>();
     for (Command command : commands) {
-      if (command instanceof Command.ExpireLease expire) {
-        LeaseExpiry old = expire.expiry();
-        long granted = index.applyAsLong(old.id(), old.grantIndex());
-        resolved.add(new Command.ExpireLease(new LeaseExpiry(old.term(), old.id(), granted)));
-      } else if (command instanceof Command.CheckpointLeases batch) {
-        List<Checkpoint> checkpoints = new ArrayList<>();
-        for (Checkpoint old : batch.checkpoints().checkpoints()) {
-          long granted = index.applyAsLong(old.id(), old.grantIndex());
-          checkpoints.add(new Checkpoint(old.id(), granted, old.millis()));
+      InternalRaftRequest.Builder m = command.toMessage().toBuilder();
+      if (m.hasExpireLease()) {
+        ExpireLeaseRequest.Builder expiry = m.getExpireLeaseBuilder();
+        expiry.setGrantIndex(index.applyAsLong(expiry.getId(), expiry.getGrantIndex()));
+      } else if (m.hasCheckpointLeases()) {
+        for (var each : m.getCheckpointLeasesBuilder().getCheckpointsBuilderList()) {
+          each.setGrantIndex(index.applyAsLong(each.getId(), each.getGrantIndex()));
         }
-        resolved.add(
-            new Command.CheckpointLeases(
-                new LeaseCheckpoints(batch.checkpoints().term(), checkpoints)));
-      } else {
-        resolved.add(command);
       }
+      resolved.add(Command.of(_ -> m));
     }
     return resolved;
   }

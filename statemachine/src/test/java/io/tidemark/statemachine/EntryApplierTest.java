@@ -88,7 +88,7 @@ final class EntryApplierTest {
   @Test
   void putWithIgnoreValueKeepsValue() {
     PutRequest request = put("k", "").toBuilder().setIgnoreValue(true).setPrevKv(true).build();
-    assertEquals(EtcdError.KEY_NOT_FOUND, fixture.applyExpectingError(new Command.Put(request)));
+    assertEquals(EtcdError.KEY_NOT_FOUND, fixture.applyExpectingError(Command.put(request)));
     fixture.put("k", "v");
     assertEquals(
         PutResponse.newBuilder().setHeader(header(3)).setPrevKv(kv("k", "v", 2, 2, 1)).build(),
@@ -99,9 +99,10 @@ final class EntryApplierTest {
   @Test
   void putWithIgnoreLeaseKeepsLease() {
     PutRequest request = put("k", "w").toBuilder().setIgnoreLease(true).build();
-    assertEquals(EtcdError.KEY_NOT_FOUND, fixture.applyExpectingError(new Command.Put(request)));
+    assertEquals(EtcdError.KEY_NOT_FOUND, fixture.applyExpectingError(Command.put(request)));
     fixture.apply(
-        new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60).build()));
+        Command.of(
+            m -> m.setLeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60).build())));
     fixture.put(put("k", "v").toBuilder().setLease(7).build());
     assertEquals(header(3), fixture.put(request).getHeader());
     assertEquals(kv("k", "w", 2, 3, 2).toBuilder().setLease(7).build(), get("k"));
@@ -110,11 +111,10 @@ final class EntryApplierTest {
   @Test
   void leaseNotFoundPrecedesKeyNotFound() {
     PutRequest leased = put("k", "").toBuilder().setLease(1).build();
-    assertEquals(EtcdError.LEASE_NOT_FOUND, fixture.applyExpectingError(new Command.Put(leased)));
+    assertEquals(EtcdError.LEASE_NOT_FOUND, fixture.applyExpectingError(Command.put(leased)));
     assertEquals(
         EtcdError.LEASE_NOT_FOUND,
-        fixture.applyExpectingError(
-            new Command.Put(leased.toBuilder().setIgnoreValue(true).build())));
+        fixture.applyExpectingError(Command.put(leased.toBuilder().setIgnoreValue(true).build())));
   }
 
   @Test
@@ -180,17 +180,18 @@ final class EntryApplierTest {
   }
 
   private EtcdError compactionError(long revision) {
-    return fixture.applyExpectingError(new Command.Compact(TestRequests.compact(revision)));
+    return fixture.applyExpectingError(
+        Command.of(m -> m.setCompact(TestRequests.compact(revision))));
   }
 
   @Test
   void appliedEntryReportsCompactRevision() {
-    assertEquals(0, fixture.apply(new Command.Put(put("k", "1"))).compactRevision());
+    assertEquals(0, fixture.apply(Command.put(put("k", "1"))).compactRevision());
     AppliedEntry applied =
         fixture.apply(
-            new Command.Put(put("k", "2")),
-            new Command.Compact(TestRequests.compact(3)),
-            new Command.Compact(TestRequests.compact(2)));
+            Command.put(put("k", "2")),
+            Command.of(m -> m.setCompact(TestRequests.compact(3))),
+            Command.of(m -> m.setCompact(TestRequests.compact(2))));
     assertEquals(3, applied.compactRevision());
     assertEquals(EtcdError.COMPACTED, StateMachineFixture.error(applied.results().get(2)));
     assertEquals(0, fixture.apply().compactRevision());
@@ -200,10 +201,10 @@ final class EntryApplierTest {
   void commandsOfAnEntrySeeEachOther() {
     AppliedEntry applied =
         fixture.apply(
-            new Command.Put(put("k", "1")),
-            new Command.DeleteRange(delete("k").toBuilder().setPrevKv(true).build()),
-            new Command.Put(put("k", "").toBuilder().setIgnoreValue(true).build()),
-            new Command.Put(put("k", "2").toBuilder().setPrevKv(true).build()));
+            Command.put(put("k", "1")),
+            Command.deleteRange(delete("k").toBuilder().setPrevKv(true).build()),
+            Command.put(put("k", "").toBuilder().setIgnoreValue(true).build()),
+            Command.put(put("k", "2").toBuilder().setPrevKv(true).build()));
     assertEquals(
         DeleteRangeResponse.newBuilder()
             .setHeader(header(3))
@@ -224,7 +225,7 @@ final class EntryApplierTest {
   void anEntryAppliedBeforeIsSkipped() {
     fixture.put("k", "1");
     BatchId id = new BatchId(8, 9, 10);
-    ByteString entry = EntryCodec.encode(id, List.of(new Command.Put(put("k", "2")).encode()));
+    ByteString entry = EntryCodec.encode(id, List.of(Command.put(put("k", "2")).encode()));
     for (long index = 0; index <= fixture.index(); index++) {
       assertEquals(
           new AppliedEntry(id, List.of(), List.of(), 0, LeaseChanges.NONE, false),
@@ -256,7 +257,7 @@ final class EntryApplierTest {
     ByteString entry =
         EntryCodec.encode(
             new BatchId(1, 2, 3),
-            List.of(new Command.Put(put("k", "2")).encode(), bytes("\u0009\0\0\0\0")));
+            List.of(Command.put(put("k", "2")).encode(), bytes("\u0009\0\0\0\0")));
     assertThrows(EntryFormatException.class, () -> fixture.stateMachine().apply(1, 1, entry));
     assertEquals(2, fixture.store().revision());
     assertEquals(new LogPosition(1, 0), fixture.store().applied());
@@ -265,14 +266,13 @@ final class EntryApplierTest {
   @Test
   void rejectsInvalidCommandsAtApplyTime() {
     fixture.put("k", "1");
-    assertEquals(EtcdError.EMPTY_KEY, fixture.applyExpectingError(new Command.Put(put("", "1"))));
+    assertEquals(EtcdError.EMPTY_KEY, fixture.applyExpectingError(Command.put(put("", "1"))));
     assertEquals(
-        EtcdError.EMPTY_KEY,
-        fixture.applyExpectingError(new Command.DeleteRange(delete("", "\0"))));
+        EtcdError.EMPTY_KEY, fixture.applyExpectingError(Command.deleteRange(delete("", "\0"))));
     assertEquals(
         EtcdError.VALUE_PROVIDED,
         fixture.applyExpectingError(
-            new Command.Put(put("k", "2").toBuilder().setIgnoreValue(true).build())));
+            Command.put(put("k", "2").toBuilder().setIgnoreValue(true).build())));
     assertEquals(kv("k", "1", 2, 2, 1), get("k"));
   }
 }

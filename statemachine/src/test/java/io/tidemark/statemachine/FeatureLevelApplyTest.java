@@ -18,6 +18,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.etcdserverpb.AlarmType;
+import io.tidemark.api.logpb.RaiseFeatureLevelRequest;
 import io.tidemark.common.log.LogPosition;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.model.MvccLimits;
@@ -41,7 +42,10 @@ final class FeatureLevelApplyTest {
   private static final SupportedLevels OLD_BUILD =
       new SupportedLevels(List.of(FeatureLevel.BASELINE));
   private static final SupportedLevels NEW_BUILD = TestLevel.addTo(OLD_BUILD);
-  private static final Command RAISE = new Command.RaiseFeatureLevel(2, "99.0");
+  private static final Command RAISE =
+      Command.of(m ->
+          m.setRaiseFeatureLevel(
+              RaiseFeatureLevelRequest.newBuilder().setLevel(2).setRelease("99.0")));
   private static final Command HOLD = downgrade(FeatureLevel.BASELINE, true);
   private static final Command CANCEL = downgrade(FeatureLevel.BASELINE, false);
   private static final long TTL_OVER_THE_TEST_LIMIT = 86_401;
@@ -72,11 +76,20 @@ final class FeatureLevelApplyTest {
   void onlyTheNextLevelIsAccepted() {
     for (int level : List.of(-1, 0, 1, 3)) {
       assertEquals(
-          NOT_CAPABLE, fixture.applyExpectingError(new Command.RaiseFeatureLevel(level, "9.9")));
+          NOT_CAPABLE,
+          fixture.applyExpectingError(
+              Command.of(m ->
+                  m.setRaiseFeatureLevel(
+                      RaiseFeatureLevelRequest.newBuilder().setLevel(level).setRelease("9.9")))));
     }
     assertVersion(1, false);
     assertEquals(List.of("ok", NOT_CAPABLE), outcomes(fixture.apply(RAISE, RAISE)));
-    AppliedEntry applied = fixture.apply(RAISE, new Command.RaiseFeatureLevel(1, "0.5"));
+    AppliedEntry applied =
+        fixture.apply(
+            RAISE,
+            Command.of(m ->
+                m.setRaiseFeatureLevel(
+                    RaiseFeatureLevelRequest.newBuilder().setLevel(1).setRelease("0.5"))));
     assertEquals(List.of(NOT_CAPABLE, NOT_CAPABLE), outcomes(applied));
     assertFalse(applied.membersChanged());
     assertVersion(2, false);
@@ -139,7 +152,13 @@ final class FeatureLevelApplyTest {
     useOldBuild();
     assertEquals(
         List.of(NOT_CAPABLE, "ok", DOWNGRADE_IN_PROCESS),
-        outcomes(fixture.apply(new Command.RaiseFeatureLevel(3, "100.0"), HOLD, RAISE)));
+        outcomes(
+            fixture.apply(
+                Command.of(m ->
+                    m.setRaiseFeatureLevel(
+                        RaiseFeatureLevelRequest.newBuilder().setLevel(3).setRelease("100.0"))),
+                HOLD,
+                RAISE)));
     assertVersion(1, true);
   }
 

@@ -197,7 +197,7 @@ final class KvReaderTest {
   private void fill(int count, int valueBytes) {
     List<Command> commands = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      commands.add(new Command.Put(put(String.format("k%04d", i), "v".repeat(valueBytes))));
+      commands.add(Command.put(put(String.format("k%04d", i), "v".repeat(valueBytes))));
     }
     fixture.apply(commands);
   }

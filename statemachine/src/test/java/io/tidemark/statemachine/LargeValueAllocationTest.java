@@ -23,12 +23,12 @@ final class LargeValueAllocationTest {
 
   @Test
   void putAllocatesNoCopy() {
-    assertEquals(0, copies(new Command.Put(PUT), /* prevKvWatched= */ false));
+    assertEquals(0, copies(Command.put(PUT), /* prevKvWatched= */ false));
   }
 
   @Test
   void putReadsThePreviousValueOnceForWatchers() {
-    assertEquals(1, copies(new Command.Put(PUT), /* prevKvWatched= */ true));
+    assertEquals(1, copies(Command.put(PUT), /* prevKvWatched= */ true));
   }
 
   @Test
@@ -37,14 +37,14 @@ final class LargeValueAllocationTest {
         IntStream.range(0, 20)
             .mapToObj(i -> TestRequests.op(i == 0 ? PUT : TestRequests.put("k" + i, "")))
             .toArray(RequestOp[]::new);
-    assertEquals(1, copies(new Command.Txn(TestRequests.txn(puts)), /* prevKvWatched= */ false));
+    assertEquals(1, copies(Command.txn(TestRequests.txn(puts)), /* prevKvWatched= */ false));
   }
 
   @Test
   void comparesAndWatchersShareThePreviousValue() {
     Compare notEmpty = TestRequests.value("k", Compare.CompareResult.NOT_EQUAL, "");
     Command txn =
-        new Command.Txn(
+        Command.txn(
             TestRequests.txn(
                 List.of(notEmpty, notEmpty), List.of(TestRequests.op(PUT)), List.of()));
     assertEquals(2, copies(txn, /* prevKvWatched= */ true));

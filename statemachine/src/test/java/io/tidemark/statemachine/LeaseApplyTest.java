@@ -15,6 +15,8 @@ import io.tidemark.api.etcdserverpb.LeaseGrantResponse;
 import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.LeaseRevokeResponse;
 import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.logpb.CheckpointLeasesRequest;
+import io.tidemark.api.logpb.ExpireLeaseRequest;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.Change;
@@ -26,8 +28,6 @@ import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.lease.Lease;
 import io.tidemark.statemachine.lease.LeaseChanges;
-import io.tidemark.statemachine.lease.LeaseCheckpoints;
-import io.tidemark.statemachine.lease.LeaseExpiry;
 import io.tidemark.statemachine.lease.LeaseReader;
 import io.tidemark.statemachine.lease.LeaseSchema;
 import java.util.ArrayList;
@@ -49,20 +49,37 @@ final class LeaseApplyTest {
   }
 
   private static Command grant(long id, long ttl) {
-    return new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build());
+    return Command.of(
+        m -> m.setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build()));
   }
 
   private static Command revoke(long id) {
-    return new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build());
+    return Command.of(m -> m.setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
   }
 
   private static Command checkpoint(long id, long grantIndex, long millis) {
-    return new Command.CheckpointLeases(
-        new LeaseCheckpoints(1, List.of(new LeaseCheckpoints.Checkpoint(id, grantIndex, millis))));
+    return Command.of(m ->
+        m.setCheckpointLeases(
+            CheckpointLeasesRequest.newBuilder()
+                .setTerm(1)
+                .addAllCheckpoints(
+                    List.of(
+                        CheckpointLeasesRequest.Checkpoint.newBuilder()
+                            .setId(id)
+                            .setGrantIndex(grantIndex)
+                            .setMillis(millis)
+                            .build()))
+                .build()));
   }
 
   private static Command expire(long id, long grantIndex) {
-    return new Command.ExpireLease(new LeaseExpiry(1, id, grantIndex));
+    return Command.of(m ->
+        m.setExpireLease(
+            ExpireLeaseRequest.newBuilder()
+                .setTerm(1)
+                .setId(id)
+                .setGrantIndex(grantIndex)
+                .build()));
   }
 
   private Lease lease(long id) {
@@ -113,7 +130,7 @@ final class LeaseApplyTest {
     });
     fixture.reopen();
     fixture.apply(grant(7, 60));
-    fixture.apply(new Command.Put(leased("new", 7)));
+    fixture.apply(Command.put(leased("new", 7)));
     fixture.apply(revoke(7));
     assertEquals(
         List.of(bytes("new"), bytes("restored")),
@@ -178,9 +195,9 @@ final class LeaseApplyTest {
     AppliedEntry applied =
         fixture.apply(
             grant(1, 60),
-            new Command.Put(leased("k", 1)),
+            Command.put(leased("k", 1)),
             revoke(1),
-            new Command.Put(leased("l", 1)),
+            Command.put(leased("l", 1)),
             grant(1, 30));
     assertEquals(EtcdError.LEASE_NOT_FOUND, StateMachineFixture.error(applied.results().get(3)));
     assertEquals(3, fixture.store().revision());
@@ -202,14 +219,32 @@ final class LeaseApplyTest {
   void rejectsCheckpointAndExpiryFromAnotherTerm() {
     fixture.apply(grant(1, 1));
     Lease before = lease(1);
-    List<LeaseCheckpoints.Checkpoint> one =
-        List.of(new LeaseCheckpoints.Checkpoint(1, granted(1), 1));
+    List<CheckpointLeasesRequest.Checkpoint> one =
+        List.of(
+            CheckpointLeasesRequest.Checkpoint.newBuilder()
+                .setId(1)
+                .setGrantIndex(granted(1))
+                .setMillis(1)
+                .build());
     assertEquals(
         EtcdError.LEADER_CHANGED,
-        fixture.applyExpectingError(new Command.CheckpointLeases(new LeaseCheckpoints(2, one))));
+        fixture.applyExpectingError(
+            Command.of(m ->
+                m.setCheckpointLeases(
+                    CheckpointLeasesRequest.newBuilder()
+                        .setTerm(2)
+                        .addAllCheckpoints(one)
+                        .build()))));
     assertEquals(
         EtcdError.LEADER_CHANGED,
-        fixture.applyExpectingError(new Command.ExpireLease(new LeaseExpiry(0, 1, granted(1)))));
+        fixture.applyExpectingError(
+            Command.of(m ->
+                m.setExpireLease(
+                    ExpireLeaseRequest.newBuilder()
+                        .setTerm(0)
+                        .setId(1)
+                        .setGrantIndex(granted(1))
+                        .build()))));
     assertEquals(before, lease(1));
   }
 
@@ -287,12 +322,12 @@ final class LeaseApplyTest {
     fixture.apply(grant(1, 60), grant(2, 60));
     List<Command> puts = new ArrayList<>();
     for (int key = 0; key < 3_000; key++) {
-      puts.add(new Command.Put(leased(key + "k".repeat(4_000), key % 1_000 == 999 ? 2 : 1)));
+      puts.add(Command.put(leased(key + "k".repeat(4_000), key % 1_000 == 999 ? 2 : 1)));
     }
     fixture.apply(puts);
     Command end = byExpiry ? expire(1, granted(1)) : revoke(1);
     List<CommandResult> results =
-        fixture.apply(new Command.Put(leased("z", 1)), end, grant(1, 60)).results();
+        fixture.apply(Command.put(leased("z", 1)), end, grant(1, 60)).results();
     assertEquals(3_003, ((CommandResult.Success) results.get(1)).revision());
     assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(2)));
     assertEquals(List.of(), keys(1));

@@ -11,7 +11,7 @@ import io.tidemark.api.etcdserverpb.MemberPromoteResponse;
 import io.tidemark.api.etcdserverpb.MemberRemoveResponse;
 import io.tidemark.api.etcdserverpb.MemberUpdateResponse;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChanges;
 import io.tidemark.statemachine.cluster.MemberTable;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
@@ -49,37 +49,38 @@ final class MemberChangeApplyTest {
   }
 
   private static Command voter(long id, String url) {
-    return change(new MemberChange.Add(member(id, url, false), true, 1));
+    return change(MemberChanges.add(member(id, url, false), true, 1));
   }
 
   private static Command learner(long id, String url) {
-    return change(new MemberChange.Add(member(id, url, true), true, 1));
+    return change(MemberChanges.add(member(id, url, true), true, 1));
   }
 
   private static Command remove(long id) {
-    return change(new MemberChange.Remove(id, true));
+    return change(MemberChanges.remove(id, true));
   }
 
   private static Command removeNonStrict(long id) {
-    return change(new MemberChange.Remove(id, false));
+    return change(MemberChanges.remove(id, false));
   }
 
   private static Command update(long id, String... urls) {
-    return change(new MemberChange.Update(id, List.of(urls)));
+    return change(MemberChanges.update(id, List.of(urls)));
   }
 
   private static Command promote(long id) {
-    return change(new MemberChange.Promote(id, true));
+    return change(MemberChanges.promote(id, true));
   }
 
-  private static Command change(MemberChange change) {
-    return new Command.ChangeMembers(change);
+  private static Command change(Command change) {
+    return change;
   }
 
   private void publish(long id, String name) {
     AppliedEntry applied =
         fixture.apply(
-            new Command.PublishMember(Member.newBuilder().setID(id).setName(name).build()));
+            Command.of(
+                m -> m.setPublishMember(Member.newBuilder().setID(id).setName(name).build())));
     assertTrue(applied.membersChanged());
   }
 
@@ -152,7 +153,8 @@ final class MemberChangeApplyTest {
     assertEquals(
         EtcdError.MEMBER_NOT_FOUND,
         fixture.applyExpectingError(
-            new Command.PublishMember(Member.newBuilder().setID(B).setName("b").build())));
+            Command.of(
+                m -> m.setPublishMember(Member.newBuilder().setID(B).setName("b").build()))));
     applyOk(voter(C, "http://b:2380"));
     assertEquals(List.of(A, C), ids());
   }
@@ -187,7 +189,7 @@ final class MemberChangeApplyTest {
         EtcdError.PEER_URL_EXIST, fixture.applyExpectingError(learner(8, "http://c:2380")));
     assertEquals(
         EtcdError.TOO_MANY_LEARNERS, fixture.applyExpectingError(learner(8, "http://d:2380")));
-    applyOk(change(new MemberChange.Add(member(8, "http://d:2380", true), true, 2)));
+    applyOk(change(MemberChanges.add(member(8, "http://d:2380", true), true, 2)));
     assertEquals(List.of(A, C, 8L, B), ids());
   }
 
@@ -220,7 +222,7 @@ final class MemberChangeApplyTest {
   }
 
   private static Command readReplica(long id, String url) {
-    return change(MemberChange.Add.ofReadReplica(member(id, url, false)));
+    return change(MemberChanges.addReadReplica(member(id, url, false)));
   }
 
   private Set<Long> readReplicas() {
@@ -251,7 +253,7 @@ final class MemberChangeApplyTest {
 
   @Test
   void rejectedChangeLeavesMemberTableUnchanged() {
-    AppliedEntry applied = fixture.apply(remove(8), new Command.Put(TestRequests.put("k", "v")));
+    AppliedEntry applied = fixture.apply(remove(8), Command.put(TestRequests.put("k", "v")));
     assertFalse(applied.membersChanged());
     assertEquals(List.of(A, B), ids());
   }
@@ -265,7 +267,7 @@ final class MemberChangeApplyTest {
   @Test
   void batchesOfRemovedMemberAreDroppedAndSkipped() {
     BatchId early = new BatchId(B, 1, 0);
-    Command put = new Command.Put(TestRequests.put("k", "v"));
+    Command put = Command.put(TestRequests.put("k", "v"));
     fixture.applyWithId(early, List.of(put));
     applyOk(remove(B));
     for (BatchId late : List.of(early, new BatchId(B, 1, 1), new BatchId(B, 2, 0))) {

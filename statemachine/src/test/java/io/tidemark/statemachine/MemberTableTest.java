@@ -66,7 +66,7 @@ final class MemberTableTest {
   void initialClusterIsWrittenOnce() {
     fixture.advance();
     Member published = Member.newBuilder().setID(-5).setName("b").addClientURLs("c").build();
-    fixture.apply(new Command.PublishMember(published));
+    fixture.apply(Command.of(m -> m.setPublishMember(published)));
     fixture.reopen();
     fixture.put("k", "1");
     assertEquals(List.of(A, B.toBuilder().setName("b").addClientURLs("c").build()), members());
@@ -84,7 +84,7 @@ final class MemberTableTest {
             .addClientURLs("http://a:2381")
             .setIsLearner(true)
             .build();
-    AppliedEntry applied = fixture.apply(new Command.PublishMember(first));
+    AppliedEntry applied = fixture.apply(Command.of(m -> m.setPublishMember(first)));
     assertEquals(List.of(new CommandResult.Success(ByteString.EMPTY, 1)), applied.results());
     assertEquals(List.of(), applied.batches());
     Member expected =
@@ -96,7 +96,8 @@ final class MemberTableTest {
     assertEquals(List.of(expected, B), members());
 
     Member second = Member.newBuilder().setID(5).setName("a").addClientURLs("http://a:1").build();
-    fixture.apply(new Command.Put(TestRequests.put("k", "1")), new Command.PublishMember(second));
+    fixture.apply(
+        Command.put(TestRequests.put("k", "1")), Command.of(m -> m.setPublishMember(second)));
     assertEquals(
         List.of(
             expected.toBuilder().setName("a").clearClientURLs().addClientURLs("http://a:1").build(),
@@ -113,12 +114,12 @@ final class MemberTableTest {
   void publishingTheSameAgainChangesNothing() {
     fixture.advance();
     Member self = Member.newBuilder().setID(5).setName("a").addClientURLs("http://a:1").build();
-    assertTrue(fixture.apply(new Command.PublishMember(self)).membersChanged());
-    AppliedEntry again = fixture.apply(new Command.PublishMember(self));
+    assertTrue(fixture.apply(Command.of(m -> m.setPublishMember(self))).membersChanged());
+    AppliedEntry again = fixture.apply(Command.of(m -> m.setPublishMember(self)));
     assertFalse(again.membersChanged());
     assertEquals(List.of(new CommandResult.Success(ByteString.EMPTY, 1)), again.results());
     Member moved = self.toBuilder().clearClientURLs().addClientURLs("http://a:2").build();
-    assertTrue(fixture.apply(new Command.PublishMember(moved)).membersChanged());
+    assertTrue(fixture.apply(Command.of(m -> m.setPublishMember(moved))).membersChanged());
   }
 
   @Test
@@ -151,7 +152,7 @@ final class MemberTableTest {
     assertEquals(
         EtcdError.MEMBER_NOT_FOUND,
         fixture.applyExpectingError(
-            new Command.PublishMember(Member.newBuilder().setID(6).build())));
+            Command.of(m -> m.setPublishMember(Member.newBuilder().setID(6).build()))));
     assertEquals(List.of(A, B), members());
   }
 }

@@ -90,7 +90,7 @@ final class PermissionCheckerTest {
   }
 
   private Command asUser(String user, Command command) {
-    return new Command.Authenticated(new AuthInfo(user, revision()), command);
+    return command.withUser(new AuthInfo(user, revision()));
   }
 
   private static void assertDenied(@Nullable EtcdError error) {
@@ -256,15 +256,15 @@ final class PermissionCheckerTest {
 
   @Test
   void permissionsAreCheckedAtApplyTime() {
-    Command write = asUser("u", new Command.Put(put("b", "1")));
+    Command write = asUser("u", Command.put(put("b", "1")));
     applyOk(write);
-    Command later = asUser("u", new Command.Put(put("b", "2")));
+    Command later = asUser("u", Command.put(put("b", "2")));
     AppliedEntry entry = fixture.apply(asUser("root", roleDelete("w")), later);
     assertEquals(EtcdError.AUTH_OLD_REVISION, StateMachineFixture.error(entry.results().get(1)));
     assertEquals(
         EtcdError.PERMISSION_DENIED,
-        fixture.applyExpectingError(asUser("u", new Command.Put(put("b", "3")))));
-    assertEquals(EtcdError.USER_EMPTY, fixture.applyExpectingError(new Command.Put(put("b", "4"))));
+        fixture.applyExpectingError(asUser("u", Command.put(put("b", "3")))));
+    assertEquals(EtcdError.USER_EMPTY, fixture.applyExpectingError(Command.put(put("b", "4"))));
     assertEquals(
         EtcdError.PERMISSION_DENIED,
         fixture.applyExpectingError(asUser("u", TestAuthCommands.disable())));
@@ -272,7 +272,8 @@ final class PermissionCheckerTest {
     assertEquals(EtcdError.USER_EMPTY, fixture.applyExpectingError(enable()));
     assertEquals(
         EtcdError.PERMISSION_DENIED,
-        fixture.applyExpectingError(asUser("u", new Command.Compact(TestRequests.compact(1)))));
+        fixture.applyExpectingError(
+            asUser("u", Command.of(m -> m.setCompact(TestRequests.compact(1))))));
     try (ReadView view = fixture.store().view()) {
       var kv = view.get(bytes("b"), 0);
       assertEquals("1", kv == null ? null : kv.getValue().toStringUtf8());
@@ -283,7 +284,7 @@ final class PermissionCheckerTest {
   void authEnableAppliesToLaterCommandsOfSameEntry() {
     applyOk(asUser("root", TestAuthCommands.disable()));
     AppliedEntry entry =
-        fixture.apply(new Command.Put(put("k", "1")), enable(), new Command.Put(put("k", "2")));
+        fixture.apply(Command.put(put("k", "1")), enable(), Command.put(put("k", "2")));
     assertEquals(1, entry.batches().size());
     assertEquals(EtcdError.USER_EMPTY, StateMachineFixture.error(entry.results().get(2)));
   }

@@ -25,14 +25,14 @@ class ProposalDeduplicatorTest {
   }
 
   private static Command put(String key) {
-    return new Command.Put(TestRequests.put(key, "v"));
+    return Command.put(TestRequests.put(key, "v"));
   }
 
   @Test
   void duplicateBatchReturnsOriginalResults() {
     BatchId id = new BatchId(9, 5, 1);
     List<Command> commands =
-        List.of(put("a"), new Command.Compact(TestRequests.compact(99)), put("b"));
+        List.of(put("a"), Command.of(m -> m.setCompact(TestRequests.compact(99))), put("b"));
     List<CommandResult> first = fixture.applyWithId(id, commands).results();
     assertEquals(EtcdError.FUTURE_REV, StateMachineFixture.error(first.get(1)));
     assertEquals(3, fixture.store().revision());
@@ -52,10 +52,10 @@ class ProposalDeduplicatorTest {
 
   @Test
   void deduplicatesBatchWhoseResultsAreTooLargeToStore() {
-    Command large = new Command.Put(TestRequests.put("k", "x".repeat(70_000)));
+    Command large = Command.put(TestRequests.put("k", "x".repeat(70_000)));
     fixture.applyWithId(new BatchId(9, 5, 1), List.of(large));
     Command withPrevKv =
-        new Command.Put(TestRequests.put("k", "y").toBuilder().setPrevKv(true).build());
+        Command.put(TestRequests.put("k", "y").toBuilder().setPrevKv(true).build());
     BatchId id = new BatchId(9, 5, 2);
     assertEquals(1, fixture.applyWithId(id, List.of(withPrevKv)).results().size());
     assertEquals(
@@ -109,7 +109,8 @@ class ProposalDeduplicatorTest {
   @Test
   void storedResultsRoundTrip() {
     BatchId id = new BatchId(9, 5, 1);
-    fixture.applyWithId(id, List.of(put("a"), new Command.Compact(TestRequests.compact(9))));
+    fixture.applyWithId(
+        id, List.of(put("a"), Command.of(m -> m.setCompact(TestRequests.compact(9)))));
     try (ReadView view = fixture.store().view()) {
       List<CommandResult> found = ProposalDeduplicator.results(view, id).orElseThrow();
       assertEquals(

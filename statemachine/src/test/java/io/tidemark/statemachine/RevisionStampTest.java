@@ -44,8 +44,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class RevisionStampTest {
   private static final long MINUTE = 60_000;
   private static final long NOW = 1_000_000 * MINUTE;
-  private static final Command PUT = new Command.Put(TestRequests.put("k", "v"));
-  private static final Command NO_CHANGE = new Command.DeleteRange(TestRequests.delete("absent"));
+  private static final Command PUT = Command.put(TestRequests.put("k", "v"));
+  private static final Command NO_CHANGE = Command.deleteRange(TestRequests.delete("absent"));
 
   private final StateMachineFixture fixture = new StateMachineFixture();
 
@@ -55,7 +55,7 @@ final class RevisionStampTest {
   }
 
   private static Command as(String user, Command command) {
-    return new Command.Authenticated(new AuthInfo(user, 1), command);
+    return command.withUser(new AuthInfo(user, 1));
   }
 
   private <T> T read(Function<ReadView, T> reader) {
@@ -319,7 +319,8 @@ final class RevisionStampTest {
   @Test
   void applyUpToStopsWithinAnEntry() {
     Command grant =
-        new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60).build());
+        Command.of(
+            m -> m.setLeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60).build()));
     List<ByteString> commands =
         Stream.of(PUT, NO_CHANGE, PUT, grant, PUT).map(Command::encode).toList();
     assertFalse(

@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("slow")
 final class ScanApplyTest {
   private static final BatchId ID = new BatchId(9, 1, 1);
-  private static final Command PUT = new Command.Put(put("p", "v"));
+  private static final Command PUT = Command.put(put("p", "v"));
 
   private final StateMachineFixture responding = new StateMachineFixture();
   private final StateMachineFixture other = new StateMachineFixture();
@@ -53,11 +53,12 @@ final class ScanApplyTest {
   private void fill() {
     for (StateMachineFixture member : List.of(responding, other)) {
       member.apply(
-          new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60).build()));
+          Command.of(
+              m -> m.setLeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60).build())));
       member.apply(
           IntStream.range(0, (int) FeatureLevel.BASELINE.limits().maxVisitedKeys())
               .<Command>mapToObj(
-                  n -> new Command.Put(put("k" + n, "v").toBuilder().setLease(7).build()))
+                  n -> Command.put(put("k" + n, "v").toBuilder().setLease(7).build()))
               .toList());
     }
   }
@@ -80,9 +81,9 @@ final class ScanApplyTest {
 
   static Stream<Command> rangeResponses() {
     return Stream.of(
-        new Command.Txn(txn(op(put("a", "v")), op(range("k1", "k11")))),
-        new Command.Txn(txn(op(txn(op(put("a", "v")), op(range("k1", "k11")))))),
-        new Command.DeleteRange(delete("k1", "k11").toBuilder().setPrevKv(true).build()));
+        Command.txn(txn(op(put("a", "v")), op(range("k1", "k11")))),
+        Command.txn(txn(op(txn(op(put("a", "v")), op(range("k1", "k11")))))),
+        Command.deleteRange(delete("k1", "k11").toBuilder().setPrevKv(true).build()));
   }
 
   @ParameterizedTest
@@ -100,9 +101,9 @@ final class ScanApplyTest {
   @Test
   void singleKeyResponsesAndErrorsAreTheSameOnEveryMember() {
     fill();
-    Command get = new Command.Txn(txn(op(put("a", "v")), op(range("k1"))));
+    Command get = Command.txn(txn(op(put("a", "v")), op(range("k1"))));
     Command future =
-        new Command.Txn(
+        Command.txn(
             txn(
                 op(put("b", "v")),
                 op(rangeAt("k", 1 << 20).toBuilder().setRangeEnd(bytes("l")).build())));
@@ -120,7 +121,7 @@ final class ScanApplyTest {
             .setLimit(1)
             .setSortOrder(RangeRequest.SortOrder.DESCEND)
             .build();
-    Command search = new Command.Txn(txn(op(put("a", "v")), op(last), op(last)));
+    Command search = Command.txn(txn(op(put("a", "v")), op(last), op(last)));
     TxnResponse response =
         TxnResponse.parseFrom(
             assertInstanceOf(CommandResult.Success.class, apply(responding, search).get(0))
@@ -142,7 +143,7 @@ final class ScanApplyTest {
   void comparesOfATransactionAreLimited(
       String key, String rangeEnd, Compare.CompareTarget target, boolean succeeds) {
     fill();
-    responding.apply(new Command.Put(put("big", "v".repeat(2 << 20))));
+    responding.apply(Command.put(put("big", "v".repeat(2 << 20))));
     TxnRequest.Builder nested = TxnRequest.newBuilder();
     TxnRequest.Builder all = txn(op(put("a", "v"))).toBuilder();
     for (int i = 0; i < 23; i++) {
@@ -153,7 +154,7 @@ final class ScanApplyTest {
     }
     long revision = responding.store().revision();
 
-    CommandResult result = apply(responding, new Command.Txn(all.build())).get(0);
+    CommandResult result = apply(responding, Command.txn(all.build())).get(0);
 
     assertEquals(succeeds ? revision + 1 : revision, responding.store().revision());
     if (!succeeds) {
@@ -164,23 +165,22 @@ final class ScanApplyTest {
   @Test
   void rangesDoNotEndTheScansOfAnEntry() {
     fill();
-    Command list = new Command.Txn(txn(op(put("a", "v")), op(range("k", "l"))));
+    Command list = Command.txn(txn(op(put("a", "v")), op(range("k", "l"))));
 
-    for (CommandResult result :
-        apply(other, list, list, new Command.DeleteRange(delete("k", "l")))) {
+    for (CommandResult result : apply(other, list, list, Command.deleteRange(delete("k", "l")))) {
       assertInstanceOf(CommandResult.Success.class, result);
     }
   }
 
   static Stream<Command> longScans() {
     return Stream.of(
-        new Command.Txn(
+        Command.txn(
             txn(
                 List.of(exists("k").toBuilder().setRangeEnd(bytes("l")).build()),
                 List.of(op(put("a", "v"))),
                 List.of())),
-        new Command.DeleteRange(delete("k", "l")),
-        new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7).build()));
+        Command.deleteRange(delete("k", "l")),
+        Command.of(m -> m.setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7).build())));
   }
 
   @ParameterizedTest

@@ -1,6 +1,7 @@
 package io.tidemark.statemachine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -161,10 +162,9 @@ final class StateMachineFixture implements AutoCloseable {
     if (!(result instanceof CommandResult.Success success) || success.complete()) {
       return result;
     }
-    Command write = command instanceof Command.Authenticated user ? user.command() : command;
     try (ReadView view = store.view(hold)) {
       return new CommandResult.Success(
-          new WriteResponse(write, success).readAll(view), success.revision());
+          new WriteResponse(command, success).readAll(view), success.revision());
     }
   }
 
@@ -200,20 +200,20 @@ final class StateMachineFixture implements AutoCloseable {
   }
 
   PutResponse put(PutRequest request) {
-    return parse(applyOne(new Command.Put(request)), PutResponse::parseFrom);
+    return parse(applyOne(Command.put(request)), PutResponse::parseFrom);
   }
 
   DeleteRangeResponse delete(DeleteRangeRequest request) {
-    return parse(applyOne(new Command.DeleteRange(request)), DeleteRangeResponse::parseFrom);
+    return parse(applyOne(Command.deleteRange(request)), DeleteRangeResponse::parseFrom);
   }
 
   TxnResponse txn(TxnRequest request) {
-    return parse(applyOne(new Command.Txn(request)), TxnResponse::parseFrom);
+    return parse(applyOne(Command.txn(request)), TxnResponse::parseFrom);
   }
 
   CompactionResponse compact(long revision) {
     return parse(
-        applyOne(new Command.Compact(TestRequests.compact(revision))),
+        applyOne(Command.of(m -> m.setCompact(TestRequests.compact(revision)))),
         CompactionResponse::parseFrom);
   }
 
@@ -230,37 +230,16 @@ final class StateMachineFixture implements AutoCloseable {
   }
 
   static EtcdError error(CommandResult result) {
-    return result.accept(
-        new CommandResult.Visitor<>() {
-          @Override
-          public EtcdError success(CommandResult.Success success) {
-            throw new AssertionError("expected a rejection: " + success);
-          }
-
-          @Override
-          public EtcdError rejected(CommandResult.Rejected rejected) {
-            return rejected.error();
-          }
-        });
+    return assertInstanceOf(CommandResult.Rejected.class, result, result::toString).error();
   }
 
   static <T> T parse(CommandResult result, Parser<T> parser) {
-    return result.accept(
-        new CommandResult.Visitor<>() {
-          @Override
-          public T success(CommandResult.Success success) {
-            try {
-              return parser.parse(success.response());
-            } catch (InvalidProtocolBufferException e) {
-              throw new AssertionError("unreadable response", e);
-            }
-          }
-
-          @Override
-          public T rejected(CommandResult.Rejected rejected) {
-            throw new AssertionError("rejected: " + rejected.error());
-          }
-        });
+    try {
+      return parser.parse(
+          assertInstanceOf(CommandResult.Success.class, result, result::toString).response());
+    } catch (InvalidProtocolBufferException e) {
+      throw new AssertionError("unreadable response", e);
+    }
   }
 
   @Override

@@ -91,28 +91,28 @@ final class TxnApplyTest {
         String key = List.of("a", "a\0", "z").get(random.nextInt(3));
         int kind = random.nextInt(8);
         if (kind < 2) {
-          commands.add(new Command.Txn(txn(op(put(key, "v")))));
+          commands.add(Command.txn(txn(op(put(key, "v")))));
           existing.add(key);
           changedAt.put(key, ++revision);
         } else if (kind < 5 && existing.remove(key)) {
-          commands.add(new Command.Txn(txn(op(delete(key)))));
+          commands.add(Command.txn(txn(op(delete(key)))));
           changedAt.put(key, ++revision);
         } else if (kind == 5) {
-          commands.add(new Command.Txn(txn(op(put("z", "v")), op(delete("z", OPEN_END)))));
+          commands.add(Command.txn(txn(op(put("z", "v")), op(delete("z", OPEN_END)))));
           revision++;
           if (existing.remove("z")) {
             changedAt.put("z", revision);
           }
         } else if (kind == 6 && revision > compacted) {
           compacted += 1 + random.nextInt((int) (revision - compacted));
-          commands.add(
-              new Command.Compact(CompactionRequest.newBuilder().setRevision(compacted).build()));
+          var compaction = CompactionRequest.newBuilder().setRevision(compacted);
+          commands.add(Command.of(m -> m.setCompact(compaction)));
         }
         long last = changedAt.getOrDefault(key, 0L);
         long expected = existing.contains(key) || last > compacted ? last : 0;
         checks.add(commands.size());
         commands.add(
-            new Command.Txn(TxnRequest.newBuilder().addCompare(lastChange(key, expected)).build()));
+            Command.txn(TxnRequest.newBuilder().addCompare(lastChange(key, expected)).build()));
       }
       List<CommandResult> results = fixture.apply(commands).results();
       for (int check : checks) {
@@ -127,7 +127,7 @@ final class TxnApplyTest {
   }
 
   private EtcdError txnError(TxnRequest request) {
-    return fixture.applyExpectingError(new Command.Txn(request));
+    return fixture.applyExpectingError(Command.txn(request));
   }
 
   @Test
@@ -167,7 +167,7 @@ final class TxnApplyTest {
   @Test
   void commandsOfOneEntryShareResponseBudget() {
     fixture.put("k", "v".repeat(400_000));
-    Command request = new Command.Txn(txn(op(put("other", "")), op(range("k"))));
+    Command request = Command.txn(txn(op(put("other", "")), op(range("k"))));
 
     List<CommandResult> results =
         fixture.applyWithoutResponding(request, request, request, request);
@@ -198,7 +198,7 @@ final class TxnApplyTest {
     String large = "v".repeat(1 << 20);
     fixture.put("k", large);
     List<CommandResult> results =
-        fixture.apply(Collections.nCopies(5, new Command.Put(put("k", large)))).results();
+        fixture.apply(Collections.nCopies(5, Command.put(put("k", large)))).results();
     assertEquals(6, ((CommandResult.Success) results.get(3)).revision());
     assertEquals(EtcdError.TOO_MANY_REQUESTS, StateMachineFixture.error(results.get(4)));
   }
@@ -216,7 +216,7 @@ final class TxnApplyTest {
             op(range("k", OPEN_END)),
             op(delete("k28")));
     List<CommandResult> results =
-        fixture.apply(new Command.Txn(request), new Command.Put(put("k29", ""))).results();
+        fixture.apply(Command.txn(request), Command.put(put("k29", ""))).results();
     TxnResponse response = StateMachineFixture.parse(results.get(0), TxnResponse::parseFrom);
     assertEquals(15, response.getResponses(0).getResponseDeleteRange().getDeleted());
     KeyValue again =
@@ -424,7 +424,7 @@ final class TxnApplyTest {
     for (int level = 0; level < 60; level++) {
       deepest = txn(op(deepest));
     }
-    AppliedEntry applied = fixture.apply(new Command.Txn(deepest));
+    AppliedEntry applied = fixture.apply(Command.txn(deepest));
     assertEquals(1, applied.batches().size());
     assertEquals(2, fixture.store().revision());
   }
@@ -439,9 +439,9 @@ final class TxnApplyTest {
     fixture.txn(
         txn(List.of(exists("k")), List.of(op(txn(op(put("k", "4"))))), List.of(op(put("k", "5")))));
     fixture.apply(
-        new Command.Txn(txn(op(put("k", "6")), op(rangeAt("k", 1)))),
-        new Command.Txn(txn(op(put("k", "7")), op(rangeAt("k", 99)))),
-        new Command.Put(put("k", "8")));
+        Command.txn(txn(op(put("k", "6")), op(rangeAt("k", 1)))),
+        Command.txn(txn(op(put("k", "7")), op(rangeAt("k", 99)))),
+        Command.put(put("k", "8")));
     List<String> published = new ArrayList<>();
     for (RevisionBatch batch : fixture.published()) {
       for (Change change : batch.changes()) {
@@ -475,8 +475,8 @@ final class TxnApplyTest {
               txn(op(put("k", "x")), op(rangeAt("k", 3))),
               txn(op(put("k", "x")), op(rangeAt("k", 7))),
               txn(op(delete("k")), op(txn(op(rangeAt("k", 2))))))) {
-        AppliedEntry mine = fixture.apply(new Command.Txn(request));
-        AppliedEntry theirs = other.apply(new Command.Txn(request));
+        AppliedEntry mine = fixture.apply(Command.txn(request));
+        AppliedEntry theirs = other.apply(Command.txn(request));
         assertEquals(theirs.results(), mine.results());
         assertEquals(List.of(), mine.batches());
         StateMachineFixture.error(mine.results().get(0));

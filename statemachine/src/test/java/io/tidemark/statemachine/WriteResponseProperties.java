@@ -44,7 +44,7 @@ final class WriteResponseProperties {
             Tuple.of(3, CommandArbitraries.txns(1).map(TestRequests::op)), Tuple.of(1, largePut));
     Arbitrary<TxnRequest> readsAroundWrites =
         Combinators.combine(range, write, range, write, range).as(TestRequests::txn);
-    return Arbitraries.oneOf(CommandArbitraries.commands(), readsAroundWrites.map(Command.Txn::new))
+    return Arbitraries.oneOf(CommandArbitraries.commands(), readsAroundWrites.map(Command::txn))
         .list()
         .ofMinSize(1)
         .ofMaxSize(5)

@@ -43,7 +43,7 @@ final class WriteResponseTest {
 
   private static final String VALUE = "v".repeat(VALUE_BYTES);
   private static final Command OVERWRITE =
-      new Command.Put(put("a", VALUE).toBuilder().setPrevKv(true).build());
+      Command.put(put("a", VALUE).toBuilder().setPrevKv(true).build());
 
   private final StateMachineFixture fixture = new StateMachineFixture();
   private final ReferenceStateMachine model = new ReferenceStateMachine();
@@ -51,7 +51,7 @@ final class WriteResponseTest {
   @BeforeEach
   void putKeys() {
     for (String key : List.of("a", "b", "c", "d", "e")) {
-      Command put = new Command.Put(put(key, VALUE));
+      Command put = Command.put(put(key, VALUE));
       assertEquals(List.of(model.apply(put)), fixture.apply(put).results());
     }
   }
@@ -72,14 +72,13 @@ final class WriteResponseTest {
                 .build());
     assertKeepsNoValue(OVERWRITE);
     assertKeepsNoValue(
-        new Command.Txn(txn(List.of(absent("a")), List.of(op(put("a", ""))), List.of(all))));
+        Command.txn(txn(List.of(absent("a")), List.of(op(put("a", ""))), List.of(all))));
     assertKeepsNoValue(ops(all, op(put("a", VALUE))));
     assertKeepsNoValue(ops(op(put("a", VALUE)), op(txn(sorted))));
     assertKeepsNoValue(ops(op(put("a", VALUE)), op(range("a", "c")), op(put("c", VALUE))));
     assertKeepsNoValue(ops(op(put("a", VALUE)), op(rangeAt("a", 2))));
     assertKeepsNoValue(ops(op(delete("x")), all, op(put("a", VALUE))));
-    assertKeepsNoValue(
-        new Command.DeleteRange(delete("a", "z").toBuilder().setPrevKv(true).build()));
+    assertKeepsNoValue(Command.deleteRange(delete("a", "z").toBuilder().setPrevKv(true).build()));
   }
 
   @Test
@@ -108,7 +107,7 @@ final class WriteResponseTest {
     IntStream.range(0, keys).forEach(key -> request.addSuccess(op(put("n" + key, ""))));
     RequestOp first = op(range("n", "o").toBuilder().setLimit(1).build());
     request.addAllSuccess(Collections.nCopies(keys / 10, first));
-    Command command = new Command.Txn(request.build());
+    Command command = Command.txn(request.build());
 
     CommandResult result = fixture.applyWithoutResponding(command).get(0);
     try (ReadView view = fixture.store().view()) {
@@ -160,7 +159,7 @@ final class WriteResponseTest {
       request.addSuccess(
           i % 2 == 0 ? op(range(key)) : op(put(key + "/", "").toBuilder().setPrevKv(true).build()));
     }
-    Command command = new Command.Txn(request.build());
+    Command command = Command.txn(request.build());
     CommandResult.Success result =
         (CommandResult.Success) fixture.applyWithoutResponding(command).get(0);
     long charged = new WriteResponse(command, result).heapBytes(); // also loads the classes
@@ -173,7 +172,7 @@ final class WriteResponseTest {
   }
 
   private List<Long> rangeCounts(TxnRequest.Builder request) throws InvalidProtocolBufferException {
-    Command command = new Command.Txn(request.build());
+    Command command = Command.txn(request.build());
     CommandResult result = fixture.applyWithoutResponding(command).get(0);
     try (ReadView view = fixture.store().view()) {
       return TxnResponse.parseFrom(
@@ -188,7 +187,7 @@ final class WriteResponseTest {
 
   @Test
   void readsPastACompactionInTheSameEntryOnlyWithAHold() {
-    Command compaction = new Command.Compact(compact(model.revision() + 1));
+    Command compaction = Command.of(m -> m.setCompact(compact(model.revision() + 1)));
     CommandResult.Success expected = (CommandResult.Success) model.apply(OVERWRITE);
     try (CompactionHold hold = fixture.store().holdCompaction()) {
       CommandResult result = fixture.applyWithoutResponding(OVERWRITE, compaction).get(0);
@@ -202,7 +201,7 @@ final class WriteResponseTest {
   }
 
   private static Command ops(RequestOp... operations) {
-    return new Command.Txn(txn(operations));
+    return Command.txn(txn(operations));
   }
 
   private void assertKeepsNoValue(Command command) {

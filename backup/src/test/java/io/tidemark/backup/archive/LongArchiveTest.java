@@ -88,7 +88,7 @@ final class LongArchiveTest {
   /** Each segment has one entry, whose index is also its revision. */
   private void fill(int segments) throws IOException {
     Archive archive = new Archive(new CountingStore(directory), ArchiveKeys.NONE);
-    var commands = List.of(new Command.Put(PutRequest.getDefaultInstance()).encode());
+    var commands = List.of(Command.put(PutRequest.getDefaultInstance()).encode());
     for (Kind kind : Kind.values()) {
       Files.createDirectories(directory.resolve(kind.prefix(TIMELINE)));
       for (long i = 1; i <= segments; i += kind == Kind.SEGMENT ? 1 : SEGMENTS_PER_SNAPSHOT) {

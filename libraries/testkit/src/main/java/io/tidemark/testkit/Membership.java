@@ -6,7 +6,7 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.member.RaftMember;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthState;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChanges;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.testkit.network.RelayNetwork;
 import java.nio.file.Files;
@@ -175,13 +175,13 @@ final class Membership {
             .build();
     commit(
         "add " + member,
-        new MemberChange.Add(learner, false, Integer.MAX_VALUE),
+        MemberChanges.add(learner, false, Integer.MAX_VALUE),
         null,
         () -> isListed(member));
     member.start();
     commit(
         "promote " + member,
-        new MemberChange.Promote(id, false),
+        MemberChanges.promote(id, false),
         null,
         () -> entryOf(member).filter(Member::getIsLearner).isEmpty());
   }
@@ -194,24 +194,21 @@ final class Membership {
           .ifPresent(entry ->
               commit(
                   "remove " + member,
-                  new MemberChange.Remove(entry.getID(), false),
+                  MemberChanges.remove(entry.getID(), false),
                   member,
                   () -> !isListed(member)));
     }
   }
 
-  private static Optional<EtcdError> proposeAsRoot(RaftMember raft, MemberChange change) {
+  private static Optional<EtcdError> proposeAsRoot(RaftMember raft, Command change) {
     AuthInfo root = new AuthInfo(AuthState.ROOT, raft.store().authStore().state().revision());
-    Command command = new Command.Authenticated(root, new Command.ChangeMembers(change));
+    Command command = change.withUser(root);
     return raft.proposals().propose(command).join().failure();
   }
 
   /** Proposes a change until it is applied, because an election can make any one attempt fail. */
   private void commit(
-      String action,
-      MemberChange change,
-      @Nullable TidemarkMember leaving,
-      BooleanSupplier applied) {
+      String action, Command change, @Nullable TidemarkMember leaving, BooleanSupplier applied) {
     AtomicReference<EtcdError> lastError = new AtomicReference<>(EtcdError.NO_LEADER);
     Predicate<RaftMember> attempt =
         raft -> {

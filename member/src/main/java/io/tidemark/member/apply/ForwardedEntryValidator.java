@@ -1,7 +1,10 @@
 package io.tidemark.member.apply;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.logpb.InternalRaftRequest;
+import io.tidemark.api.logpb.RaiseFeatureLevelRequest;
 import io.tidemark.raftcore.config.RaftLimits;
+import io.tidemark.statemachine.cluster.MemberChanges;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandBatch;
 import io.tidemark.statemachine.command.EntryCodec;
@@ -55,16 +58,18 @@ final class ForwardedEntryValidator {
   }
 
   private static void validate(Command command) {
-    if (command instanceof Command.Authenticated wrapper) {
-      validate(wrapper.command());
-    } else if (command instanceof Command.CheckpointLeases
-        || command instanceof Command.ExpireLease) {
+    InternalRaftRequest m = command.toMessage();
+    if (m.hasCheckpointLeases() || m.hasExpireLease()) {
       throw new EntryFormatException("only the leader renews and expires leases");
-    } else if (command instanceof Command.ChangeMembers) {
+    }
+    if (MemberChanges.isChange(command)) {
       throw new EntryFormatException("only a configuration entry changes the members");
-    } else if (command instanceof Command.RaiseFeatureLevel raise
-        && SupportedLevels.OF_PROCESS.find(raise.level(), raise.release()).isEmpty()) {
-      throw new EntryFormatException("this member does not support feature level " + raise.level());
+    }
+    RaiseFeatureLevelRequest raise = m.getRaiseFeatureLevel();
+    if (m.hasRaiseFeatureLevel()
+        && SupportedLevels.OF_PROCESS.find(raise.getLevel(), raise.getRelease()).isEmpty()) {
+      throw new EntryFormatException(
+          "this member does not support feature level " + raise.getLevel());
     }
   }
 }

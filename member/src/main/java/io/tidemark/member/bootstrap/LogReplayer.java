@@ -7,8 +7,7 @@ import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.ratis.OfflineLog;
 import io.tidemark.statemachine.cluster.InitialCluster;
-import io.tidemark.statemachine.cluster.MemberChange;
-import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.cluster.MemberChanges;
 import io.tidemark.statemachine.command.EntryCodec;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -62,10 +61,7 @@ final class LogReplayer implements OfflineLog.EntryVisitor {
 
   private boolean removesSurvivor(ByteString entry) {
     return EntryCodec.decode(entry).commands().stream()
-        .anyMatch(command ->
-            command instanceof Command.ChangeMembers members
-                && members.change() instanceof MemberChange.Remove remove
-                && remove.id() == survivor);
+        .anyMatch(command -> MemberChanges.removes(command, survivor));
   }
 
   @Override

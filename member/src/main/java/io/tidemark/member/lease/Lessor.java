@@ -1,6 +1,9 @@
 package io.tidemark.member.lease;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.logpb.CheckpointLeasesRequest;
+import io.tidemark.api.logpb.CheckpointLeasesRequest.Checkpoint;
+import io.tidemark.api.logpb.ExpireLeaseRequest;
 import io.tidemark.api.peerpb.LeaseRenewRequest;
 import io.tidemark.api.peerpb.LeaseRenewResponse;
 import io.tidemark.common.concurrent.Futures;
@@ -13,9 +16,6 @@ import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.lease.Lease;
 import io.tidemark.statemachine.lease.LeaseChanges;
-import io.tidemark.statemachine.lease.LeaseCheckpoints;
-import io.tidemark.statemachine.lease.LeaseCheckpoints.Checkpoint;
-import io.tidemark.statemachine.lease.LeaseExpiry;
 import io.tidemark.statemachine.lease.LeaseTable;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -212,7 +212,7 @@ public final class Lessor {
   /** The commands of an entry. */
   private static final class Proposal {
     final List<Checkpoint> checkpoints = new ArrayList<>();
-    final List<LeaseExpiry> expiries = new ArrayList<>();
+    final List<ExpireLeaseRequest> expiries = new ArrayList<>();
 
     /** The leases that it ends or shortens. */
     final Set<Long> endangered = new HashSet<>();
@@ -374,7 +374,7 @@ public final class Lessor {
       for (long id : checkpointsToRemove) {
         Lease lease = leases.find(id);
         if (lease != null && lease.checkpointMillis() != Lease.NO_CHECKPOINT) {
-          proposal.checkpoints.add(new Checkpoint(id, lease.grantIndex(), Lease.NO_CHECKPOINT));
+          proposal.checkpoints.add(checkpoint(id, lease, Lease.NO_CHECKPOINT));
         }
       }
       checkpointsToRemove.clear();
@@ -396,11 +396,16 @@ public final class Lessor {
       if (lease == null) {
         return true;
       } else if (now >= expiresAt(id, lease)) {
-        proposal.expiries.add(new LeaseExpiry(term, id, lease.grantIndex()));
+        proposal.expiries.add(
+            ExpireLeaseRequest.newBuilder()
+                .setTerm(term)
+                .setId(id)
+                .setGrantIndex(lease.grantIndex())
+                .build());
         proposal.endangered.add(id);
       } else if (now >= deadlines.firstCheckpointAt(id, lease)) {
         long millis = deadlines.takeCheckpoint(id, lease);
-        proposal.checkpoints.add(new Checkpoint(id, lease.grantIndex(), millis));
+        proposal.checkpoints.add(checkpoint(id, lease, millis));
         if (lease.withCheckpoint(millis).isShortened()) {
           proposal.endangered.add(id);
         }
@@ -411,14 +416,25 @@ public final class Lessor {
       return !proposal.isFull();
     }
 
+    private static Checkpoint checkpoint(long id, Lease lease, long millis) {
+      return Checkpoint.newBuilder()
+          .setId(id)
+          .setGrantIndex(lease.grantIndex())
+          .setMillis(millis)
+          .build();
+    }
+
     private void submit(Proposal proposal) {
       List<ByteString> commands = new ArrayList<>();
       if (!proposal.checkpoints.isEmpty()) {
-        commands.add(
-            new Command.CheckpointLeases(new LeaseCheckpoints(term, proposal.checkpoints))
-                .encode());
+        CheckpointLeasesRequest.Builder request =
+            CheckpointLeasesRequest.newBuilder()
+                .setTerm(term)
+                .addAllCheckpoints(proposal.checkpoints);
+        commands.add(Command.of(m -> m.setCheckpointLeases(request)).encode());
       }
-      proposal.expiries.forEach(expiry -> commands.add(new Command.ExpireLease(expiry).encode()));
+      proposal.expiries.forEach(
+          expiry -> commands.add(Command.of(m -> m.setExpireLease(expiry)).encode()));
       BatchId id = new BatchId(incarnationId.memberId(), incarnationId.incarnation(), --sequence);
       proposal.inFlight = true;
       Futures.logFailure(
@@ -433,10 +449,10 @@ public final class Lessor {
       }
       pending = null;
       // An expiry is rejected once its entry has deleted too many keys, and under a CORRUPT alarm.
-      for (LeaseExpiry expiry : proposal.expiries) {
-        Lease lease = state.leases().find(expiry.id());
+      for (ExpireLeaseRequest expiry : proposal.expiries) {
+        Lease lease = state.leases().find(expiry.getId());
         if (lease != null) {
-          scheduleCheck(expiry.id(), lease);
+          scheduleCheck(expiry.getId(), lease);
         }
       }
       Lessor.this.tick();

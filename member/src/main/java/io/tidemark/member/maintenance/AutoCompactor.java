@@ -73,7 +73,7 @@ final class AutoCompactor {
     Futures.logFailure(
         dependencies
             .propose
-            .apply(new Command.AutoCompact(request))
+            .apply(Command.of(m -> m.setAutoCompact(request)))
             .thenAcceptAsync(result -> onResult(revision, result), dependencies.executor));
   }
 

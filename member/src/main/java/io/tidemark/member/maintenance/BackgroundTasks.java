@@ -29,7 +29,6 @@ import io.tidemark.member.store.LocalReplica;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthState;
-import io.tidemark.statemachine.cluster.MemberChange;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import java.net.URI;
@@ -123,7 +122,7 @@ public final class BackgroundTasks implements AutoCloseable {
               config.memberId(),
               node.group(),
               membership::membersExceptReadReplicas,
-              change -> propose(change).thenApply(Optional::isEmpty),
+              change -> proposeAsRoot(change).thenApply(Optional::isEmpty),
               executors.timer);
       executors.schedulePeriodic(PROMOTION_CHECK_MILLIS, promoter::tick);
     }
@@ -173,16 +172,10 @@ public final class BackgroundTasks implements AutoCloseable {
     return joinCoordinator.join(request);
   }
 
-  private CompletableFuture<Optional<EtcdError>> propose(MemberChange change) {
-    return proposeAsRoot(new Command.ChangeMembers(change));
-  }
-
   /** The user root always exists while authentication is enabled. */
   private CompletableFuture<Optional<EtcdError>> proposeAsRoot(Command command) {
     AuthInfo root = new AuthInfo(AuthState.ROOT, replica.authStore().state().revision());
-    return proposer
-        .propose(new Command.Authenticated(root, command))
-        .thenApply(ProposalResult::failure);
+    return proposer.propose(command.withUser(root)).thenApply(ProposalResult::failure);
   }
 
   private void startAutoCompactor(CompactionSchedule schedule) {
@@ -286,8 +279,8 @@ public final class BackgroundTasks implements AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<Optional<EtcdError>> propose(MemberChange change) {
-      return BackgroundTasks.this.propose(change);
+    public CompletableFuture<Optional<EtcdError>> propose(Command change) {
+      return proposeAsRoot(change);
     }
   }
 
@@ -326,7 +319,7 @@ public final class BackgroundTasks implements AutoCloseable {
       AlarmMember alarm =
           AlarmMember.newBuilder().setMemberID(member).setAlarm(AlarmType.CORRUPT).build();
       if (!replica.alarms().all().contains(alarm)) {
-        var unused = proposer.propose(new Command.RaiseAlarm(alarm));
+        var unused = proposer.propose(Command.of(m -> m.setRaiseAlarm(alarm)));
       }
     }
 

@@ -98,11 +98,12 @@ final class QuotaAlarmMonitor {
 
   private CompletableFuture<?> disarm(AlarmMember alarm) {
     return propose.apply(
-        new Command.Alarm(
-            AlarmRequest.newBuilder()
-                .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
-                .setAlarm(AlarmType.NOSPACE)
-                .setMemberID(alarm.getMemberID())
-                .build()));
+        Command.of(m ->
+            m.setAlarm(
+                AlarmRequest.newBuilder()
+                    .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
+                    .setAlarm(AlarmType.NOSPACE)
+                    .setMemberID(alarm.getMemberID())
+                    .build())));
   }
 }

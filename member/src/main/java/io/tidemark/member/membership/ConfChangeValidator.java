@@ -2,8 +2,11 @@ package io.tidemark.member.membership;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.logpb.AddMemberRequest;
+import io.tidemark.api.logpb.ChangeMemberRequest;
+import io.tidemark.api.logpb.InternalRaftRequest;
 import io.tidemark.raftcore.ReplicationGroup;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.command.Command;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongPredicate;
@@ -23,48 +26,45 @@ import java.util.function.LongPredicate;
  * @param members the leader's member table
  */
 record ConfChangeValidator(
-    long self, ReplicationGroup group, LongPredicate stable, List<Member> members)
-    implements MemberChange.Visitor<Optional<EtcdError>> {
+    long self, ReplicationGroup group, LongPredicate stable, List<Member> members) {
   private static final Optional<EtcdError> UNHEALTHY = Optional.of(EtcdError.UNHEALTHY);
 
-  @Override
-  public Optional<EtcdError> add(MemberChange.Add add) {
-    Optional<EtcdError> violation = new StrictReconfigCheck(members).add(add);
-    if (violation.isPresent()) {
-      return violation;
-    }
-    boolean quorum = voterCount() == 1 || healthyVoterCount() >= (voterCount() + 1) / 2 + 1;
-    return add.strict() && !quorum ? UNHEALTHY : Optional.empty();
+  /** Returns the error, or empty if the change may be appended. */
+  Optional<EtcdError> check(Command change) {
+    InternalRaftRequest m = change.toMessage();
+    Optional<EtcdError> notStarted = new StrictReconfigCheck(members).check(change);
+    return switch (change.kind()) {
+      case MEMBER_ADD -> notStarted.or(() -> add(m.getMemberAdd()));
+      case MEMBER_REMOVE -> notStarted.or(() -> remove(m.getMemberRemove()));
+      case MEMBER_PROMOTE -> promote(m.getMemberPromote()).or(() -> notStarted);
+      default -> notStarted;
+    };
   }
 
-  @Override
-  public Optional<EtcdError> remove(MemberChange.Remove remove) {
-    Optional<EtcdError> violation = new StrictReconfigCheck(members).remove(remove);
-    if (violation.isPresent() || !remove.strict()) {
-      return violation;
-    }
-    boolean voter = members.stream().anyMatch(m -> m.getID() == remove.id() && !m.getIsLearner());
-    if (!voter || !isActive(remove.id())) {
-      return Optional.empty(); // the member does not contribute to the quorum anyway
+  private Optional<EtcdError> add(AddMemberRequest add) {
+    boolean quorum = voterCount() == 1 || healthyVoterCount() >= (voterCount() + 1) / 2 + 1;
+    return add.getStrict() && !quorum ? UNHEALTHY : Optional.empty();
+  }
+
+  private Optional<EtcdError> remove(ChangeMemberRequest remove) {
+    boolean voter =
+        members.stream().anyMatch(m -> m.getID() == remove.getId() && !m.getIsLearner());
+    if (!remove.getStrict() || !voter || !isActive(remove.getId())) {
+      return Optional.empty(); // an inactive member does not contribute to the quorum anyway
     }
     return healthyVoterCount() - 1 < 1 + (voterCount() - 1) / 2 ? UNHEALTHY : Optional.empty();
   }
 
-  @Override
-  public Optional<EtcdError> update(MemberChange.Update update) {
-    return Optional.empty();
-  }
-
-  @Override
-  public Optional<EtcdError> promote(MemberChange.Promote promote) {
-    Optional<Member> member = members.stream().filter(m -> m.getID() == promote.id()).findFirst();
+  private Optional<EtcdError> promote(ChangeMemberRequest promote) {
+    Optional<Member> member =
+        members.stream().filter(m -> m.getID() == promote.getId()).findFirst();
     if (member.isEmpty()) {
       return Optional.of(EtcdError.MEMBER_NOT_FOUND);
     }
-    if (member.get().getIsLearner() && !group.isCaughtUp(promote.id())) {
+    if (member.get().getIsLearner() && !group.isCaughtUp(promote.getId())) {
       return Optional.of(EtcdError.LEARNER_NOT_READY);
     }
-    return new StrictReconfigCheck(members).promote(promote);
+    return Optional.empty();
   }
 
   private long voterCount() {

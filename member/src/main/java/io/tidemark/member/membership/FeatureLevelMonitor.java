@@ -118,7 +118,7 @@ public final class FeatureLevelMonitor {
     } else if (!members.isEmpty()) {
       return dependencies
           .propose
-          .apply(new Command.RaiseFeatureLevel(next.number(), next.release()))
+          .apply(Command.of(m -> m.setRaiseFeatureLevel(next.toRequest())))
           .thenAccept(result -> {});
     }
     return DONE;

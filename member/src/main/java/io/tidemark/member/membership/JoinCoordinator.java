@@ -7,7 +7,8 @@ import io.tidemark.api.peerpb.JoinResponse;
 import io.tidemark.clusterconfig.types.PeerUrls;
 import io.tidemark.member.config.AutopilotConfig;
 import io.tidemark.raftcore.ReplicationGroup;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChanges;
+import io.tidemark.statemachine.command.Command;
 import java.security.MessageDigest;
 import java.util.List;
 import java.util.Optional;
@@ -68,7 +69,7 @@ public final class JoinCoordinator {
     CompletableFuture<Boolean> isActive(long memberId);
 
     /** Proposes a change, and completes with the error, if any. */
-    CompletableFuture<Optional<EtcdError>> propose(MemberChange change);
+    CompletableFuture<Optional<EtcdError>> propose(Command change);
   }
 
   /**
@@ -166,7 +167,7 @@ public final class JoinCoordinator {
                 request,
                 () ->
                     change(
-                        new MemberChange.Remove(id, true),
+                        MemberChanges.remove(id, true),
                         "remove " + member + ", which lost its data")));
   }
 
@@ -200,11 +201,11 @@ public final class JoinCoordinator {
             .build();
     String description = "add member " + Long.toHexString(learner.getID());
     return request.getReadReplica()
-        ? change(MemberChange.Add.ofReadReplica(learner), description + " as a read replica")
-        : change(new MemberChange.Add(learner, true, MAX_LEARNERS), description + " as a learner");
+        ? change(MemberChanges.addReadReplica(learner), description + " as a read replica")
+        : change(MemberChanges.add(learner, true, MAX_LEARNERS), description + " as a learner");
   }
 
-  private CompletableFuture<String> change(MemberChange change, String description) {
+  private CompletableFuture<String> change(Command change, String description) {
     return cluster
         .propose(change)
         .thenCompose(error -> {

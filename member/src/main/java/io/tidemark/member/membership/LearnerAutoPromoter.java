@@ -3,7 +3,8 @@ package io.tidemark.member.membership;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.raftcore.ReplicationGroup;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChanges;
+import io.tidemark.statemachine.command.Command;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +31,7 @@ public final class LearnerAutoPromoter {
   private final long self;
   private final ReplicationGroup group;
   private final Supplier<List<Member>> memberTable;
-  private final Function<MemberChange, CompletableFuture<Boolean>> propose;
+  private final Function<Command, CompletableFuture<Boolean>> propose;
   private final Executor executor;
 
   /**
@@ -52,7 +53,7 @@ public final class LearnerAutoPromoter {
       long self,
       ReplicationGroup group,
       Supplier<List<Member>> memberTable,
-      Function<MemberChange, CompletableFuture<Boolean>> propose,
+      Function<Command, CompletableFuture<Boolean>> propose,
       Executor executor) {
     this.self = self;
     this.group = group;
@@ -90,10 +91,10 @@ public final class LearnerAutoPromoter {
   }
 
   private void promote(long learner, List<Member> members) {
-    MemberChange.Promote promote = new MemberChange.Promote(learner, true);
+    Command promote = MemberChanges.promote(learner, true);
     // As in etcd, a promotion does not require that the peers have been connected for a minimum
     // time, so treat all as stable.
-    if (promote.accept(new ConfChangeValidator(self, group, id -> true, members)).isPresent()) {
+    if (new ConfChangeValidator(self, group, id -> true, members).check(promote).isPresent()) {
       return; // retried on a later tick
     }
     LOG.atInfo()

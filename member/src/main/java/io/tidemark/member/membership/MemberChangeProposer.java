@@ -27,8 +27,7 @@ import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.LeaseKeyLookup;
 import io.tidemark.statemachine.auth.PermissionChecker;
 import io.tidemark.statemachine.cluster.ClusterMembers;
-import io.tidemark.statemachine.cluster.MemberChange;
-import io.tidemark.statemachine.cluster.MemberResponseEncoder;
+import io.tidemark.statemachine.cluster.MemberChanges;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
@@ -92,7 +91,7 @@ public final class MemberChangeProposer implements Proposals {
 
   @Override
   public CompletableFuture<ProposalResult> propose(Command command) {
-    return unwrap(command) instanceof Command.ChangeMembers
+    return MemberChanges.isChange(command)
         ? propose(command, Flow.INTERNAL, executors.completion, new CallScope())
         : others.propose(command);
   }
@@ -100,14 +99,14 @@ public final class MemberChangeProposer implements Proposals {
   @Override
   public CompletableFuture<ProposalResult> propose(
       Command command, Flow flow, Executor callbackExecutor, CallScope scope) {
-    if (!(unwrap(command) instanceof Command.ChangeMembers members)) {
+    if (!MemberChanges.isChange(command)) {
       return others.propose(command, flow, callbackExecutor, scope);
     }
     if (!permits.tryAcquire()) {
       return CompletableFuture.completedFuture(
           new ProposalResult.NotStarted(EtcdError.TOO_MANY_REQUESTS));
     }
-    Proposal proposal = new Proposal(encode(command), members.change(), scope);
+    Proposal proposal = new Proposal(encode(command), command, scope);
     Futures.whenComplete(proposal.result, (result, failure) -> permits.release());
     executors.timer.execute(proposal::send);
     return proposal.result.completeOnTimeout(
@@ -121,11 +120,11 @@ public final class MemberChangeProposer implements Proposals {
     final CompletableFuture<ProposalResult> result = new CompletableFuture<>();
     private final long startNanos = System.nanoTime();
     private final ByteString entry;
-    private final MemberChange change;
+    private final Command change;
     private final CallScope scope;
     private boolean maybeAppended;
 
-    Proposal(ByteString entry, MemberChange change, CallScope scope) {
+    Proposal(ByteString entry, Command change, CallScope scope) {
       this.entry = entry;
       this.change = change;
       this.scope = scope;
@@ -168,12 +167,12 @@ public final class MemberChangeProposer implements Proposals {
 
     /** As in etcd, the strict reconfiguration check fails without a leader, too. */
     private void awaitLeader() {
-      Optional<EtcdError> error = change.accept(new StrictReconfigCheck(membership.members()));
+      Optional<EtcdError> error = new StrictReconfigCheck(membership.members()).check(change);
       if (!maybeAppended && error.isPresent()) {
         fail(error.get());
       } else if (!maybeAppended
           && System.nanoTime() - startNanos > config.requestTimeout().toNanos() / 2) {
-        fail(change instanceof MemberChange.Promote ? EtcdError.TIMEOUT : EtcdError.UNHEALTHY);
+        fail(change.toMessage().hasMemberPromote() ? EtcdError.TIMEOUT : EtcdError.UNHEALTHY);
       } else {
         executors.retryLater(this::send);
       }
@@ -200,7 +199,7 @@ public final class MemberChangeProposer implements Proposals {
     }
 
     private void succeed(List<Member> members) {
-      ByteString response = change.accept(new MemberResponseEncoder(members));
+      ByteString response = MemberChanges.response(change, members);
       complete(new CommandResult.Success(response, replica.revision()));
     }
 
@@ -230,13 +229,13 @@ public final class MemberChangeProposer implements Proposals {
 
   private CompletableFuture<ChangeMembersResponse> validateAndAppend(ChangeMembersRequest request) {
     Command command = decode(request.getEntry());
-    MemberChange change = changeOf(command);
+    Command change = command.withUser(AuthInfo.ANONYMOUS);
     long index = appliedIndex.get(); // first, so that the table is at least as new
     ClusterMembers table = membership.table();
     if (request.getRetry() && table.reflects(change)) {
       return CompletableFuture.completedFuture(outcome(change));
     }
-    ByteString entry = encode(new Command.ChangeMembers(change));
+    ByteString entry = encode(change);
     Optional<EtcdError> error =
         authorize(command)
             .or(() -> validate(table, change))
@@ -264,24 +263,22 @@ public final class MemberChangeProposer implements Proposals {
 
   /** The member that received the request may not have applied a change of the users yet. */
   private Optional<EtcdError> authorize(Command command) {
-    AuthInfo user =
-        command instanceof Command.Authenticated wrapper ? wrapper.authInfo() : AuthInfo.ANONYMOUS;
+    AuthInfo user = command.user();
     return Optional.ofNullable(
         new PermissionChecker(replica.authStore().state(), user, LeaseKeyLookup.NONE).checkAdmin());
   }
 
-  private Optional<EtcdError> validate(ClusterMembers table, MemberChange change) {
-    if (change instanceof MemberChange.Promote && table.readReplicas().contains(change.id())) {
+  private Optional<EtcdError> validate(ClusterMembers table, Command change) {
+    if (change.toMessage().hasMemberPromote()
+        && table.readReplicas().contains(MemberChanges.memberId(change))) {
       return table.validate(change); // however far it lags
     }
-    return change
-        .accept(
-            new ConfChangeValidator(
-                config.memberId(), group, membership::isStable, table.members()))
+    return new ConfChangeValidator(config.memberId(), group, membership::isStable, table.members())
+        .check(change)
         .or(() -> table.validate(change));
   }
 
-  private ChangeMembersResponse outcome(MemberChange change) {
+  private ChangeMembersResponse outcome(Command change) {
     long index = appliedIndex.get();
     ClusterMembers table = membership.table();
     return table.reflects(change)
@@ -296,8 +293,8 @@ public final class MemberChangeProposer implements Proposals {
     return applied.completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS);
   }
 
-  private boolean removesSelf(MemberChange change) {
-    return change instanceof MemberChange.Remove && change.id() == config.memberId();
+  private boolean removesSelf(Command change) {
+    return MemberChanges.removes(change, config.memberId());
   }
 
   private static ByteString encode(Command command) {
@@ -309,14 +306,5 @@ public final class MemberChangeProposer implements Proposals {
     List<Command> commands = EntryCodec.decode(entry).commands();
     checkArgument(commands.size() == 1, "a membership change must be alone in its entry");
     return commands.get(0);
-  }
-
-  /** Returns the change of a command, which must be a membership change. */
-  static MemberChange changeOf(Command command) {
-    return ((Command.ChangeMembers) unwrap(command)).change();
-  }
-
-  private static Command unwrap(Command command) {
-    return command instanceof Command.Authenticated wrapper ? wrapper.command() : command;
   }
 }

@@ -15,8 +15,9 @@ import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
 import io.tidemark.statemachine.cluster.ClusterMembers;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChanges;
 import io.tidemark.statemachine.cluster.MemberTable;
+import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -202,12 +203,11 @@ public final class MembershipManager implements ClusterAdmin {
             ? table
             : new ClusterMembers(config.initialCluster().initialMembers(), Set.of(), Set.of());
     for (ByteString entry : changes) {
-      MemberChange change = MemberChangeProposer.changeOf(MemberChangeProposer.decode(entry));
+      Command change = MemberChangeProposer.decode(entry);
       // No election needs a new learner, which must not join because of an entry that may be lost.
       boolean premature =
-          change instanceof MemberChange.Add add
-              && add.member().getIsLearner()
-              && peers.stream().noneMatch(peer -> peer.id() == add.id());
+          change.toMessage().getMemberAdd().getMember().getIsLearner()
+              && peers.stream().noneMatch(peer -> peer.id() == MemberChanges.memberId(change));
       if (!premature && latest.validate(change).isEmpty()) {
         latest = latest.after(change);
       }

@@ -2,7 +2,10 @@ package io.tidemark.member.membership;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.api.logpb.AddMemberRequest;
+import io.tidemark.api.logpb.ChangeMemberRequest;
+import io.tidemark.api.logpb.InternalRaftRequest;
+import io.tidemark.statemachine.command.Command;
 import java.util.List;
 import java.util.Optional;
 
@@ -12,8 +15,7 @@ import java.util.Optional;
  * counterpart of etcd's {@code IsReadyToAddVotingMember} and related checks. Immutable. See also
  * etcd's {@code IsReadyToRemoveVotingMember} and {@code IsReadyToPromoteMember}.
  */
-public record StrictReconfigCheck(List<Member> members)
-    implements MemberChange.Visitor<Optional<EtcdError>> {
+public record StrictReconfigCheck(List<Member> members) {
   private static final Optional<EtcdError> ALLOWED = Optional.empty();
   private static final Optional<EtcdError> NOT_ENOUGH_STARTED =
       Optional.of(EtcdError.MEMBER_NOT_ENOUGH_STARTED);
@@ -22,9 +24,19 @@ public record StrictReconfigCheck(List<Member> members)
     members = List.copyOf(members);
   }
 
-  @Override
-  public Optional<EtcdError> add(MemberChange.Add add) {
-    if (!add.strict() || add.member().getIsLearner()) {
+  /** Returns the error, or empty if the change is allowed or not strict. */
+  public Optional<EtcdError> check(Command change) {
+    InternalRaftRequest m = change.toMessage();
+    return switch (change.kind()) {
+      case MEMBER_ADD -> add(m.getMemberAdd());
+      case MEMBER_REMOVE -> remove(m.getMemberRemove());
+      case MEMBER_PROMOTE -> promote(m.getMemberPromote());
+      default -> ALLOWED;
+    };
+  }
+
+  private Optional<EtcdError> add(AddMemberRequest add) {
+    if (!add.getStrict() || add.getMember().getIsLearner()) {
       return ALLOWED;
     }
     long voters = countVoters(0, false) + 1;
@@ -33,25 +45,20 @@ public record StrictReconfigCheck(List<Member> members)
     return voters == 2 && started == 1 ? ALLOWED : checkQuorum(voters, started);
   }
 
-  @Override
-  public Optional<EtcdError> remove(MemberChange.Remove remove) {
-    long id = remove.id();
+  private Optional<EtcdError> remove(ChangeMemberRequest remove) {
+    long id = remove.getId();
     boolean learner = members.stream().anyMatch(m -> m.getID() == id && m.getIsLearner());
     if (learner) {
       return ALLOWED;
     }
-    return remove.strict() ? checkQuorum(countVoters(id, false), countVoters(id, true)) : ALLOWED;
-  }
-
-  @Override
-  public Optional<EtcdError> update(MemberChange.Update update) {
-    return ALLOWED;
+    return remove.getStrict()
+        ? checkQuorum(countVoters(id, false), countVoters(id, true))
+        : ALLOWED;
   }
 
   /** Counts the learner as started, because it has caught up with the leader. */
-  @Override
-  public Optional<EtcdError> promote(MemberChange.Promote promote) {
-    return promote.strict()
+  private Optional<EtcdError> promote(ChangeMemberRequest promote) {
+    return promote.getStrict()
         ? checkQuorum(countVoters(0, false) + 1, countVoters(0, true) + 1)
         : ALLOWED;
   }

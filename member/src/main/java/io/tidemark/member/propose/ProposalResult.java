@@ -6,38 +6,15 @@ import java.util.Optional;
 
 /** The outcome of a proposal. */
 public sealed interface ProposalResult {
-  /** Has one method per kind of result, so that callers must handle them all. */
-  interface Visitor<R> {
-    R applied(Applied applied);
-
-    R notStarted(NotStarted notStarted);
-
-    R unknown(Unknown unknown);
-  }
-
-  <R> R accept(Visitor<R> visitor);
 
   /** Returns the error, or empty if the command is known to have succeeded. */
   default Optional<EtcdError> failure() {
-    return accept(
-        new Visitor<>() {
-          @Override
-          public Optional<EtcdError> applied(Applied applied) {
-            return applied.commandResult() instanceof CommandResult.Rejected rejected
-                ? Optional.of(rejected.error())
-                : Optional.empty();
-          }
-
-          @Override
-          public Optional<EtcdError> notStarted(NotStarted notStarted) {
-            return Optional.of(notStarted.error());
-          }
-
-          @Override
-          public Optional<EtcdError> unknown(Unknown unknown) {
-            return Optional.of(unknown.error());
-          }
-        });
+    return switch (this) {
+      case Applied(CommandResult.Success _, _) -> Optional.empty();
+      case Applied(CommandResult.Rejected(EtcdError error), _) -> Optional.of(error);
+      case NotStarted(EtcdError error) -> Optional.of(error);
+      case Unknown(EtcdError error) -> Optional.of(error);
+    };
   }
 
   /**
@@ -47,26 +24,11 @@ public sealed interface ProposalResult {
    * @param timestamps the times at which the command's entry passed each stage
    */
   record Applied(CommandResult commandResult, ProposalTimestamps timestamps)
-      implements ProposalResult {
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.applied(this);
-    }
-  }
+      implements ProposalResult {}
 
   /** The command was not appended to any log and never will be. Retrying is safe. */
-  record NotStarted(EtcdError error) implements ProposalResult {
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.notStarted(this);
-    }
-  }
+  record NotStarted(EtcdError error) implements ProposalResult {}
 
   /** The command may or may not have been applied, or may be applied later. */
-  record Unknown(EtcdError error) implements ProposalResult {
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.unknown(this);
-    }
-  }
+  record Unknown(EtcdError error) implements ProposalResult {}
 }

@@ -199,8 +199,8 @@ public final class Proposer implements Proposals {
   @Override
   public CompletableFuture<ProposalResult> propose(
       Command command, Flow flow, Executor callbackExecutor, CallScope scope) {
-    InternalRaftRequest message = command.toMessage().build();
-    ByteString encoded = EntryCodec.encode(message);
+    InternalRaftRequest message = command.toMessage();
+    ByteString encoded = command.encode();
     ApplyWork work = ApplyWork.of(command);
     PendingProposal proposal =
         new PendingProposal(command, encoded.size(), work, flow, callbackExecutor, scope);

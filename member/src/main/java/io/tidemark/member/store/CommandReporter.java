@@ -1,10 +1,13 @@
 package io.tidemark.member.store;
 
+import com.google.common.base.CaseFormat;
+import com.google.common.collect.Maps;
+import io.tidemark.api.logpb.InternalRaftRequest.KindCase;
 import io.tidemark.common.metrics.OperationHistograms;
 import io.tidemark.statemachine.CommandObserver;
-import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -12,35 +15,8 @@ import java.util.Map;
  * to users and roles. Confined to the apply thread.
  */
 final class CommandReporter implements CommandObserver {
-  private static final Map<Class<?>, String> OPERATIONS =
-      Map.ofEntries(
-          Map.entry(Command.Put.class, "Put"),
-          Map.entry(Command.Txn.class, "Txn"),
-          Map.entry(Command.DeleteRange.class, "DeleteRange"),
-          Map.entry(Command.Compact.class, "Compaction"),
-          Map.entry(Command.AutoCompact.class, "Compaction"),
-          Map.entry(Command.PublishMember.class, "ClusterMemberAttrSet"),
-          Map.entry(Command.ChangeMembers.class, "ConfChange"),
-          Map.entry(Command.Alarm.class, "Alarm"),
-          Map.entry(Command.RaiseAlarm.class, "Alarm"),
-          Map.entry(Command.Downgrade.class, "DowngradeInfoSet"),
-          Map.entry(Command.RaiseFeatureLevel.class, "ClusterVersionSet"),
-          Map.entry(Command.LeaseGrant.class, "LeaseGrant"),
-          Map.entry(Command.LeaseRevoke.class, "LeaseRevoke"),
-          Map.entry(Command.ExpireLease.class, "LeaseRevoke"),
-          Map.entry(Command.CheckpointLeases.class, "LeaseCheckpoint"),
-          Map.entry(AuthChange.Enable.class, "AuthEnable"),
-          Map.entry(AuthChange.Disable.class, "AuthDisable"),
-          Map.entry(AuthChange.IssueToken.class, "Authenticate"),
-          Map.entry(AuthChange.UserAdd.class, "AuthUserAdd"),
-          Map.entry(AuthChange.UserDelete.class, "AuthUserDelete"),
-          Map.entry(AuthChange.UserChangePassword.class, "AuthUserChangePassword"),
-          Map.entry(AuthChange.UserGrantRole.class, "AuthUserGrantRole"),
-          Map.entry(AuthChange.UserRevokeRole.class, "AuthUserRevokeRole"),
-          Map.entry(AuthChange.RoleAdd.class, "AuthRoleAdd"),
-          Map.entry(AuthChange.RoleDelete.class, "AuthRoleDelete"),
-          Map.entry(AuthChange.RoleGrantPermission.class, "AuthRoleGrantPermission"),
-          Map.entry(AuthChange.RoleRevokePermission.class, "AuthRoleRevokePermission"));
+  private static final Map<KindCase, String> OPERATIONS =
+      Maps.toMap(List.of(KindCase.values()), CommandReporter::operation);
 
   private final OperationHistograms operationHistograms;
   private long startNanos;
@@ -55,18 +31,30 @@ final class CommandReporter implements CommandObserver {
   }
 
   @Override
-  public void commandApplied(Command applied, CommandResult commandResult) {
-    Command command =
-        applied instanceof Command.Authenticated wrapper ? wrapper.command() : applied;
-    Class<?> type =
-        command instanceof Command.Auth auth ? auth.change().getClass() : command.getClass();
-    boolean success = commandResult instanceof CommandResult.Success;
+  public void commandApplied(Command command, CommandResult result) {
+    boolean success = result instanceof CommandResult.Success;
     long now = System.nanoTime();
     operationHistograms.observe(
-        OPERATIONS.getOrDefault(type, "unknown"), success, now - startNanos);
+        OPERATIONS.getOrDefault(command.kind(), "unknown"), success, now - startNanos);
     startNanos = now;
-    if (success && command instanceof Command.Auth auth) {
-      AuthChangeLogger.log(auth.change());
+    if (success) {
+      AuthChangeLogger.log(command.toMessage());
     }
+  }
+
+  private static String operation(KindCase kind) {
+    String name = CaseFormat.UPPER_UNDERSCORE.to(CaseFormat.UPPER_CAMEL, kind.name());
+    return switch (kind) {
+      case COMPACT, AUTO_COMPACT -> "Compaction";
+      case PUBLISH_MEMBER -> "ClusterMemberAttrSet";
+      case MEMBER_ADD, MEMBER_REMOVE, MEMBER_UPDATE, MEMBER_PROMOTE -> "ConfChange";
+      case RAISE_ALARM -> "Alarm";
+      case DOWNGRADE -> "DowngradeInfoSet";
+      case RAISE_FEATURE_LEVEL -> "ClusterVersionSet";
+      case EXPIRE_LEASE -> "LeaseRevoke";
+      case CHECKPOINT_LEASES -> "LeaseCheckpoint";
+      case ISSUE_TOKEN -> "Authenticate";
+      default -> name.startsWith("User") || name.startsWith("Role") ? "Auth" + name : name;
+    };
   }
 }

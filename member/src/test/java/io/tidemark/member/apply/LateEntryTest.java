@@ -35,7 +35,7 @@ final class LateEntryTest {
       long revision = cluster.putSync(0, "k", "v");
       String leader = RatisNode.peerId(cluster.member(0).statusReporter().status().leaderId());
       ByteString put =
-          new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build())
+          Command.put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build())
               .encode();
       for (int sequence = 0; sequence < 4; sequence++) {
         long start = System.currentTimeMillis();

@@ -225,18 +225,20 @@ class WatchAcrossSnapshotRestoreTest {
     }
 
     long apply(ByteString key) {
-      run(new Command.Put(PutRequest.newBuilder().setKey(key).build()));
+      run(Command.put(PutRequest.newBuilder().setKey(key).build()));
       return replica.revision();
     }
 
     long publish(ByteString key) {
-      AppliedEntry entry = run(new Command.Put(PutRequest.newBuilder().setKey(key).build()));
+      AppliedEntry entry = run(Command.put(PutRequest.newBuilder().setKey(key).build()));
       watch.notify(entry.batches());
       return replica.revision();
     }
 
     void compact(long revision) {
-      run(new Command.Compact(CompactionRequest.newBuilder().setRevision(revision).build()));
+      run(
+          Command.of(
+              m -> m.setCompact(CompactionRequest.newBuilder().setRevision(revision).build())));
     }
 
     private AppliedEntry run(Command command) {

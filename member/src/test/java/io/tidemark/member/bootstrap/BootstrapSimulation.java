@@ -7,7 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.raftcore.config.PeerInfo;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChanges;
+import io.tidemark.statemachine.command.Command;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -197,7 +198,7 @@ final class BootstrapSimulation {
         processes[size] = null;
         leader.volume.table().stream()
             .filter(member -> SimulatedProcess.slot(member.getPeerURLs(0)) == size)
-            .forEach(member -> raft.change(leader, new MemberChange.Remove(member.getID(), true)));
+            .forEach(member -> raft.change(leader, MemberChanges.remove(member.getID(), true)));
         return;
       }
     }
@@ -353,13 +354,13 @@ final class BootstrapSimulation {
             .anyMatch(process -> leader.equals(dial(process, leader.self)));
   }
 
-  void proposeForAutopilot(SimulatedProcess leader, MemberChange change) {
-    if (change instanceof MemberChange.Remove remove) {
+  void proposeForAutopilot(SimulatedProcess leader, Command change) {
+    if (change.toMessage().hasMemberRemove()) {
       for (SimulatedProcess process : processes) {
         assertFalse(
             process != null
                 && process.isMember()
-                && process.volume.memberId == remove.id()
+                && process.volume.memberId == MemberChanges.memberId(change)
                 && process
                     .volume
                     .identity()

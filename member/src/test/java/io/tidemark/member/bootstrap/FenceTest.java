@@ -13,7 +13,7 @@ import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.testing.TestCluster;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftLimits;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChanges;
 import io.tidemark.statemachine.command.Command;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -204,11 +204,7 @@ final class FenceTest {
       cluster.putSync(2, "k", "v");
       cluster.stop(2);
       cluster.putSync(0, "k", "v");
-      cluster
-          .member(0)
-          .proposals()
-          .propose(new Command.ChangeMembers(new MemberChange.Promote(0xB0, false)))
-          .join();
+      cluster.member(0).proposals().propose(MemberChanges.promote(0xB0, false)).join();
       TestCluster.await("the promotion", cluster.member(3).statusReporter()::isVoterOrReadReplica);
       List.of(0, 1).forEach(cluster::abort);
       force(cluster, 3);
@@ -222,8 +218,8 @@ final class FenceTest {
     try (TestCluster cluster = start(5)) {
       List.of(3, 4).forEach(cluster::stop);
       cluster.putSync(0, "k", "v");
-      MemberChange removal = new MemberChange.Remove(cluster.initialMembers().get(4).id(), false);
-      cluster.member(0).proposals().propose(new Command.ChangeMembers(removal)).join();
+      Command removal = MemberChanges.remove(cluster.initialMembers().get(4).id(), false);
+      cluster.member(0).proposals().propose(removal).join();
       List.of(0, 1, 2).forEach(cluster::stop);
       force(cluster, 4);
       List.of(0, 1, 2).forEach(cluster::start);

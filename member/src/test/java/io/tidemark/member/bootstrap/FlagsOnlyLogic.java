@@ -3,7 +3,7 @@ package io.tidemark.member.bootstrap;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.raftcore.config.PeerInfo;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChanges;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -83,11 +83,11 @@ final class FlagsOnlyLogic implements BootstrapLogic {
               .findFirst()
               .orElse(0);
       if (holder == 0) {
-        simulation.proposeForAutopilot(leader, new MemberChange.Add(learner, true, 4));
+        simulation.proposeForAutopilot(leader, MemberChanges.add(learner, true, 4));
       } else if (holder != process.joiningId
           && holder != leader.volume.memberId
           && simulation.raft.follower(leader, holder) == null) {
-        simulation.proposeForAutopilot(leader, new MemberChange.Remove(holder, true));
+        simulation.proposeForAutopilot(leader, MemberChanges.remove(holder, true));
       }
     }
   }

@@ -19,7 +19,7 @@ import io.tidemark.member.testing.TestCluster;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftLimits;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChanges;
 import io.tidemark.statemachine.cluster.MemberTable;
 import io.tidemark.statemachine.command.Command;
 import java.io.IOException;
@@ -124,8 +124,8 @@ final class ForceNewClusterTest {
   /** Joins a member that has an empty log and was not one of the initial members. */
   private static void assertMemberCanJoin(TestCluster cluster, long revision) throws Exception {
     PeerInfo newMember = cluster.allocateMember(0xB0);
-    MemberChange add =
-        new MemberChange.Add(
+    Command add =
+        MemberChanges.add(
             Member.newBuilder()
                 .setID(newMember.id())
                 .addPeerURLs(newMember.peerUrls().get(0).toString())
@@ -133,9 +133,7 @@ final class ForceNewClusterTest {
             true,
             1);
     RaftMember first = cluster.member(0);
-    assertEquals(
-        Optional.empty(),
-        first.proposals().propose(new Command.ChangeMembers(add)).join().failure());
+    assertEquals(Optional.empty(), first.proposals().propose(add).join().failure());
     RaftMember second = cluster.join(newMember, cluster.initialMembers().subList(0, 1));
     assertTrue(second.awaitReady(READY));
     assertEquals(revision + 1, cluster.putSync(3, "k0", "two"));
@@ -219,7 +217,7 @@ final class ForceNewClusterTest {
     try (TestCluster cluster = new TestCluster(directory, 2).startAll()) {
       RaftMemberConfig flags = cluster.initialMemberConfig(1);
       ClusterMembershipTest.applyChange(
-          cluster.member(0), new MemberChange.Remove(flags.memberId(), false));
+          cluster.member(0), MemberChanges.remove(flags.memberId(), false));
       TestCluster.await(
           "the removal", () -> TestCluster.memberTable(cluster.member(1)).size() == 1);
       cluster.stop(1);
@@ -238,10 +236,7 @@ final class ForceNewClusterTest {
       RaftMember survivor = cluster.member(leader);
       long id = cluster.initialMembers().get(leader).id();
       cluster.isolate(leader);
-      var unused =
-          survivor
-              .proposals()
-              .propose(new Command.ChangeMembers(new MemberChange.Remove(id, false)));
+      var unused = survivor.proposals().propose(MemberChanges.remove(id, false));
       TestCluster.await(
           "the entry", () -> !survivor.log().node().group().unappliedChanges().isEmpty());
       List.of(0, 1).forEach(cluster::abort);

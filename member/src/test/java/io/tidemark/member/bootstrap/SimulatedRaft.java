@@ -5,7 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.member.bootstrap.SimulatedVolume.Entry;
 import io.tidemark.member.membership.StrictReconfigCheck;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChanges;
+import io.tidemark.statemachine.command.Command;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -138,18 +139,19 @@ final class SimulatedRaft {
   }
 
   /** Appends an addition or a removal, unless the strict reconfiguration check rejects it. */
-  void change(SimulatedProcess leader, MemberChange change) {
+  void change(SimulatedProcess leader, Command change) {
     Entry last = leader.volume.last();
-    if (change.accept(new StrictReconfigCheck(last.members)).isPresent()) {
+    if (new StrictReconfigCheck(last.members).check(change).isPresent()) {
       return;
     }
     List<Member> members = new ArrayList<>(last.members);
     Set<Long> removed = new HashSet<>(last.removed);
-    if (change instanceof MemberChange.Remove remove) {
-      members.removeIf(member -> member.getID() == remove.id());
-      removed.add(remove.id());
-    } else if (change instanceof MemberChange.Add add && !removed.contains(add.member().getID())) {
-      members.add(add.member());
+    long id = MemberChanges.memberId(change);
+    if (change.toMessage().hasMemberRemove()) {
+      members.removeIf(member -> member.getID() == id);
+      removed.add(id);
+    } else if (change.toMessage().hasMemberAdd() && !removed.contains(id)) {
+      members.add(change.toMessage().getMemberAdd().getMember());
     }
     leader.volume.log.add(new Entry(leader.volume.term, members, removed));
   }

@@ -13,7 +13,7 @@ import io.tidemark.member.config.AutopilotConfig;
 import io.tidemark.member.membership.JoinCoordinator;
 import io.tidemark.member.membership.ReadOnlyReplicationGroup;
 import io.tidemark.raftcore.config.PeerInfo;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.command.Command;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -203,7 +203,7 @@ final class TimelineLogic implements BootstrapLogic {
     }
 
     @Override
-    public CompletableFuture<Optional<EtcdError>> propose(MemberChange change) {
+    public CompletableFuture<Optional<EtcdError>> propose(Command change) {
       simulation.proposeForAutopilot(process, change);
       return completedFuture(Optional.empty());
     }

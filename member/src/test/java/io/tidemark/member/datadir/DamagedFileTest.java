@@ -220,7 +220,7 @@ final class DamagedFileTest {
       assertEquals(
           i + 2,
           TestCluster.revision(
-              member.proposals().propose(new Command.Put(put)).get(30, TimeUnit.SECONDS)));
+              member.proposals().propose(Command.put(put)).get(30, TimeUnit.SECONDS)));
     }
     return first + WRITES_PER_RUN;
   }

@@ -43,8 +43,8 @@ class ClusterLeaseTest {
             .member(i)
             .proposals()
             .propose(
-                new Command.LeaseGrant(
-                    LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build()))
+                Command.of(m ->
+                    m.setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build())))
             .get(20, TimeUnit.SECONDS);
     assertInstanceOf(ProposalResult.Applied.class, result);
   }
@@ -54,7 +54,7 @@ class ClusterLeaseTest {
     PutRequest put =
         PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).setLease(lease).build();
     TestCluster.revision(
-        cluster.member(i).proposals().propose(new Command.Put(put)).get(20, TimeUnit.SECONDS));
+        cluster.member(i).proposals().propose(Command.put(put)).get(20, TimeUnit.SECONDS));
   }
 
   private static boolean leaseExists(TestCluster cluster, int i, long id) {
@@ -184,12 +184,12 @@ class ClusterLeaseTest {
         grant(cluster, revoking, id, 60);
         putLeased(cluster, revoking, "k", id);
         CompletableFuture<LeaseResult> before = renewing.leases().keepAlives().request(id);
+        var revocation = LeaseRevokeRequest.newBuilder().setID(id);
         CompletableFuture<ProposalResult> revoked =
             cluster
                 .member(revoking)
                 .proposals()
-                .propose(
-                    new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
+                .propose(Command.of(m -> m.setLeaseRevoke(revocation)));
         CompletableFuture<LeaseResult> concurrent = renewing.leases().keepAlives().request(id);
         assertInstanceOf(ProposalResult.Applied.class, revoked.get(20, TimeUnit.SECONDS));
         for (int i = 0; i < 3; i++) {

@@ -8,6 +8,8 @@ import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.logpb.ExpireLeaseRequest;
+import io.tidemark.api.logpb.InternalRaftRequest;
 import io.tidemark.api.peerpb.LeaseRenewRequest;
 import io.tidemark.api.peerpb.LeaseRenewResponse;
 import io.tidemark.mvcc.MvccStore;
@@ -21,7 +23,6 @@ import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.command.EntryCodec;
-import io.tidemark.statemachine.lease.LeaseExpiry;
 import io.tidemark.statemachine.lease.LeaseTable;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -75,10 +76,11 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
       return EntryCodec.decode(entry).commands();
     }
 
-    List<LeaseExpiry> expiries() {
+    List<ExpireLeaseRequest> expiries() {
       return commands().stream()
-          .filter(Command.ExpireLease.class::isInstance)
-          .map(command -> ((Command.ExpireLease) command).expiry())
+          .map(Command::toMessage)
+          .filter(InternalRaftRequest::hasExpireLease)
+          .map(InternalRaftRequest::getExpireLease)
           .toList();
     }
   }
@@ -198,11 +200,13 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
   }
 
   void revoke(long id) {
-    apply(new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
+    apply(Command.of(m -> m.setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build())));
   }
 
   void grant(long id, long ttl) {
-    apply(new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build()));
+    apply(
+        Command.of(
+            m -> m.setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build())));
   }
 
   /** Puts {@code keys} keys attached to a lease, in one entry. */
@@ -210,7 +214,7 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
     Command[] puts = new Command[keys];
     for (int key = 0; key < keys; key++) {
       puts[key] =
-          new Command.Put(
+          Command.put(
               PutRequest.newBuilder()
                   .setKey(ByteString.copyFromUtf8(prefix + key))
                   .setLease(lease)
@@ -247,8 +251,13 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
   /** Activates or deactivates an alarm. */
   void alarm(AlarmType type, AlarmAction action) {
     apply(
-        new Command.Alarm(
-            AlarmRequest.newBuilder().setAction(action).setMemberID(1).setAlarm(type).build()));
+        Command.of(m ->
+            m.setAlarm(
+                AlarmRequest.newBuilder()
+                    .setAction(action)
+                    .setMemberID(1)
+                    .setAlarm(type)
+                    .build())));
   }
 
   @Override

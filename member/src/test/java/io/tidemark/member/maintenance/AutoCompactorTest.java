@@ -41,7 +41,8 @@ class AutoCompactorTest {
   }
 
   private static Command compaction(long revision) {
-    return new Command.AutoCompact(CompactionRequest.newBuilder().setRevision(revision).build());
+    return Command.of(
+        m -> m.setAutoCompact(CompactionRequest.newBuilder().setRevision(revision).build()));
   }
 
   private static ProposalResult applied(CommandResult commandResult) {

@@ -10,7 +10,6 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.tidemarkpb.MemberStatus;
 import io.tidemark.api.tidemarkpb.MemberView;
 import io.tidemark.statemachine.cluster.ActiveAlarms;
-import io.tidemark.statemachine.command.Command;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -31,7 +30,7 @@ final class QuotaAlarmMonitorTest {
           () -> CompletableFuture.completedFuture(members),
           command ->
               CompletableFuture.completedFuture(
-                  disarmed.add(((Command.Alarm) command).request().getMemberID())),
+                  disarmed.add(command.toMessage().getAlarm().getMemberID())),
           Runnable::run);
 
   private static AlarmMember alarm(long member, AlarmType type) {

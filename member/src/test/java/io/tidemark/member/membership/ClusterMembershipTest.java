@@ -15,7 +15,7 @@ import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.member.testing.TestCluster;
 import io.tidemark.raftcore.ReplicationGroup;
 import io.tidemark.raftcore.config.PeerInfo;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChanges;
 import io.tidemark.statemachine.command.Command;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -41,7 +41,7 @@ public final class ClusterMembershipTest {
   @TempDir Path directory;
 
   /** Makes a change as soon as the cluster is healthy, and its learner has caught up. */
-  public static void applyChange(RaftMember member, MemberChange change) {
+  public static void applyChange(RaftMember member, Command change) {
     TestCluster.await(
         "a healthy cluster",
         () -> {
@@ -53,25 +53,21 @@ public final class ClusterMembershipTest {
         });
   }
 
-  private static CompletableFuture<Optional<EtcdError>> propose(
-      RaftMember member, MemberChange change) {
-    return member
-        .proposals()
-        .propose(new Command.ChangeMembers(change))
-        .thenApply(ProposalResult::failure);
+  private static CompletableFuture<Optional<EtcdError>> propose(RaftMember member, Command change) {
+    return member.proposals().propose(change).thenApply(ProposalResult::failure);
   }
 
-  public static MemberChange add(PeerInfo member, boolean learner) {
+  public static Command add(PeerInfo member, boolean learner) {
     return add(member, learner, true);
   }
 
   /** Skips the strict reconfiguration check, and so the wait for the health interval. */
-  public static MemberChange addUnchecked(PeerInfo member, boolean learner) {
+  public static Command addUnchecked(PeerInfo member, boolean learner) {
     return add(member, learner, false);
   }
 
-  private static MemberChange add(PeerInfo member, boolean learner, boolean strict) {
-    return new MemberChange.Add(
+  private static Command add(PeerInfo member, boolean learner, boolean strict) {
+    return MemberChanges.add(
         Member.newBuilder()
             .setID(member.id())
             .addPeerURLs(member.peerUrls().get(0).toString())
@@ -98,19 +94,19 @@ public final class ClusterMembershipTest {
   void leaderValidatesChangeAgainstAllCommittedEntries() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       RaftMember leader = cluster.member(0);
-      MemberChange addB = add(cluster.allocateMember(B), true);
+      Command addB = add(cluster.allocateMember(B), true);
       assertEquals(
           Optional.of(EtcdError.TOO_MANY_LEARNERS),
           proposeAfter(leader, addB, add(cluster.allocateMember(C), true)));
       assertEquals(
           Optional.empty(),
           proposeAfter(
-              leader, new MemberChange.Remove(B, true), add(cluster.addedMembers().get(1), true)));
+              leader, MemberChanges.remove(B, true), add(cluster.addedMembers().get(1), true)));
     }
   }
 
   private static Optional<EtcdError> proposeAfter(
-      RaftMember leader, MemberChange committed, MemberChange next) {
+      RaftMember leader, Command committed, Command next) {
     AtomicBoolean applying = new AtomicBoolean();
     Failpoint.BEFORE_APPLY_ENTRY.enableOnce(() -> {
       applying.set(true);
@@ -131,7 +127,7 @@ public final class ClusterMembershipTest {
       List<CompletableFuture<Optional<EtcdError>>> results = new ArrayList<>();
       for (int i = 0; i < 6; i++) {
         Member replica = Member.newBuilder().setID(B + i).addPeerURLs("http://r:" + i).build();
-        results.add(propose(cluster.member(i % 3), MemberChange.Add.ofReadReplica(replica)));
+        results.add(propose(cluster.member(i % 3), MemberChanges.addReadReplica(replica)));
       }
 
       results.forEach(result -> assertEquals(Optional.empty(), result.join()));
@@ -195,12 +191,12 @@ public final class ClusterMembershipTest {
       RaftMember c = cluster.join(newC, with(cluster.initialMembers(), newB));
       assertTrue(c.awaitReady(READY));
       assertTrue(c.admin().isLearner());
-      applyChange(c, new MemberChange.Promote(C, true));
+      applyChange(c, MemberChanges.promote(C, true));
       assertFalse(c.admin().isLearner());
       cluster.putSync(2, "k", "3");
 
       long initialMember = cluster.initialMembers().get(0).id();
-      applyChange(b, new MemberChange.Remove(initialMember, true));
+      applyChange(b, MemberChanges.remove(initialMember, true));
       TestCluster.await(
           "the initial member to detect its removal",
           () -> cluster.removed.contains(initialMember));
@@ -210,7 +206,7 @@ public final class ClusterMembershipTest {
       assertEquals("4", cluster.read(2, "k"));
       assertEquals(List.of(B, C), ids(c));
 
-      applyChange(c, new MemberChange.Remove(C, true));
+      applyChange(c, MemberChanges.remove(C, true));
       TestCluster.await("member C to detect its removal", () -> cluster.removed.contains(C));
       cluster.stop(2);
       cluster.putSync(1, "k", "5");
@@ -245,12 +241,11 @@ public final class ClusterMembershipTest {
       cluster.awaitLeader(2);
       cluster.putSync(0, "k", "1");
       RaftMember a = cluster.member(0);
-      MemberChange.Remove healthy =
-          new MemberChange.Remove(cluster.initialMembers().get(1).id(), true);
+      Command healthy = MemberChanges.remove(cluster.initialMembers().get(1).id(), true);
       ReplicationGroup group = cluster.member(cluster.awaitLeader(2)).log().node().group();
       TestCluster.await("the stopped member to count as inactive", () -> !group.isConnected(dead));
       assertEquals(Optional.of(EtcdError.UNHEALTHY), propose(a, healthy).join());
-      applyChange(a, new MemberChange.Remove(dead, true));
+      applyChange(a, MemberChanges.remove(dead, true));
       PeerInfo newMember = cluster.allocateMember(B);
       List<PeerInfo> survivors = cluster.initialMembers().subList(0, 2);
       IOException early = assertThrows(IOException.class, () -> cluster.join(newMember, survivors));

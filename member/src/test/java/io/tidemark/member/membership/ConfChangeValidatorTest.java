@@ -4,7 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChanges;
+import io.tidemark.statemachine.command.Command;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -54,29 +55,27 @@ final class ConfChangeValidatorTest {
     }
   }
 
-  private static Optional<EtcdError> validate(
-      MemberChange change, Set<Long> active, Member... table) {
+  private static Optional<EtcdError> validate(Command change, Set<Long> active, Member... table) {
     return validate(change, active, active, table);
   }
 
   private static Optional<EtcdError> validate(
-      MemberChange change, Set<Long> active, Set<Long> stable, Member... table) {
-    return change.accept(
-        new ConfChangeValidator(
-            1, new FakeGroup(active, Set.of(9L)), stable::contains, List.of(table)));
+      Command change, Set<Long> active, Set<Long> stable, Member... table) {
+    return new ConfChangeValidator(
+            1, new FakeGroup(active, Set.of(9L)), stable::contains, List.of(table))
+        .check(change);
   }
 
   private static Optional<EtcdError> error(EtcdError error) {
     return Optional.of(error);
   }
 
-  private static MemberChange add(boolean learner, boolean strict) {
-    return new MemberChange.Add(
-        Member.newBuilder().setID(8).setIsLearner(learner).build(), strict, 1);
+  private static Command add(boolean learner, boolean strict) {
+    return MemberChanges.add(Member.newBuilder().setID(8).setIsLearner(learner).build(), strict, 1);
   }
 
-  private static MemberChange remove(long id) {
-    return new MemberChange.Remove(id, true);
+  private static Command remove(long id) {
+    return MemberChanges.remove(id, true);
   }
 
   @Test
@@ -111,7 +110,7 @@ final class ConfChangeValidatorTest {
         ALLOWED, validate(remove(3), Set.of(2L), three), "an inactive member can be removed");
     assertEquals(error(EtcdError.UNHEALTHY), validate(remove(2), Set.of(2L), three));
     assertEquals(error(EtcdError.UNHEALTHY), validate(remove(1), Set.of(2L), three), "itself");
-    assertEquals(ALLOWED, validate(new MemberChange.Remove(2, false), Set.of(2L), three));
+    assertEquals(ALLOWED, validate(MemberChanges.remove(2, false), Set.of(2L), three));
     assertEquals(ALLOWED, validate(remove(2), Set.of(2L), voter(1), voter(2)));
     assertEquals(ALLOWED, validate(remove(9), Set.of(), voter(1), learner(9)));
     assertEquals(
@@ -124,7 +123,7 @@ final class ConfChangeValidatorTest {
   void onlyStablePeersCountTowardsTheQuorum() {
     Member[] three = {voter(1), voter(2), voter(3)};
     Set<Long> both = Set.of(2L, 3L);
-    for (MemberChange change : List.of(add(false, true), add(true, true), remove(2), remove(3))) {
+    for (Command change : List.of(add(false, true), add(true, true), remove(2), remove(3))) {
       assertEquals(error(EtcdError.UNHEALTHY), validate(change, both, Set.of(2L), three));
       assertEquals(ALLOWED, validate(change, both, both, three));
     }
@@ -140,16 +139,15 @@ final class ConfChangeValidatorTest {
   void promoteRequiresCaughtUpLearner() {
     assertEquals(
         error(EtcdError.MEMBER_NOT_FOUND),
-        validate(new MemberChange.Promote(8, true), Set.of(), voter(1)));
+        validate(MemberChanges.promote(8, true), Set.of(), voter(1)));
     assertEquals(
         error(EtcdError.LEARNER_NOT_READY),
-        validate(new MemberChange.Promote(8, true), Set.of(), voter(1), learner(8)));
-    assertEquals(
-        ALLOWED, validate(new MemberChange.Promote(9, true), Set.of(), voter(1), learner(9)));
+        validate(MemberChanges.promote(8, true), Set.of(), voter(1), learner(8)));
+    assertEquals(ALLOWED, validate(MemberChanges.promote(9, true), Set.of(), voter(1), learner(9)));
     assertEquals(
         error(EtcdError.MEMBER_NOT_ENOUGH_STARTED),
         validate(
-            new MemberChange.Promote(9, true),
+            MemberChanges.promote(9, true),
             Set.of(),
             voter(1),
             learner(9),

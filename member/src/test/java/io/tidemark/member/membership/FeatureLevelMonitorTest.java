@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.etcdserverpb.DowngradeInfo;
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.logpb.RaiseFeatureLevelRequest;
 import io.tidemark.api.tidemarkpb.MemberStatus;
 import io.tidemark.api.tidemarkpb.MemberView;
 import io.tidemark.statemachine.command.Command;
@@ -22,7 +23,11 @@ import org.junit.jupiter.api.Test;
 final class FeatureLevelMonitorTest {
   private static final SupportedLevels LEVELS =
       TestLevel.addTo(new SupportedLevels(List.of(FeatureLevel.BASELINE)));
-  private static final List<Command> RAISE = List.of(new Command.RaiseFeatureLevel(2, "99.0"));
+  private static final List<Command> RAISE =
+      List.of(
+          Command.of(m ->
+              m.setRaiseFeatureLevel(
+                  RaiseFeatureLevelRequest.newBuilder().setLevel(2).setRelease("99.0"))));
   private static final MemberView OLD = member(1);
   private static final MemberView NEW = member(2);
 

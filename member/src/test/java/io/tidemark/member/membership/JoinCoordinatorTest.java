@@ -10,7 +10,8 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.peerpb.JoinRequest;
 import io.tidemark.clusterconfig.model.Password;
 import io.tidemark.member.config.AutopilotConfig;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChanges;
+import io.tidemark.statemachine.command.Command;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -83,7 +84,7 @@ final class JoinCoordinatorTest {
     assertFalse(changes(config, REQUEST));
     leader.active = completedFuture(false);
     assertTrue(changes(config, REQUEST));
-    assertEquals(List.of(new MemberChange.Remove(2, true)), leader.proposed);
+    assertEquals(List.of(MemberChanges.remove(2, true)), leader.proposed);
   }
 
   @Test
@@ -100,7 +101,7 @@ final class JoinCoordinatorTest {
   }
 
   private static final class Leader implements JoinCoordinator.Cluster, ReadOnlyReplicationGroup {
-    final List<MemberChange> proposed = new ArrayList<>();
+    final List<Command> proposed = new ArrayList<>();
     List<Member> members = List.of();
     boolean authEnabled;
     CompletableFuture<Boolean> active = completedFuture(false);
@@ -137,7 +138,7 @@ final class JoinCoordinatorTest {
     }
 
     @Override
-    public CompletableFuture<Optional<EtcdError>> propose(MemberChange change) {
+    public CompletableFuture<Optional<EtcdError>> propose(Command change) {
       proposed.add(change);
       return completedFuture(Optional.empty());
     }

@@ -3,7 +3,8 @@ package io.tidemark.member.membership;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChanges;
+import io.tidemark.statemachine.command.Command;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -20,7 +21,7 @@ final class LearnerAutoPromoterTest implements ReadOnlyReplicationGroup {
   private final List<Member> table = new ArrayList<>();
   private final Map<Long, Long> matchIndexes = new HashMap<>();
   private final Set<Long> inactive = new HashSet<>();
-  private final List<MemberChange> proposed = new ArrayList<>();
+  private final List<Command> proposed = new ArrayList<>();
   private CompletableFuture<Boolean> result = new CompletableFuture<>();
   private boolean isLeader = true;
   private long lastIndex = 100;
@@ -28,7 +29,7 @@ final class LearnerAutoPromoterTest implements ReadOnlyReplicationGroup {
   private final LearnerAutoPromoter promoter =
       new LearnerAutoPromoter(SELF, this, () -> table, this::propose, Runnable::run);
 
-  private CompletableFuture<Boolean> propose(MemberChange change) {
+  private CompletableFuture<Boolean> propose(Command change) {
     proposed.add(change);
     return result;
   }
@@ -48,10 +49,10 @@ final class LearnerAutoPromoterTest implements ReadOnlyReplicationGroup {
     addMember(2, true, "b");
   }
 
-  private static List<MemberChange> promoted(long... ids) {
-    List<MemberChange> all = new ArrayList<>();
+  private static List<Command> promoted(long... ids) {
+    List<Command> all = new ArrayList<>();
     for (long id : ids) {
-      all.add(new MemberChange.Promote(id, true));
+      all.add(MemberChanges.promote(id, true));
     }
     return all;
   }

@@ -10,7 +10,7 @@ import io.tidemark.member.RaftMember;
 import io.tidemark.member.testing.TestCluster;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChanges;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -38,7 +38,7 @@ final class LearnerPromotionTest {
   }
 
   private static void promote(RaftMember member, long id) throws Exception {
-    applyChange(member, new MemberChange.Promote(id, true));
+    applyChange(member, MemberChanges.promote(id, true));
   }
 
   private static List<Long> ids(RaftMember member) {
@@ -52,7 +52,7 @@ final class LearnerPromotionTest {
       RaftMember b = addLearner(cluster, cluster.allocateMember(B));
       promote(cluster.member(0), B);
       long initialMember = cluster.initialMembers().get(0).id();
-      applyChange(cluster.member(0), new MemberChange.Remove(initialMember, false));
+      applyChange(cluster.member(0), MemberChanges.remove(initialMember, false));
       TestCluster.await(
           "the initial member to detect its removal",
           () -> cluster.removed.contains(initialMember));
@@ -97,7 +97,7 @@ final class LearnerPromotionTest {
       assertEquals(
           LeadershipTransferResult.DONE,
           cluster.member(leader).admin().transferLeadership(other).join());
-      applyChange(cluster.member(leader), new MemberChange.Remove(other, false));
+      applyChange(cluster.member(leader), MemberChanges.remove(other, false));
       cluster.abort(1 - leader);
 
       assertEquals(2, cluster.putSync(leader, "k", "v"));

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.testing.TestCluster;
 import io.tidemark.raftcore.config.PeerInfo;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChanges;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -40,7 +40,7 @@ final class PeerAddressRecoveryTest {
       PeerInfo initialMember = cluster.initialMembers().get(0);
       List<PeerInfo> others = List.of(initialMember, second);
       assertTrue(cluster.join(third, others).awaitReady(READY));
-      applyChange(cluster.member(1), new MemberChange.Remove(initialMember.id(), false));
+      applyChange(cluster.member(1), MemberChanges.remove(initialMember.id(), false));
       TestCluster.await(
           "the initial member to detect its removal",
           () -> cluster.removed.contains(initialMember.id()));

@@ -87,7 +87,7 @@ class BatchingPolicyTest {
   private void queueCommand() {
     queue.add(
         new PendingProposal(
-            new Command.Put(PutRequest.getDefaultInstance()),
+            Command.put(PutRequest.getDefaultInstance()),
             COMMAND_BYTES,
             new ApplyWork(1, 0),
             Flow.INTERNAL,

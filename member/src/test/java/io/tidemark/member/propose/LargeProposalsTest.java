@@ -9,6 +9,8 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.logpb.CheckpointLeasesRequest;
+import io.tidemark.api.logpb.RaiseFeatureLevelRequest;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.testing.TestCluster;
@@ -20,11 +22,10 @@ import io.tidemark.raftcore.peer.ReverseStreamRegistry;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.statemachine.auth.AuthInfo;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChanges;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.EntryCodec;
-import io.tidemark.statemachine.lease.LeaseCheckpoints;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -118,14 +119,26 @@ class LargeProposalsTest {
   void theLeaderAppendsNoInvalidForwardedEntry() throws Exception {
     BatchId id = new BatchId(7, 1, 1);
     // An invalid client request must be accepted here; it is rejected individually at apply time.
-    Command noKey = new Command.Put(PutRequest.getDefaultInstance());
+    Command noKey = Command.put(PutRequest.getDefaultInstance());
     // A leader that has stepped down forwards its raise like any other proposal.
-    Command raise = new Command.RaiseFeatureLevel(1, "0.5");
+    Command raise =
+        Command.of(m ->
+            m.setRaiseFeatureLevel(
+                RaiseFeatureLevelRequest.newBuilder().setLevel(1).setRelease("0.5")));
     ByteString valid =
         EntryCodec.encode(id, List.of(noKey.encode(), raise.encode(), put(1).encode()));
-    Command leaderOnly = new Command.CheckpointLeases(new LeaseCheckpoints(1, List.of()));
-    Command unsupported = new Command.RaiseFeatureLevel(2, "99.0");
-    Command removal = new Command.ChangeMembers(new MemberChange.Remove(7, false));
+    Command leaderOnly =
+        Command.of(m ->
+            m.setCheckpointLeases(
+                CheckpointLeasesRequest.newBuilder()
+                    .setTerm(1)
+                    .addAllCheckpoints(List.of())
+                    .build()));
+    Command unsupported =
+        Command.of(m ->
+            m.setRaiseFeatureLevel(
+                RaiseFeatureLevelRequest.newBuilder().setLevel(2).setRelease("99.0")));
+    Command removal = MemberChanges.remove(7, false);
     List<ByteString> invalid =
         List.of(
             EntryCodec.encode(id, List.of(removal.encode())),
@@ -134,9 +147,16 @@ class LargeProposalsTest {
             EntryCodec.encode(id, List.of(ByteString.copyFrom(new byte[] {-1, 0, 0, 0, 0}))),
             EntryCodec.encode(id, List.of(leaderOnly.encode())),
             EntryCodec.encode(id, List.of(unsupported.encode())),
+            EntryCodec.encode(id, List.of(unsupported.withUser(new AuthInfo("u", 1)).encode())),
             EntryCodec.encode(
-                id, List.of(new Command.Authenticated(new AuthInfo("u", 1), unsupported).encode())),
-            EntryCodec.encode(id, List.of(new Command.RaiseFeatureLevel(1, "99.0").encode())),
+                id,
+                List.of(
+                    Command.of(m ->
+                            m.setRaiseFeatureLevel(
+                                RaiseFeatureLevelRequest.newBuilder()
+                                    .setLevel(1)
+                                    .setRelease("99.0")))
+                        .encode())),
             EntryCodec.encode(new BatchId(7, 1, -1), List.of(put(1).encode())),
             EntryCodec.encode(id, List.of(put(RaftLimits.MAX_ENTRY_BYTES).encode())));
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
@@ -172,7 +192,7 @@ class LargeProposalsTest {
               member.proposals().propose(put(MAX_REQUEST_BYTES)).get(30, TimeUnit.SECONDS));
       ByteString key = ByteString.copyFromUtf8("k");
       Command readAndWrite =
-          new Command.Txn(
+          Command.txn(
               TxnRequest.newBuilder()
                   .addSuccess(
                       RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key)))
@@ -191,7 +211,7 @@ class LargeProposalsTest {
   }
 
   private static Command put(int valueBytes) {
-    return new Command.Put(
+    return Command.put(
         PutRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("k"))
             .setValue(ByteString.copyFrom(new byte[valueBytes]))

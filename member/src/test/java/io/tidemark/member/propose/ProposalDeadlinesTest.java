@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 /** Tests when a waiting proposal is given up. */
 final class ProposalDeadlinesTest {
   private static final long TIMEOUT = Duration.ofHours(1).toNanos();
-  private static final Command PUT = new Command.Put(PutRequest.getDefaultInstance());
+  private static final Command PUT = Command.put(PutRequest.getDefaultInstance());
   private final ProposalDeadlines deadlines = new ProposalDeadlines(Duration.ofNanos(TIMEOUT));
 
   @Test

@@ -39,7 +39,7 @@ class ProposalQueueTest {
     int size = work.equals(PUT) ? 300 : 30;
     PendingProposal proposal =
         new PendingProposal(
-            new Command.Put(PutRequest.getDefaultInstance()),
+            Command.put(PutRequest.getDefaultInstance()),
             size,
             work,
             flow,

@@ -66,8 +66,8 @@ class ProposerTest {
   @Test
   void rejectsCommandKindsOfALaterFeatureLevel() throws Exception {
     Proposer proposer = start(Duration.ofSeconds(30));
-    Command put = new Command.Put(PutRequest.getDefaultInstance());
-    Command authenticated = new Command.Authenticated(new AuthInfo("user", 1), put);
+    Command put = Command.put(PutRequest.getDefaultInstance());
+    Command authenticated = put.withUser(new AuthInfo("user", 1));
     ProposalResult rejected = new ProposalResult.NotStarted(EtcdError.NOT_CAPABLE);
     level = new FeatureLevel(0, "0.0", Set.of(KindCase.TXN), level.limits());
     assertEquals(rejected, proposer.propose(put).get());
@@ -137,7 +137,7 @@ class ProposerTest {
             new CallScope());
     inFlight.applyAndRespond(proposer);
     SentEntry next = fakeLeader.next();
-    assertEquals(new Command.Put(request("quiet")), next.commandBatch.commands().get(0));
+    assertEquals(Command.put(request("quiet")), next.commandBatch.commands().get(0));
     next.applyAndRespond(proposer);
     assertDone(quiet);
   }
@@ -170,7 +170,8 @@ class ProposerTest {
     CallScope cancelled = new CallScope();
     cancelled.close();
     Command grant =
-        new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(1).setTTL(60).build());
+        Command.of(
+            m -> m.setLeaseGrant(LeaseGrantRequest.newBuilder().setID(1).setTTL(60).build()));
     assertEquals(
         new ProposalResult.NotStarted(EtcdError.TIMEOUT),
         proposer.propose(grant, Flow.INTERNAL, Runnable::run, cancelled).get(5, TimeUnit.SECONDS));
@@ -189,7 +190,7 @@ class ProposerTest {
     CompletableFuture<ProposalResult> delayed = proposer.propose(large);
 
     compactionPressure = 1;
-    Command compact = new Command.Compact(CompactionRequest.getDefaultInstance());
+    Command compact = Command.of(m -> m.setCompact(CompactionRequest.getDefaultInstance()));
     CompletableFuture<ProposalResult> compacted = proposer.propose(compact);
     SentEntry overtaking = fakeLeader.next();
     assertEquals(List.of(compact), overtaking.commandBatch.commands());
@@ -362,7 +363,7 @@ class ProposerTest {
     CompletableFuture<ProposalResult> late = proposer.propose(put("late"));
     fakeLeader.present = true;
     SentEntry sentEntry = fakeLeader.nextAfterLeaderEvent(proposer);
-    assertEquals(List.of(new Command.Put(request("late"))), sentEntry.commandBatch.commands());
+    assertEquals(List.of(Command.put(request("late"))), sentEntry.commandBatch.commands());
     sentEntry.applyAndRespond(proposer);
     assertDone(late);
   }
@@ -523,7 +524,7 @@ class ProposerTest {
   }
 
   private static Command put(String key) {
-    return new Command.Put(request(key));
+    return Command.put(request(key));
   }
 
   private static Command putOfSize(int encodedBytes) {

@@ -59,8 +59,7 @@ final class ContextSwitchesTest {
   }
 
   private static long put(RaftMember member) {
-    Command put =
-        new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build());
+    Command put = Command.put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build());
     return TestCluster.revision(
         member.proposals().propose(put, Flow.INTERNAL, Runnable::run, new CallScope()).join());
   }

@@ -17,7 +17,6 @@ import io.tidemark.member.testing.BackgroundWriter;
 import io.tidemark.member.testing.TestCluster;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftLimits;
-import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.command.Command;
 import java.io.IOException;
@@ -69,8 +68,8 @@ public class ClusterSnapshotTest {
   private final Set<String> transfers = ConcurrentHashMap.newKeySet();
 
   private static final Command ADD_USER =
-      new Command.Auth(
-          new AuthChange.UserAdd(
+      Command.of(m ->
+          m.setUserAdd(
               AuthUserAddRequest.newBuilder()
                   .setName("ann")
                   .setOptions(UserAddOptions.newBuilder().setNoPassword(true))

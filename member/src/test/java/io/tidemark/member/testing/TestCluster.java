@@ -322,7 +322,7 @@ public final class TestCluster extends LocalCluster {
   public CompletableFuture<ProposalResult> put(int i, String key, ByteString value) {
     PutRequest request =
         PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).setValue(value).build();
-    return member(i).proposals().propose(new Command.Put(request));
+    return member(i).proposals().propose(Command.put(request));
   }
 
   /** Puts a key and returns the revision. Fails the test if the put is not applied. */

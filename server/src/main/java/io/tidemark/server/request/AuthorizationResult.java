@@ -21,6 +21,6 @@ public record AuthorizationResult(
    * apply.
    */
   public Command withAuthInfo(Command command) {
-    return authInfo.isAnonymous() ? command : new Command.Authenticated(authInfo, command);
+    return authInfo.isAnonymous() ? command : command.withUser(authInfo);
   }
 }

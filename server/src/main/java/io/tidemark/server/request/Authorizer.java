@@ -161,19 +161,12 @@ public final class Authorizer {
 
   /** Like {@link #readBarrier()}, for a number of reads that share the barrier. */
   CompletableFuture<Optional<EtcdError>> readBarrier(int count) {
-    return reads.readBarrier(count).thenApply(result -> result.accept(TO_ERROR));
+    return reads
+        .readBarrier(count)
+        .thenApply(result ->
+            switch (result) {
+              case ReadBarrierResult.Passed _ -> Optional.empty();
+              case ReadBarrierResult.Failed(EtcdError error) -> Optional.of(error);
+            });
   }
-
-  private static final ReadBarrierResult.Visitor<Optional<EtcdError>> TO_ERROR =
-      new ReadBarrierResult.Visitor<>() {
-        @Override
-        public Optional<EtcdError> passed(ReadBarrierResult.Passed passed) {
-          return Optional.empty();
-        }
-
-        @Override
-        public Optional<EtcdError> failed(ReadBarrierResult.Failed failed) {
-          return Optional.of(failed.error());
-        }
-      };
 }

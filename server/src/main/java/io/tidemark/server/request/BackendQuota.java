@@ -8,6 +8,7 @@ import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.logpb.InternalRaftRequest;
 import io.tidemark.clusterconfig.model.MemberLimits;
 import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.concurrent.Futures;
@@ -118,7 +119,7 @@ public final class BackendQuota implements Proposals {
         .addKeyValue("db-size-bytes", store.logicalBytes())
         .log("message exceeded backend quota; raising alarm");
     Futures.whenComplete(
-        proposals.propose(new Command.RaiseAlarm(alarm)),
+        proposals.propose(Command.of(m -> m.setRaiseAlarm(alarm))),
         (result, failure) -> {
           raisingAlarm.set(false);
           onRejected.accept(EtcdError.NO_SPACE);
@@ -139,8 +140,7 @@ public final class BackendQuota implements Proposals {
   @Override
   public CompletableFuture<ProposalResult> propose(
       Command command, Flow flow, Executor callbackExecutor, CallScope scope) {
-    Command request =
-        command instanceof Command.Authenticated wrapper ? wrapper.command() : command;
+    InternalRaftRequest request = command.toMessage();
     if (isTooLargeForAPeer(request)) {
       LOG.atWarn()
           .addKeyValue("smallest-heap-bytes", memory.get().heap().bytes())
@@ -175,7 +175,7 @@ public final class BackendQuota implements Proposals {
   }
 
   /** This member's own heap has already limited its {@code --max-request-bytes}. */
-  private boolean isTooLargeForAPeer(Command request) {
+  private boolean isTooLargeForAPeer(InternalRaftRequest request) {
     ClusterMemory cluster = memory.get();
     return cluster.heapOfPeer()
         && size(request)
@@ -184,13 +184,12 @@ public final class BackendQuota implements Proposals {
                 cluster.heap().bytes() / MemberLimits.REQUESTS_IN_HEAP);
   }
 
-  private static int size(Command request) {
-    if (request instanceof Command.Put put) {
-      return put.request().getSerializedSize();
-    }
-    return request instanceof Command.Txn txn
-        ? txn.request().getSerializedSize()
-        : request.encode().size();
+  private static int size(InternalRaftRequest request) {
+    return switch (request.getKindCase()) {
+      case PUT -> request.getPut().getSerializedSize();
+      case TXN -> request.getTxn().getSerializedSize();
+      default -> request.getSerializedSize();
+    };
   }
 
   private long used(StoredState kind) {
@@ -200,12 +199,12 @@ public final class BackendQuota implements Proposals {
   }
 
   private boolean hasNoRole(Command command) {
-    User user =
-        command instanceof Command.Authenticated wrapper
-            ? store.authStore().state().user(wrapper.authInfo().user())
-            : null;
+    if (command.user().isAnonymous()) {
+      return false;
+    }
     // The name in a client certificate need not be a user.
-    return user == null ? command instanceof Command.Authenticated : user.getRolesCount() == 0;
+    User user = store.authStore().state().user(command.user().user());
+    return user == null || user.getRolesCount() == 0;
   }
 
   private void release(Map<StoredState, Long> costs) {

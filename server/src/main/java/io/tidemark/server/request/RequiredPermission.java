@@ -20,8 +20,7 @@ public interface RequiredPermission {
 
   /** Returns the permission to execute a command. The state machine repeats the check on apply. */
   static RequiredPermission forCommand(Command command) {
-    return permissionChecker ->
-        command.accept(new CommandAuthorizer(permissionChecker)).orElse(null);
+    return permissionChecker -> CommandAuthorizer.check(command, permissionChecker);
   }
 
   /** Returns the reason to reject the call, or null if the user has the permission. */

@@ -4,13 +4,11 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.logpb.InternalRaftRequest;
 import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.mvcc.model.MvccLimits;
-import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.auth.AuthMemory;
-import io.tidemark.statemachine.cluster.MemberChange;
-import io.tidemark.statemachine.command.Command;
 import java.util.List;
 
 /**
@@ -68,48 +66,39 @@ enum StoredState {
   }
 
   /** Estimates what a command adds, which is 0 if it only deletes. */
-  long cost(Command command, long quota) {
+  long cost(InternalRaftRequest command, long quota) {
     return switch (this) {
-      case LEASES -> command instanceof Command.LeaseGrant ? LEASE_BYTES : 0;
-      case AUTH -> command instanceof Command.Auth auth ? AuthMemory.addedBy(auth.change()) : 0;
+      case LEASES -> command.hasLeaseGrant() ? LEASE_BYTES : 0;
+      case AUTH -> AuthMemory.addedBy(command);
       case MEMBERS_AND_ALARMS -> memberCost(command);
       case LONG_KEYS -> keyCost(command, quota);
     };
   }
 
-  private static long memberCost(Command command) {
-    if (command instanceof Command.ChangeMembers members) {
-      if (members.change() instanceof MemberChange.Add add) {
-        return MEMBER_BYTES + urlCost(add.member().getPeerURLsList());
-      }
-      return members.change() instanceof MemberChange.Update update
-          ? urlCost(update.peerUrls())
-          : 0;
-    }
-    return command instanceof Command.Alarm alarm
-            && alarm.request().getAction() == AlarmRequest.AlarmAction.ACTIVATE
-        ? ALARM_BYTES
-        : 0;
+  private static long memberCost(InternalRaftRequest command) {
+    return switch (command.getKindCase()) {
+      case MEMBER_ADD ->
+          MEMBER_BYTES + urlCost(command.getMemberAdd().getMember().getPeerURLsList());
+      case MEMBER_UPDATE -> urlCost(command.getMemberUpdate().getPeerURLsList());
+      case ALARM ->
+          command.getAlarm().getAction() == AlarmRequest.AlarmAction.ACTIVATE ? ALARM_BYTES : 0;
+      default -> 0;
+    };
   }
 
   private static long urlCost(List<String> urls) {
     return urls.stream().mapToLong(url -> URL_BYTES + URL_COPIES * url.length()).sum();
   }
 
-  private static long keyCost(Command command, long quota) {
-    if (command instanceof Command.Put put) {
-      return keyCost(put.request().getKey().size(), quota);
-    }
-    if (command instanceof Command.Auth auth) {
+  private static long keyCost(InternalRaftRequest command, long quota) {
+    return switch (command.getKindCase()) {
+      case PUT -> keyCost(command.getPut().getKey().size(), quota);
+      case TXN -> keyCost(command.getTxn(), quota);
       // A name is the key of a row.
-      if (auth.change() instanceof AuthChange.UserAdd add) {
-        return keyCost(add.request().getNameBytes().size(), quota);
-      }
-      return auth.change() instanceof AuthChange.RoleAdd add
-          ? keyCost(add.request().getNameBytes().size(), quota)
-          : 0;
-    }
-    return command instanceof Command.Txn txn ? keyCost(txn.request(), quota) : 0;
+      case USER_ADD -> keyCost(command.getUserAdd().getNameBytes().size(), quota);
+      case ROLE_ADD -> keyCost(command.getRoleAdd().getNameBytes().size(), quota);
+      default -> 0;
+    };
   }
 
   private static long keyCost(TxnRequest txn, long quota) {

@@ -5,6 +5,7 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.member.membership.ClusterAdmin;
 import io.tidemark.member.propose.ProposalResult;
+import io.tidemark.member.propose.ProposalTimestamps;
 import io.tidemark.member.propose.Proposals;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.mvcc.CompactionHold;
@@ -175,7 +176,7 @@ public record WriteHandler(
    */
   public void compact(CompactionRequest request, Responder responder) {
     authorizeAndPropose(
-        new Command.Compact(request),
+        Command.of(m -> m.setCompact(request)),
         responder,
         result ->
             responder.after(
@@ -240,45 +241,18 @@ public record WriteHandler(
             responder.flow(),
             CallAttributes.eventLoop(responder.attributes()),
             responder.scope()),
-        result -> result.accept(new ResultHandler(responder, onSuccess, onRejected)));
-  }
-
-  private record ResultHandler(
-      Responder responder,
-      Consumer<CommandResult.Success> onSuccess,
-      Consumer<EtcdError> onRejected)
-      implements ProposalResult.Visitor<Void>, CommandResult.Visitor<Void> {
-    @Override
-    public Void applied(ProposalResult.Applied applied) {
-      responder.recordWriteStages(applied.timestamps());
-      return applied.commandResult().accept(this);
-    }
-
-    @Override
-    public Void notStarted(ProposalResult.NotStarted notStarted) {
-      return fail(notStarted.error());
-    }
-
-    @Override
-    public Void unknown(ProposalResult.Unknown unknown) {
-      return fail(unknown.error());
-    }
-
-    @Override
-    public Void success(CommandResult.Success success) {
-      onSuccess.accept(success);
-      return null;
-    }
-
-    @Override
-    public Void rejected(CommandResult.Rejected rejected) {
-      onRejected.accept(rejected.error());
-      return null;
-    }
-
-    private Void fail(EtcdError error) {
-      responder.fail(error);
-      return null;
-    }
+        result -> {
+          switch (result) {
+            case ProposalResult.Applied(CommandResult outcome, ProposalTimestamps timestamps) -> {
+              responder.recordWriteStages(timestamps);
+              switch (outcome) {
+                case CommandResult.Success success -> onSuccess.accept(success);
+                case CommandResult.Rejected(EtcdError error) -> onRejected.accept(error);
+              }
+            }
+            case ProposalResult.NotStarted(EtcdError error) -> responder.fail(error);
+            case ProposalResult.Unknown(EtcdError error) -> responder.fail(error);
+          }
+        });
   }
 }

@@ -22,7 +22,7 @@ import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.OptionHeaders;
 import io.tidemark.server.rpc.Responder;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChanges;
 import io.tidemark.statemachine.cluster.MemberTable;
 import io.tidemark.statemachine.command.Command;
 import java.net.URI;
@@ -57,21 +57,21 @@ public record ClusterService(
             ClusterGrpc.getMemberRemoveMethod(),
             (request, responder) ->
                 changeMembers(
-                    new MemberChange.Remove(request.getID(), strictReconfigCheck),
+                    MemberChanges.remove(request.getID(), strictReconfigCheck),
                     MemberRemoveResponse.newBuilder(),
                     responder))
         .add(
             ClusterGrpc.getMemberUpdateMethod(),
             (request, responder) ->
                 changeMembers(
-                    new MemberChange.Update(request.getID(), request.getPeerURLsList()),
+                    MemberChanges.update(request.getID(), request.getPeerURLsList()),
                     MemberUpdateResponse.newBuilder(),
                     responder))
         .add(
             ClusterGrpc.getMemberPromoteMethod(),
             (request, responder) ->
                 changeMembers(
-                    new MemberChange.Promote(request.getID(), strictReconfigCheck),
+                    MemberChanges.promote(request.getID(), strictReconfigCheck),
                     MemberPromoteResponse.newBuilder(),
                     responder));
   }
@@ -119,18 +119,15 @@ public record ClusterService(
             .build();
     changeMembers(
         readReplica
-            ? MemberChange.Add.ofReadReplica(member)
-            : new MemberChange.Add(member, strictReconfigCheck, maxLearners),
+            ? MemberChanges.addReadReplica(member)
+            : MemberChanges.add(member, strictReconfigCheck, maxLearners),
         MemberAddResponse.newBuilder(),
         responder);
   }
 
-  private void changeMembers(MemberChange change, Message.Builder response, Responder responder) {
+  private void changeMembers(Command change, Message.Builder response, Responder responder) {
     context
         .writeHandler()
-        .propose(
-            new Command.ChangeMembers(change),
-            responder,
-            encoded -> names.withNames(encoded, response));
+        .propose(change, responder, encoded -> names.withNames(encoded, response));
   }
 }

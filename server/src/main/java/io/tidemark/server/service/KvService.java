@@ -75,13 +75,13 @@ public record KvService(ServiceContext context, int streamChunkBytes) {
   private void put(PutRequest request, Responder responder) {
     if (context.quota().checkAvailable(BackendQuota.cost(request), responder::fail)
         && !failIfError(responder, context.validator().validatePut(request))) {
-      context.writeHandler().propose(new Command.Put(request), responder);
+      context.writeHandler().propose(Command.put(request), responder);
     }
   }
 
   private void deleteRange(DeleteRangeRequest request, Responder responder) {
     if (!failIfError(responder, context.validator().validateDeleteRange(request))) {
-      context.writeHandler().propose(new Command.DeleteRange(request), responder);
+      context.writeHandler().propose(Command.deleteRange(request), responder);
     }
   }
 
@@ -91,7 +91,7 @@ public record KvService(ServiceContext context, int streamChunkBytes) {
       return;
     }
     if (!context.validator().isReadOnly(request)) {
-      context.writeHandler().propose(new Command.Txn(request), responder);
+      context.writeHandler().propose(Command.txn(request), responder);
       return;
     }
     responder.markReadOnlyTxn();

@@ -30,10 +30,9 @@ import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.testing.SingleMemberCluster;
-import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthSchema;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChanges;
 import io.tidemark.statemachine.command.Command;
 import java.nio.file.Path;
 import java.util.List;
@@ -84,7 +83,9 @@ final class MemoryQuotaTest {
     assertEquals(50, fill(id -> as("root", grant(1000 + id)), EtcdError.LEASE_QUOTA_EXCEEDED));
     server.asRoot("r");
     assertAccepted(
-        as("root", new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(1).build())));
+        as(
+            "root",
+            Command.of(m -> m.setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(1).build()))));
     assertAccepted(as("root", grant(1)));
   }
 
@@ -96,27 +97,26 @@ final class MemoryQuotaTest {
             .setValue(ByteString.copyFrom(new byte[1_600_000]))
             .build();
     heap = new MemoryBudget.Heap(48L * put.getSerializedSize(), heap.threads());
-    assertAccepted(new Command.Put(put));
+    assertAccepted(Command.put(put));
     heap = new MemoryBudget.Heap(heap.bytes() - 1, heap.threads());
     List.of(
-            new Command.Put(put),
-            new Command.Txn(
+            Command.put(put),
+            Command.txn(
                 TxnRequest.newBuilder()
                     .addSuccess(RequestOp.newBuilder().setRequestPut(put))
                     .build()),
             changePassword(1_700_000))
         .forEach(command -> assertRejected(EtcdError.REQUEST_TOO_LARGE, command));
     heap = new MemoryBudget.Heap(3 << 20, heap.threads());
-    assertAccepted(
-        new Command.Put(put.toBuilder().setValue(put.getValue().substring(30_000)).build()));
+    assertAccepted(Command.put(put.toBuilder().setValue(put.getValue().substring(30_000)).build()));
   }
 
   @Test
   void usersAndRolesAreChargedUntilTheyAreDeleted() {
     EtcdError full = EtcdError.AUTH_QUOTA_EXCEEDED;
     Command grantRole =
-        new Command.Auth(
-            new AuthChange.UserGrantRole(
+        Command.of(m ->
+            m.setUserGrantRole(
                 AuthUserGrantRoleRequest.newBuilder().setUser("u").setRole("r").build()));
     List.of(addUser("u"), addRole("r"), grantRole).forEach(this::assertAccepted);
     assertRejected(full, changePassword(200_000));
@@ -130,11 +130,9 @@ final class MemoryQuotaTest {
         .forEach(command -> assertRejected(full, command));
     assertAccepted(changePassword(80));
     assertAccepted(
-        new Command.Auth(
-            new AuthChange.RoleDelete(AuthRoleDeleteRequest.newBuilder().setRole("r").build())));
+        Command.of(m -> m.setRoleDelete(AuthRoleDeleteRequest.newBuilder().setRole("r").build())));
     assertAccepted(
-        new Command.Auth(
-            new AuthChange.UserDelete(AuthUserDeleteRequest.newBuilder().setName("u").build())));
+        Command.of(m -> m.setUserDelete(AuthUserDeleteRequest.newBuilder().setName("u").build())));
     assertEquals(0, StoredState.AUTH.used(store));
   }
 
@@ -146,20 +144,13 @@ final class MemoryQuotaTest {
         TxnRequest.newBuilder().addFailure(RequestOp.newBuilder().setRequestPut(put)).build();
     TxnRequest nested =
         TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestTxn(txn)).build();
-    List.of(
-            new Command.Put(put),
-            new Command.Txn(nested),
-            addUser(text + text),
-            addRole(text + text))
+    List.of(Command.put(put), Command.txn(nested), addUser(text + text), addRole(text + text))
         .forEach(command -> assertRejected(EtcdError.LONG_KEY_QUOTA_EXCEEDED, command));
 
     EtcdError full = EtcdError.MEMBER_QUOTA_EXCEEDED;
-    assertRejected(full, new Command.ChangeMembers(new MemberChange.Update(1, List.of(text))));
+    assertRejected(full, MemberChanges.update(1, List.of(text)));
     assertRejected(
-        full,
-        new Command.ChangeMembers(
-            MemberChange.Add.ofReadReplica(
-                Member.newBuilder().setID(1).addPeerURLs(text).build())));
+        full, MemberChanges.addReadReplica(Member.newBuilder().setID(1).addPeerURLs(text).build()));
     assertEquals(14, fill(id -> alarm(AlarmAction.ACTIVATE, id), full));
     assertAccepted(alarm(AlarmAction.DEACTIVATE, 1));
     assertAccepted(alarm(AlarmAction.ACTIVATE, 1));
@@ -190,27 +181,25 @@ final class MemoryQuotaTest {
   }
 
   private Command as(String user, Command command) {
-    return new Command.Authenticated(
-        new AuthInfo(user, store.authStore().state().revision()), command);
+    return command.withUser(new AuthInfo(user, store.authStore().state().revision()));
   }
 
   private static Command grant(int id) {
-    return new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(999).build());
+    return Command.of(
+        m -> m.setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(999).build()));
   }
 
   private static Command addUser(String name) {
-    return new Command.Auth(
-        new AuthChange.UserAdd(AuthUserAddRequest.newBuilder().setName(name).build()));
+    return Command.of(m -> m.setUserAdd(AuthUserAddRequest.newBuilder().setName(name).build()));
   }
 
   private static Command addRole(String name) {
-    return new Command.Auth(
-        new AuthChange.RoleAdd(AuthRoleAddRequest.newBuilder().setName(name).build()));
+    return Command.of(m -> m.setRoleAdd(AuthRoleAddRequest.newBuilder().setName(name).build()));
   }
 
   private static Command changePassword(int hashLength) {
-    return new Command.Auth(
-        new AuthChange.UserChangePassword(
+    return Command.of(m ->
+        m.setUserChangePassword(
             AuthUserChangePasswordRequest.newBuilder()
                 .setName("u")
                 .setHashedPassword("A".repeat(hashLength))
@@ -218,8 +207,8 @@ final class MemoryQuotaTest {
   }
 
   private static Command grantPermission(int id) {
-    return new Command.Auth(
-        new AuthChange.RoleGrantPermission(
+    return Command.of(m ->
+        m.setRoleGrantPermission(
             AuthRoleGrantPermissionRequest.newBuilder()
                 .setName("r")
                 .setPerm(
@@ -229,11 +218,12 @@ final class MemoryQuotaTest {
   }
 
   private static Command alarm(AlarmAction action, int id) {
-    return new Command.Alarm(
-        AlarmRequest.newBuilder()
-            .setAction(action)
-            .setMemberID(id)
-            .setAlarm(AlarmType.NOSPACE)
-            .build());
+    return Command.of(m ->
+        m.setAlarm(
+            AlarmRequest.newBuilder()
+                .setAction(action)
+                .setMemberID(id)
+                .setAlarm(AlarmType.NOSPACE)
+                .build()));
   }
 }

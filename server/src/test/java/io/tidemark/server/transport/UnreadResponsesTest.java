@@ -70,7 +70,7 @@ final class UnreadResponsesTest {
           PutRequest.Builder put = request.toBuilder().setKey(both.substring(0, 1));
           context
               .writeHandler()
-              .propose(new Command.Put(put.setValue(both.substring(1)).build()), responder);
+              .propose(Command.put(put.setValue(both.substring(1)).build()), responder);
         });
     PutRequest put =
         PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).setPrevKv(true).build();

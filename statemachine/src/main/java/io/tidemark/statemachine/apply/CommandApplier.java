@@ -3,19 +3,23 @@ package io.tidemark.statemachine.apply;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.AlarmMember;
+import io.tidemark.api.etcdserverpb.AlarmRequest;
 import io.tidemark.api.etcdserverpb.AlarmResponse;
 import io.tidemark.api.etcdserverpb.AuthenticateResponse;
+import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.logpb.InternalRaftRequest;
+import io.tidemark.api.logpb.InternalRaftRequest.KindCase;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.statemachine.auth.AuthApplier;
-import io.tidemark.statemachine.auth.AuthChange;
-import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.LeaseKeyLookup;
 import io.tidemark.statemachine.auth.PermissionChecker;
 import io.tidemark.statemachine.cluster.AlarmApplier;
 import io.tidemark.statemachine.cluster.MemberApplier;
-import io.tidemark.statemachine.cluster.MemberResponseEncoder;
+import io.tidemark.statemachine.cluster.MemberChanges;
 import io.tidemark.statemachine.command.ApplyWork;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
@@ -44,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>See also etcd's {@code uberApplier}.
  */
-public final class CommandApplier implements Command.Visitor<CommandResult> {
+public final class CommandApplier {
   private final WriteTxn txn;
   private final KvView kvView;
   private final ApplyLimits limits;
@@ -89,7 +93,8 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
     }
     CommandResult result;
     try {
-      result = applyAs(AuthInfo.ANONYMOUS, command);
+      EtcdError error = checkAccess(command);
+      result = error == null ? execute(command) : rejected(error);
     } catch (ApplyBudget.ScanLimitException e) {
       result = rejected(e.error());
     }
@@ -97,33 +102,69 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
     return result;
   }
 
-  /**
-   * Applies a command as the given user. A permission error takes precedence over other errors,
-   * except that the alarms of an {@link Command.Authenticated} command are checked first.
-   */
-  private CommandResult applyAs(AuthInfo authInfo, Command command) {
-    // The leader authorizes a membership change, whose entry has changed the quorum by now.
-    if (auth.state().isEnabled() && !(command instanceof Command.ChangeMembers)) {
-      Optional<EtcdError> authError = authorize(authInfo, command);
-      if (authError.isPresent()) {
-        return rejected(authError.get());
-      }
+  /** An alarm's error takes precedence over a permission error, unless the client is anonymous. */
+  private @Nullable EtcdError checkAccess(Command command) {
+    EtcdError alarmError = AlarmGuard.check(command.toMessage(), alarms.alarms());
+    if (alarmError != null && command.toMessage().hasUser()) {
+      return alarmError;
     }
-    if (!alarms.alarms().all().isEmpty()) {
-      Optional<EtcdError> alarmError = command.accept(new AlarmGuard(alarms.alarms()));
-      if (alarmError.isPresent()) {
-        return rejected(alarmError.get());
-      }
-    }
-    return command.accept(this);
+    EtcdError permissionError = authorize(command);
+    return permissionError != null ? permissionError : alarmError;
   }
 
-  private Optional<EtcdError> authorize(AuthInfo authInfo, Command command) {
+  private @Nullable EtcdError authorize(Command command) {
+    // The leader authorizes a membership change, whose entry has changed the quorum by now.
+    if (!auth.state().isEnabled() || MemberChanges.isChange(command)) {
+      return null;
+    }
     // A lease of any size can be revoked.
-    boolean limited = !(command instanceof Command.LeaseRevoke);
+    boolean limited = command.kind() != KindCase.LEASE_REVOKE;
     LeaseKeyLookup keys = (lease, predicate) -> allLeaseKeysMatch(lease, predicate, limited);
-    return command.accept(
-        new CommandAuthorizer(new PermissionChecker(auth.state(), authInfo, keys)));
+    return CommandAuthorizer.check(
+        command, new PermissionChecker(auth.state(), command.user(), keys));
+  }
+
+  private CommandResult execute(Command command) {
+    InternalRaftRequest m = command.toMessage();
+    return switch (command.kind()) {
+      case PUT -> put(m.getPut());
+      case DELETE_RANGE -> deleteRange(m.getDeleteRange());
+      case TXN -> txn(m.getTxn());
+      case COMPACT -> compact(m.getCompact().getRevision());
+      case AUTO_COMPACT -> compact(m.getAutoCompact().getRevision());
+
+      case LEASE_GRANT -> leaseApplier.grant(m.getLeaseGrant());
+      case LEASE_REVOKE -> revoke(m.getLeaseRevoke().getID());
+      case CHECKPOINT_LEASES -> leaseApplier.checkpoint(m.getCheckpointLeases());
+      case EXPIRE_LEASE -> leaseApplier.expire(m.getExpireLease());
+
+      case ALARM -> alarm(m.getAlarm());
+      case RAISE_ALARM -> raiseAlarm(m.getRaiseAlarm());
+      case DOWNGRADE -> result(clusterVersion.downgrade(m.getDowngrade()), this::header);
+      case RAISE_FEATURE_LEVEL ->
+          result(clusterVersion.raise(m.getRaiseFeatureLevel()), ByteString::empty);
+
+      case PUBLISH_MEMBER -> result(members.publish(m.getPublishMember()), ByteString::empty);
+      case MEMBER_ADD, MEMBER_REMOVE, MEMBER_UPDATE, MEMBER_PROMOTE ->
+          result(members.apply(command), () -> MemberChanges.response(command, members.members()));
+
+      case AUTH_ENABLE -> result(auth.enable(), this::header);
+      case AUTH_DISABLE -> result(auth.disable(), this::header);
+      case USER_ADD -> result(auth.userAdd(m.getUserAdd()), this::header);
+      case USER_CHANGE_PASSWORD ->
+          result(auth.userChangePassword(m.getUserChangePassword()), this::header);
+      case USER_DELETE -> result(auth.userDelete(m.getUserDelete()), this::header);
+      case USER_GRANT_ROLE -> result(auth.userGrantRole(m.getUserGrantRole()), this::header);
+      case USER_REVOKE_ROLE -> result(auth.userRevokeRole(m.getUserRevokeRole()), this::header);
+      case ROLE_ADD -> result(auth.roleAdd(m.getRoleAdd()), this::header);
+      case ROLE_DELETE -> result(auth.roleDelete(m.getRoleDelete()), this::header);
+      case ROLE_GRANT_PERMISSION ->
+          result(auth.roleGrantPermission(m.getRoleGrantPermission()), this::header);
+      case ROLE_REVOKE_PERMISSION ->
+          result(auth.roleRevokePermission(m.getRoleRevokePermission()), this::header);
+      case ISSUE_TOKEN -> result(auth.issueToken(m.getIssueToken()), this::tokenResponse);
+      case KIND_NOT_SET -> throw new IllegalArgumentException("a command has no kind");
+    };
   }
 
   private boolean allLeaseKeysMatch(long lease, Predicate<ByteString> predicate, boolean limited) {
@@ -159,9 +200,7 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
     return members;
   }
 
-  @Override
-  public CommandResult put(Command.Put command) {
-    PutRequest request = command.request();
+  private CommandResult put(PutRequest request) {
     EtcdError error = validatePut(request);
     if (error != null) {
       return rejected(error);
@@ -170,43 +209,31 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
     return kvApplier.finish(kvApplier.applyPut(request));
   }
 
-  @Override
-  public CommandResult deleteRange(Command.DeleteRange command) {
-    EtcdError error = RequestValidator.validateDeleteRange(command.request());
+  private CommandResult deleteRange(DeleteRangeRequest request) {
+    EtcdError error = RequestValidator.validateDeleteRange(request);
     if (error != null) {
       return rejected(error);
     }
-    counters.countDeleteRange(command.request());
-    return kvApplier.finish(kvApplier.applyDeleteRange(command.request()));
+    counters.countDeleteRange(request);
+    return kvApplier.finish(kvApplier.applyDeleteRange(request));
   }
 
-  @Override
-  public CommandResult txn(Command.Txn command) {
-    if (!budget.tryReserveOperations(RequestValidator.countOperations(command.request()))) {
+  private CommandResult txn(TxnRequest request) {
+    if (!budget.tryReserveOperations(RequestValidator.countOperations(request))) {
       return rejected(EtcdError.TOO_MANY_REQUESTS);
     }
-    EtcdError validationError = RequestValidator.validateTxn(command.request());
+    EtcdError validationError = RequestValidator.validateTxn(request);
     if (validationError != null) {
       return rejected(validationError);
     }
-    TxnPlan plan = TxnPlan.of(command.request(), kvView, this::countCompared);
+    TxnPlan plan = TxnPlan.of(request, kvView, this::countCompared);
     EtcdError error = TxnValidator.validate(plan, kvView, leases::exists, limits);
     if (error != null) {
       return rejected(error);
     }
-    counters.countTxn(command.request(), plan, /* readOnly= */ false);
+    counters.countTxn(request, plan, /* readOnly= */ false);
     List<ByteString> operations = kvApplier.execute(plan);
     return kvApplier.finish(ResponseEncoder.txn(kvView.revision(), plan.succeeded(), operations));
-  }
-
-  @Override
-  public CommandResult compact(Command.Compact command) {
-    return compact(command.request().getRevision());
-  }
-
-  @Override
-  public CommandResult autoCompact(Command.AutoCompact command) {
-    return compact(command.request().getRevision());
   }
 
   private CommandResult compact(long revision) {
@@ -221,78 +248,26 @@ public final class CommandApplier implements Command.Visitor<CommandResult> {
     return success(header());
   }
 
-  @Override
-  public CommandResult publishMember(Command.PublishMember command) {
-    return result(members.publish(command.member()), () -> ByteString.EMPTY);
+  private CommandResult revoke(long lease) {
+    budget.count(txn.changedAttachments(lease), 0);
+    return leaseApplier.revoke(lease);
   }
 
-  @Override
-  public CommandResult changeMembers(Command.ChangeMembers command) {
-    return result(
-        members.apply(command.change()),
-        () -> command.change().accept(new MemberResponseEncoder(members.members())));
-  }
-
-  @Override
-  public CommandResult auth(Command.Auth command) {
-    return result(command.change().accept(auth), () -> authResponse(command.change()));
-  }
-
-  private ByteString authResponse(AuthChange change) {
-    String token = change instanceof AuthChange.IssueToken ? auth.lastToken() : "";
-    return header()
-        .concat(AuthenticateResponse.newBuilder().setToken(token).build().toByteString());
-  }
-
-  @Override
-  public CommandResult authenticated(Command.Authenticated command) {
-    return applyAs(command.authInfo(), command.command());
-  }
-
-  @Override
-  public CommandResult alarm(Command.Alarm command) {
-    AlarmResponse response =
-        AlarmResponse.newBuilder().addAllAlarms(alarms.apply(command.request())).build();
+  private CommandResult alarm(AlarmRequest request) {
+    AlarmResponse response = AlarmResponse.newBuilder().addAllAlarms(alarms.apply(request)).build();
     return success(header().concat(response.toByteString()));
   }
 
-  @Override
-  public CommandResult raiseAlarm(Command.RaiseAlarm command) {
+  private CommandResult raiseAlarm(AlarmMember alarm) {
     // Unknown fields would make the alarm differ from the one that is loaded after a restart.
-    alarms.raise(
-        command.alarm().toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance()).build());
+    alarms.raise(alarm.toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance()).build());
     return success(ByteString.EMPTY);
   }
 
-  @Override
-  public CommandResult raiseFeatureLevel(Command.RaiseFeatureLevel raise) {
-    return result(clusterVersion.raise(raise), () -> ByteString.EMPTY);
-  }
-
-  @Override
-  public CommandResult downgrade(Command.Downgrade command) {
-    return result(clusterVersion.downgrade(command), this::header);
-  }
-
-  @Override
-  public CommandResult leaseGrant(Command.LeaseGrant command) {
-    return leaseApplier.grant(command.request());
-  }
-
-  @Override
-  public CommandResult leaseRevoke(Command.LeaseRevoke command) {
-    budget.count(txn.changedAttachments(command.request().getID()), 0);
-    return leaseApplier.revoke(command.request().getID());
-  }
-
-  @Override
-  public CommandResult checkpointLeases(Command.CheckpointLeases command) {
-    return leaseApplier.checkpoint(command.checkpoints());
-  }
-
-  @Override
-  public CommandResult expireLease(Command.ExpireLease command) {
-    return leaseApplier.expire(command.expiry());
+  private ByteString tokenResponse() {
+    return header()
+        .concat(
+            AuthenticateResponse.newBuilder().setToken(auth.lastToken()).build().toByteString());
   }
 
   private @Nullable EtcdError validatePut(PutRequest request) {

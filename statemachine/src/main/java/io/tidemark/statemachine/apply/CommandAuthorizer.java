@@ -2,111 +2,39 @@ package io.tidemark.statemachine.apply;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmRequest;
-import io.tidemark.statemachine.auth.AuthChange;
+import io.tidemark.api.logpb.InternalRaftRequest;
 import io.tidemark.statemachine.auth.PermissionChecker;
 import io.tidemark.statemachine.command.Command;
-import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the permission that each command requires, like etcd's {@code authApplierV3}. Each method
- * returns the error, or empty if the command is permitted.
- *
- * <p>Internal commands, such as lease expiry and auto-compaction, require no permission.
- *
- * <p>See also etcd's {@code needAdminPermission}.
+ * Checks the permission that each command requires, like etcd's {@code authApplierV3} and {@code
+ * needAdminPermission}. Stateless.
  */
-public record CommandAuthorizer(PermissionChecker checker)
-    implements Command.Visitor<Optional<EtcdError>> {
-  @Override
-  public Optional<EtcdError> put(Command.Put put) {
-    return Optional.ofNullable(checker.checkPut(put.request()));
-  }
+public final class CommandAuthorizer {
+  private CommandAuthorizer() {}
 
-  @Override
-  public Optional<EtcdError> deleteRange(Command.DeleteRange deleteRange) {
-    return Optional.ofNullable(checker.checkDeleteRange(deleteRange.request()));
-  }
-
-  @Override
-  public Optional<EtcdError> txn(Command.Txn txn) {
-    return Optional.ofNullable(checker.checkTxn(txn.request()));
-  }
-
-  @Override
-  public Optional<EtcdError> compact(Command.Compact compact) {
-    return Optional.ofNullable(checker.checkAdmin());
-  }
-
-  @Override
-  public Optional<EtcdError> autoCompact(Command.AutoCompact compact) {
-    return Optional.empty();
-  }
-
-  @Override
-  public Optional<EtcdError> changeMembers(Command.ChangeMembers change) {
-    return Optional.ofNullable(checker.checkAdmin());
-  }
-
-  @Override
-  public Optional<EtcdError> publishMember(Command.PublishMember publish) {
-    return Optional.empty();
-  }
-
-  @Override
-  public Optional<EtcdError> leaseGrant(Command.LeaseGrant grant) {
-    return Optional.ofNullable(checker.checkAuthenticated());
-  }
-
-  @Override
-  public Optional<EtcdError> leaseRevoke(Command.LeaseRevoke revoke) {
-    return Optional.ofNullable(checker.checkLeaseWrite(revoke.request().getID()));
-  }
-
-  @Override
-  public Optional<EtcdError> checkpointLeases(Command.CheckpointLeases checkpoint) {
-    return Optional.empty();
-  }
-
-  @Override
-  public Optional<EtcdError> expireLease(Command.ExpireLease expire) {
-    return Optional.empty();
-  }
-
-  @Override
-  public Optional<EtcdError> auth(Command.Auth auth) {
-    return auth.change() instanceof AuthChange.IssueToken
-        ? Optional.empty()
-        : Optional.ofNullable(checker.checkAdmin());
-  }
-
-  /** Listing alarms requires no permission. */
-  @Override
-  public Optional<EtcdError> alarm(Command.Alarm alarm) {
-    return alarm.request().getAction() == AlarmRequest.AlarmAction.GET
-        ? Optional.empty()
-        : Optional.ofNullable(checker.checkAdmin());
-  }
-
-  @Override
-  public Optional<EtcdError> raiseAlarm(Command.RaiseAlarm alarm) {
-    return Optional.empty();
-  }
-
-  @Override
-  public Optional<EtcdError> raiseFeatureLevel(Command.RaiseFeatureLevel raise) {
-    return Optional.empty();
-  }
-
-  @Override
-  public Optional<EtcdError> downgrade(Command.Downgrade downgrade) {
-    return Optional.ofNullable(checker.checkAdmin());
-  }
-
-  /**
-   * Permits the wrapper. The wrapped command is checked separately, with its user's permissions.
-   */
-  @Override
-  public Optional<EtcdError> authenticated(Command.Authenticated authenticated) {
-    return Optional.empty();
+  /** Returns the error, or null if the checker's user may propose the command. */
+  public static @Nullable EtcdError check(Command command, PermissionChecker checker) {
+    InternalRaftRequest m = command.toMessage();
+    return switch (command.kind()) {
+      case PUT -> checker.checkPut(m.getPut());
+      case DELETE_RANGE -> checker.checkDeleteRange(m.getDeleteRange());
+      case TXN -> checker.checkTxn(m.getTxn());
+      case LEASE_GRANT -> checker.checkAuthenticated();
+      case LEASE_REVOKE -> checker.checkLeaseWrite(m.getLeaseRevoke().getID());
+      case ALARM ->
+          m.getAlarm().getAction() == AlarmRequest.AlarmAction.GET ? null : checker.checkAdmin();
+      // Only members propose these.
+      case AUTO_COMPACT,
+          CHECKPOINT_LEASES,
+          EXPIRE_LEASE,
+          RAISE_ALARM,
+          RAISE_FEATURE_LEVEL,
+          PUBLISH_MEMBER,
+          ISSUE_TOKEN ->
+          null;
+      default -> checker.checkAdmin();
+    };
   }
 }

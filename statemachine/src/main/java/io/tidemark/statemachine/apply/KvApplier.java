@@ -18,6 +18,7 @@ import io.tidemark.statemachine.kv.ResponseEncoder;
 import io.tidemark.statemachine.kv.TxnPlan;
 import io.tidemark.statemachine.kv.WriteResponse;
 import io.tidemark.statemachine.lease.LeaseTxn;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * only single keys for them, and leaves all others to {@link WriteResponse}. Confined to the apply
  * thread. Compare etcd's {@code applierV3backend}.
  */
-final class KvApplier implements TxnPlan.Step.Visitor<ByteString> {
+final class KvApplier {
   private final WriteTxn txn;
   private final KvView kvView;
   private final LeaseTxn leases;
@@ -74,33 +75,35 @@ final class KvApplier implements TxnPlan.Step.Visitor<ByteString> {
   /** Executes a transaction and returns the serialized ResponseOp of each step. */
   List<ByteString> execute(TxnPlan plan) {
     running = plan;
-    List<ByteString> responses = plan.execute(this);
+    List<ByteString> responses = executeSteps(plan);
     running = null;
     putKeys = null;
     return responses;
   }
 
-  @Override
-  public ByteString range(RangeRequest request) {
+  private List<ByteString> executeSteps(TxnPlan plan) {
+    List<ByteString> responses = new ArrayList<>(plan.steps().size());
+    for (TxnPlan.Step step : plan.steps()) {
+      responses.add(
+          switch (step) {
+            case TxnPlan.Step.Range(RangeRequest request) ->
+                ResponseEncoder.rangeOp(range(request));
+            case TxnPlan.Step.Put(PutRequest request) -> ResponseEncoder.putOp(applyPut(request));
+            case TxnPlan.Step.DeleteRange(DeleteRangeRequest request) ->
+                ResponseEncoder.deleteRangeOp(applyDeleteRange(request));
+            case TxnPlan.Step.Nested(TxnPlan nested) ->
+                ResponseEncoder.txnOp(
+                    ResponseEncoder.nestedTxn(nested.succeeded(), executeSteps(nested)));
+          });
+    }
+    return responses;
+  }
+
+  private ByteString range(RangeRequest request) {
     RangeQuery query = RangeEvaluator.toQuery(request);
     complete &= query.range().isSingle() && query.revision() == 0;
     RangeResult result = includes(request.getKey()) ? txn.range(query) : RangeResult.EMPTY;
-    return ResponseEncoder.rangeOp(ResponseEncoder.range(kvView.revision(), result));
-  }
-
-  @Override
-  public ByteString put(PutRequest request) {
-    return ResponseEncoder.putOp(applyPut(request));
-  }
-
-  @Override
-  public ByteString deleteRange(DeleteRangeRequest request) {
-    return ResponseEncoder.deleteRangeOp(applyDeleteRange(request));
-  }
-
-  @Override
-  public ByteString nested(TxnPlan plan) {
-    return ResponseEncoder.txnOp(ResponseEncoder.nestedTxn(plan.succeeded(), plan.execute(this)));
+    return ResponseEncoder.range(kvView.revision(), result);
   }
 
   /** Executes a put and returns the serialized {@code PutResponse}. */

@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrantResponse;
+import io.tidemark.api.logpb.CheckpointLeasesRequest;
+import io.tidemark.api.logpb.ExpireLeaseRequest;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.feature.ApplyLimits;
 import io.tidemark.statemachine.kv.ApplyBudget;
@@ -11,8 +13,6 @@ import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.kv.KvView;
 import io.tidemark.statemachine.kv.ResponseEncoder;
 import io.tidemark.statemachine.lease.Lease;
-import io.tidemark.statemachine.lease.LeaseCheckpoints;
-import io.tidemark.statemachine.lease.LeaseExpiry;
 import io.tidemark.statemachine.lease.LeaseTxn;
 
 /**
@@ -75,11 +75,11 @@ final class LeaseApplier {
     return success(ResponseEncoder.headerOnly(kvView.revision()));
   }
 
-  CommandResult checkpoint(LeaseCheckpoints command) {
-    if (command.term() != term) {
+  CommandResult checkpoint(CheckpointLeasesRequest request) {
+    if (request.getTerm() != term) {
       return new CommandResult.Rejected(EtcdError.LEADER_CHANGED);
     }
-    command.checkpoints().forEach(leases::checkpoint);
+    request.getCheckpointsList().forEach(leases::checkpoint);
     return success(ByteString.EMPTY);
   }
 
@@ -87,19 +87,19 @@ final class LeaseApplier {
    * Applies a lease expiry. Rejects it with "too many requests" once the entry has reached {@link
    * ApplyLimits#maxExpiredKeys}.
    */
-  CommandResult expire(LeaseExpiry expiry) {
-    if (expiry.term() != term) {
+  CommandResult expire(ExpireLeaseRequest expiry) {
+    if (expiry.getTerm() != term) {
       return new CommandResult.Rejected(EtcdError.LEADER_CHANGED);
     }
 
-    Lease lease = leases.find(expiry.id());
-    if (lease == null || lease.grantIndex() != expiry.grantIndex()) {
+    Lease lease = leases.find(expiry.getId());
+    if (lease == null || lease.grantIndex() != expiry.getGrantIndex()) {
       return new CommandResult.Rejected(EtcdError.LEASE_NOT_FOUND);
     }
     if (expiredKeys >= limits.maxExpiredKeys()) {
       return new CommandResult.Rejected(EtcdError.TOO_MANY_REQUESTS);
     }
-    int deleted = leases.revoke(expiry.id(), true);
+    int deleted = leases.revoke(expiry.getId(), true);
     counters.countDeletes(deleted);
     expiredKeys += deleted;
     return success(ByteString.EMPTY);

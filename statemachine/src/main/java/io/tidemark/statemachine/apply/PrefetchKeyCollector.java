@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Compare;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.logpb.InternalRaftRequest;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.lease.LeaseTable;
@@ -45,18 +46,15 @@ public final class PrefetchKeyCollector {
 
   /** A command that is not listed here still works: it reads its keys one by one. */
   private void add(Command command) {
-    if (command instanceof Command.Put put) {
-      addIfSingleKey(put.request().getKey(), ByteString.EMPTY);
-    } else if (command instanceof Command.Txn txn) {
-      add(txn.request());
-    } else if (command instanceof Command.DeleteRange delete) {
-      addIfSingleKey(delete.request().getKey(), delete.request().getRangeEnd());
-    } else if (command instanceof Command.Authenticated authenticated) {
-      add(authenticated.command());
-    } else if (command instanceof Command.LeaseRevoke revoke) {
-      keys.addAll(leases.cachedKeys(revoke.request().getID()));
-    } else if (command instanceof Command.ExpireLease expire) {
-      keys.addAll(leases.cachedKeys(expire.expiry().id()));
+    InternalRaftRequest m = command.toMessage();
+    switch (command.kind()) {
+      case PUT -> addIfSingleKey(m.getPut().getKey(), ByteString.EMPTY);
+      case TXN -> add(m.getTxn());
+      case DELETE_RANGE ->
+          addIfSingleKey(m.getDeleteRange().getKey(), m.getDeleteRange().getRangeEnd());
+      case LEASE_REVOKE -> keys.addAll(leases.cachedKeys(m.getLeaseRevoke().getID()));
+      case EXPIRE_LEASE -> keys.addAll(leases.cachedKeys(m.getExpireLease().getId()));
+      default -> {}
     }
   }
 

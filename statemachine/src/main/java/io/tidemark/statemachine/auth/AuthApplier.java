@@ -6,10 +6,16 @@ import io.tidemark.api.authpb.Role;
 import io.tidemark.api.authpb.User;
 import io.tidemark.api.authpb.UserAddOptions;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.AuthRoleAddRequest;
+import io.tidemark.api.etcdserverpb.AuthRoleDeleteRequest;
 import io.tidemark.api.etcdserverpb.AuthRoleGrantPermissionRequest;
 import io.tidemark.api.etcdserverpb.AuthRoleRevokePermissionRequest;
 import io.tidemark.api.etcdserverpb.AuthUserAddRequest;
 import io.tidemark.api.etcdserverpb.AuthUserChangePasswordRequest;
+import io.tidemark.api.etcdserverpb.AuthUserDeleteRequest;
+import io.tidemark.api.etcdserverpb.AuthUserGrantRoleRequest;
+import io.tidemark.api.etcdserverpb.AuthUserRevokeRoleRequest;
+import io.tidemark.api.logpb.IssueTokenRequest;
 import io.tidemark.common.log.LogPosition;
 import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.KeyRange;
@@ -22,13 +28,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the auth commands of one log entry: writes users and roles to the store's AUTH table,
- * builds the next {@link AuthState} and queues {@link TokenListener} notifications. Each visitor
+ * builds the next {@link AuthState} and queues {@link TokenListener} notifications. Each command's
  * method returns an error, checked in etcd's order, or empty on success. The caller is responsible
  * for authorization.
  *
  * <p>Confined to the apply thread.
  */
-public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>> {
+public final class AuthApplier {
 
   private final WriteTxn txn;
   private final long term;
@@ -57,7 +63,7 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     return state;
   }
 
-  /** Returns the token issued by the last {@link AuthChange.IssueToken}. */
+  /** Returns the token issued by the last {@link #issueToken}. */
   public String lastToken() {
     return lastToken;
   }
@@ -72,8 +78,7 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     }
   }
 
-  @Override
-  public Optional<EtcdError> enable(AuthChange.Enable change) {
+  public Optional<EtcdError> enable() {
     if (state.isEnabled()) {
       return Optional.empty();
     }
@@ -88,8 +93,7 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     return Optional.empty();
   }
 
-  @Override
-  public Optional<EtcdError> disable(AuthChange.Disable change) {
+  public Optional<EtcdError> disable() {
     if (!state.isEnabled()) {
       return Optional.empty();
     }
@@ -98,9 +102,7 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     return bumpRevision();
   }
 
-  @Override
-  public Optional<EtcdError> userAdd(AuthChange.UserAdd change) {
-    AuthUserAddRequest request = change.request();
+  public Optional<EtcdError> userAdd(AuthUserAddRequest request) {
     if (request.getName().isEmpty()) {
       return Optional.of(EtcdError.USER_EMPTY);
     }
@@ -121,9 +123,8 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     return bumpRevision();
   }
 
-  @Override
-  public Optional<EtcdError> userDelete(AuthChange.UserDelete change) {
-    String name = change.request().getName();
+  public Optional<EtcdError> userDelete(AuthUserDeleteRequest request) {
+    String name = request.getName();
     if (state.isEnabled() && name.equals(AuthState.ROOT)) {
       return Optional.of(EtcdError.INVALID_AUTH_MGMT);
     }
@@ -136,9 +137,7 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     return bumpRevision();
   }
 
-  @Override
-  public Optional<EtcdError> userChangePassword(AuthChange.UserChangePassword change) {
-    AuthUserChangePasswordRequest request = change.request();
+  public Optional<EtcdError> userChangePassword(AuthUserChangePasswordRequest request) {
     User user = state.user(request.getName());
     if (user == null) {
       return Optional.of(EtcdError.USER_NOT_FOUND);
@@ -155,10 +154,9 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     return bumpRevision();
   }
 
-  @Override
-  public Optional<EtcdError> userGrantRole(AuthChange.UserGrantRole change) {
-    String role = change.request().getRole();
-    User user = state.user(change.request().getUser());
+  public Optional<EtcdError> userGrantRole(AuthUserGrantRoleRequest request) {
+    String role = request.getRole();
+    User user = state.user(request.getUser());
     if (user == null) {
       return Optional.of(EtcdError.USER_NOT_FOUND);
     }
@@ -176,10 +174,9 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     return bumpRevision();
   }
 
-  @Override
-  public Optional<EtcdError> userRevokeRole(AuthChange.UserRevokeRole change) {
-    String name = change.request().getName();
-    String role = change.request().getRole();
+  public Optional<EtcdError> userRevokeRole(AuthUserRevokeRoleRequest request) {
+    String name = request.getName();
+    String role = request.getRole();
     if (state.isEnabled() && name.equals(AuthState.ROOT) && role.equals(AuthState.ROOT)) {
       return Optional.of(EtcdError.INVALID_AUTH_MGMT);
     }
@@ -194,9 +191,8 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     return bumpRevision();
   }
 
-  @Override
-  public Optional<EtcdError> roleAdd(AuthChange.RoleAdd change) {
-    String name = change.request().getName();
+  public Optional<EtcdError> roleAdd(AuthRoleAddRequest request) {
+    String name = request.getName();
     if (name.isEmpty()) {
       return Optional.of(EtcdError.ROLE_EMPTY);
     }
@@ -207,9 +203,8 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     return bumpRevision();
   }
 
-  @Override
-  public Optional<EtcdError> roleDelete(AuthChange.RoleDelete change) {
-    String name = change.request().getRole();
+  public Optional<EtcdError> roleDelete(AuthRoleDeleteRequest request) {
+    String name = request.getRole();
     if (state.isEnabled() && name.equals(AuthState.ROOT)) {
       return Optional.of(EtcdError.INVALID_AUTH_MGMT);
     }
@@ -224,9 +219,7 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     return bumpRevision();
   }
 
-  @Override
-  public Optional<EtcdError> roleGrantPermission(AuthChange.RoleGrantPermission change) {
-    AuthRoleGrantPermissionRequest request = change.request();
+  public Optional<EtcdError> roleGrantPermission(AuthRoleGrantPermissionRequest request) {
     if (!request.hasPerm()) {
       return Optional.of(EtcdError.PERMISSION_NOT_GIVEN);
     }
@@ -254,9 +247,7 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     return bumpRevision();
   }
 
-  @Override
-  public Optional<EtcdError> roleRevokePermission(AuthChange.RoleRevokePermission change) {
-    AuthRoleRevokePermissionRequest request = change.request();
+  public Optional<EtcdError> roleRevokePermission(AuthRoleRevokePermissionRequest request) {
     Role role = state.role(request.getRole());
     if (role == null) {
       return Optional.of(EtcdError.ROLE_NOT_FOUND);
@@ -273,22 +264,21 @@ public final class AuthApplier implements AuthChange.Visitor<Optional<EtcdError>
     return bumpRevision();
   }
 
-  @Override
-  public Optional<EtcdError> issueToken(AuthChange.IssueToken change) {
+  public Optional<EtcdError> issueToken(IssueTokenRequest request) {
     if (!state.isEnabled()) {
       return Optional.of(EtcdError.AUTH_NOT_ENABLED);
     }
-    if (change.authRevision() != state.revision()) {
+    if (request.getAuthRevision() != state.revision()) {
       return Optional.of(EtcdError.AUTH_OLD_REVISION);
     }
-    User user = state.user(change.user());
+    User user = state.user(request.getUser());
     if (user == null || user.getOptions().getNoPassword()) {
       return Optional.of(EtcdError.AUTH_FAILED);
     }
-    String issued = change.tokenPrefix() + "." + index;
+    String issued = request.getTokenPrefix() + "." + index;
     lastToken = issued;
-    tokenEvents.add(
-        listener -> listener.onTokenIssued(issued, change.user(), new LogPosition(term, index)));
+    tokenEvents.add(listener ->
+        listener.onTokenIssued(issued, request.getUser(), new LogPosition(term, index)));
     return Optional.empty();
   }
 

@@ -2,6 +2,7 @@ package io.tidemark.statemachine.auth;
 
 import io.tidemark.api.authpb.Role;
 import io.tidemark.api.authpb.User;
+import io.tidemark.api.logpb.InternalRaftRequest;
 import org.jspecify.annotations.Nullable;
 
 /** Estimates the heap that users and roles take, in bytes. */
@@ -37,22 +38,20 @@ public final class AuthMemory {
             + COPIES * role.getSerializedSize();
   }
 
-  /** Returns what a change may add; 0 for a removal, a login and an ordinary password change. */
-  public static long addedBy(AuthChange change) {
-    if (change instanceof AuthChange.UserAdd add) {
-      return USER_BYTES + COPIES * add.request().getSerializedSize();
-    }
-    if (change instanceof AuthChange.RoleAdd add) {
-      return ROLE_BYTES + COPIES * add.request().getSerializedSize();
-    }
-    if (change instanceof AuthChange.UserGrantRole grant) {
-      return GRANTED_ROLE_BYTES + COPIES * grant.request().getSerializedSize();
-    }
-    if (change instanceof AuthChange.RoleGrantPermission grant) {
-      return PERMISSION_BYTES + COPIES * grant.request().getSerializedSize();
-    }
-    return change instanceof AuthChange.UserChangePassword password
-        ? COPIES * Math.max(0, password.request().getHashedPassword().length() - HASH_CHARS)
-        : 0;
+  /** Returns what a command may add; 0 for a removal, a login and an ordinary password change. */
+  public static long addedBy(InternalRaftRequest command) {
+    return switch (command.getKindCase()) {
+      case USER_ADD -> USER_BYTES + COPIES * command.getUserAdd().getSerializedSize();
+      case ROLE_ADD -> ROLE_BYTES + COPIES * command.getRoleAdd().getSerializedSize();
+      case USER_GRANT_ROLE ->
+          GRANTED_ROLE_BYTES + COPIES * command.getUserGrantRole().getSerializedSize();
+      case ROLE_GRANT_PERMISSION ->
+          PERMISSION_BYTES + COPIES * command.getRoleGrantPermission().getSerializedSize();
+      case USER_CHANGE_PASSWORD ->
+          COPIES
+              * Math.max(
+                  0, command.getUserChangePassword().getHashedPassword().length() - HASH_CHARS);
+      default -> 0;
+    };
   }
 }

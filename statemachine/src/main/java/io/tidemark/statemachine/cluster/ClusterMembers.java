@@ -2,7 +2,10 @@ package io.tidemark.statemachine.cluster;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.logpb.AddMemberRequest;
+import io.tidemark.api.logpb.InternalRaftRequest;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.statemachine.command.Command;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -42,18 +45,20 @@ public record ClusterMembers(List<Member> members, Set<Long> readReplicas, Set<L
   }
 
   /** Returns why a change is impossible, checked in etcd's order. Ignores its strict flag. */
-  public Optional<EtcdError> validate(MemberChange change) {
-    if (change instanceof MemberChange.Add add) {
-      return validateAdd(add);
+  public Optional<EtcdError> validate(Command change) {
+    InternalRaftRequest m = change.toMessage();
+    if (m.hasMemberAdd()) {
+      return validateAdd(m.getMemberAdd());
     }
-    Member member = find(change.id()).orElse(null);
+    Member member = find(MemberChanges.memberId(change)).orElse(null);
     if (member == null) {
       return Optional.of(EtcdError.MEMBER_NOT_FOUND);
     }
-    if (change instanceof MemberChange.Update update) {
-      return errorIf(isInUse(update.peerUrls(), update.id()), EtcdError.PEER_URL_EXIST);
+    if (m.hasMemberUpdate()) {
+      return errorIf(
+          isInUse(m.getMemberUpdate().getPeerURLsList(), member.getID()), EtcdError.PEER_URL_EXIST);
     }
-    if (change instanceof MemberChange.Promote) {
+    if (m.hasMemberPromote()) {
       return readReplicas.contains(member.getID())
           ? Optional.of(EtcdError.READ_REPLICA_NOT_PROMOTABLE)
           : errorIf(!member.getIsLearner(), EtcdError.MEMBER_NOT_LEARNER);
@@ -63,56 +68,66 @@ public record ClusterMembers(List<Member> members, Set<Long> readReplicas, Set<L
     return errorIf(lastVoter, EtcdError.MEMBER_NOT_ENOUGH_STARTED);
   }
 
-  private Optional<EtcdError> validateAdd(MemberChange.Add add) {
-    if (removedIds.contains(add.id())) {
+  private Optional<EtcdError> validateAdd(AddMemberRequest add) {
+    Member member = add.getMember();
+    if (removedIds.contains(member.getID())) {
       return Optional.of(EtcdError.MEMBER_NOT_FOUND);
     }
-    if (find(add.id()).isPresent()) {
+    if (find(member.getID()).isPresent()) {
       return Optional.of(EtcdError.MEMBER_EXIST);
     }
-    if (isInUse(add.member().getPeerURLsList(), add.id())) {
+    if (isInUse(member.getPeerURLsList(), member.getID())) {
       return Optional.of(EtcdError.PEER_URL_EXIST);
     }
     long learners = members.stream().filter(Member::getIsLearner).count() - readReplicas.size();
     return errorIf(
-        add.member().getIsLearner() && !add.readReplica() && learners >= add.maxLearners(),
+        member.getIsLearner() && !add.getReadReplica() && learners >= add.getMaxLearners(),
         EtcdError.TOO_MANY_LEARNERS);
   }
 
   /** Returns the members after a change that {@link #validate} allows. */
-  public ClusterMembers after(MemberChange change) {
-    long id = change.id();
+  public ClusterMembers after(Command change) {
+    InternalRaftRequest m = change.toMessage();
+    long id = MemberChanges.memberId(change);
     List<Member> next = new ArrayList<>(members);
     Set<Long> replicas = new TreeSet<>(readReplicas);
     Set<Long> removed = new TreeSet<>(removedIds);
     next.removeIf(member -> member.getID() == id);
-    if (change instanceof MemberChange.Add add) {
-      next.add(add.member());
-      if (add.readReplica()) {
-        replicas.add(id);
+    switch (change.kind()) {
+      case MEMBER_ADD -> {
+        next.add(m.getMemberAdd().getMember());
+        if (m.getMemberAdd().getReadReplica()) {
+          replicas.add(id);
+        }
       }
-    } else if (change instanceof MemberChange.Update update) {
-      Member.Builder member = find(id).orElseThrow().toBuilder();
-      next.add(member.clearPeerURLs().addAllPeerURLs(update.peerUrls()).build());
-    } else if (change instanceof MemberChange.Promote) {
-      next.add(find(id).orElseThrow().toBuilder().setIsLearner(false).build());
-    } else {
-      replicas.remove(id);
-      removed.add(id);
+      case MEMBER_UPDATE -> {
+        Member.Builder member = find(id).orElseThrow().toBuilder().clearPeerURLs();
+        next.add(member.addAllPeerURLs(m.getMemberUpdate().getPeerURLsList()).build());
+      }
+      case MEMBER_PROMOTE ->
+          next.add(find(id).orElseThrow().toBuilder().setIsLearner(false).build());
+      default -> {
+        replicas.remove(id);
+        removed.add(id);
+      }
     }
     return new ClusterMembers(next, replicas, removed);
   }
 
   /** Returns whether the members are as a change would leave them. */
-  public boolean reflects(MemberChange change) {
-    Member member = find(change.id()).orElse(null);
-    if (member == null || change instanceof MemberChange.Remove) {
-      return change instanceof MemberChange.Remove && removedIds.contains(change.id());
-    }
-    if (change instanceof MemberChange.Update update) {
-      return member.getPeerURLsList().equals(update.peerUrls());
-    }
-    return change instanceof MemberChange.Add || !member.getIsLearner();
+  public boolean reflects(Command change) {
+    long id = MemberChanges.memberId(change);
+    Member member = find(id).orElse(null);
+    return switch (change.kind()) {
+      case MEMBER_ADD -> member != null;
+      case MEMBER_UPDATE ->
+          member != null
+              && member
+                  .getPeerURLsList()
+                  .equals(change.toMessage().getMemberUpdate().getPeerURLsList());
+      case MEMBER_PROMOTE -> member != null && !member.getIsLearner();
+      default -> removedIds.contains(id);
+    };
   }
 
   private boolean isInUse(List<String> peerUrls, long exceptId) {

@@ -5,6 +5,7 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.SystemTable;
+import io.tidemark.statemachine.command.Command;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -66,16 +67,16 @@ public final class MemberApplier {
    * Applies a membership change. Its entry has already changed the Raft configuration, so this must
    * not reject what the leader has accepted: it checks only what no other command can affect.
    */
-  public Optional<EtcdError> apply(MemberChange change) {
+  public Optional<EtcdError> apply(Command change) {
+    long id = MemberChanges.memberId(change);
     // Of the removed IDs, which grow without a limit, only that of the change matters.
-    boolean wasRemoved =
-        txn.tableGet(SystemTable.REMOVED_MEMBER, MemberTable.encodeId(change.id())) != null;
-    Set<Long> removed = wasRemoved ? Set.of(change.id()) : Set.of();
+    boolean wasRemoved = txn.tableGet(SystemTable.REMOVED_MEMBER, MemberTable.encodeId(id)) != null;
+    Set<Long> removed = wasRemoved ? Set.of(id) : Set.of();
     ClusterMembers before = new ClusterMembers(members(), new TreeSet<>(readReplicas()), removed);
     Optional<EtcdError> error = before.validate(change);
     if (error.isEmpty()) {
       ClusterMembers after = before.after(change);
-      after.find(change.id()).ifPresentOrElse(this::write, () -> markRemoved(change.id()));
+      after.find(id).ifPresentOrElse(this::write, () -> markRemoved(id));
       if (!after.readReplicas().equals(before.readReplicas())) {
         writeReadReplicas(after.readReplicas().stream().sorted(Long::compareUnsigned).toList());
       }

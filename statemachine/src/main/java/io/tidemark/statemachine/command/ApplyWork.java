@@ -17,14 +17,12 @@ public record ApplyWork(int operations, int scans) {
   private static final ApplyWork SCAN = new ApplyWork(0, 1);
 
   public static ApplyWork of(Command command) {
-    if (command instanceof Command.Authenticated authenticated) {
-      return of(authenticated.command());
-    } else if (command instanceof Command.Txn txn) {
-      return of(txn.request());
-    } else if (command instanceof Command.DeleteRange delete) {
-      return of(delete.request().getRangeEnd());
-    }
-    return command instanceof Command.LeaseRevoke ? SCAN : OPERATION;
+    return switch (command.kind()) {
+      case TXN -> of(command.toMessage().getTxn());
+      case DELETE_RANGE -> of(command.toMessage().getDeleteRange().getRangeEnd());
+      case LEASE_REVOKE -> SCAN;
+      default -> OPERATION;
+    };
   }
 
   private static ApplyWork of(TxnRequest txn) {

@@ -5,15 +5,6 @@ import io.tidemark.api.errors.EtcdError;
 
 /** The result of applying one command. Identical on every member. */
 public sealed interface CommandResult {
-
-  <R> R accept(Visitor<R> visitor);
-
-  interface Visitor<R> {
-    R success(Success success);
-
-    R rejected(Rejected rejected);
-  }
-
   /**
    * The command was applied.
    *
@@ -28,18 +19,8 @@ public sealed interface CommandResult {
     public Success(ByteString response, long revision) {
       this(response, revision, true);
     }
-
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.success(this);
-    }
   }
 
   /** The command was rejected and changed nothing. */
-  record Rejected(EtcdError error) implements CommandResult {
-    @Override
-    public <R> R accept(Visitor<R> visitor) {
-      return visitor.rejected(this);
-    }
-  }
+  record Rejected(EtcdError error) implements CommandResult {}
 }

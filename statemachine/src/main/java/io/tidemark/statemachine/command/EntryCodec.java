@@ -8,7 +8,6 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.logpb.EntryHeader;
 import io.tidemark.api.logpb.InternalRaftRequest;
 import io.tidemark.api.logpb.LogEntry;
-import io.tidemark.common.memory.MessageEncoder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -46,11 +45,6 @@ public final class EntryCodec {
   /** Returns the size of the header that precedes the encoded commands of an entry. */
   public static int overheadBytes() {
     return HEADER_BYTES;
-  }
-
-  /** Encodes a command as a field of an entry. The result shares the command's large values. */
-  public static ByteString encode(InternalRaftRequest command) {
-    return MessageEncoder.field(LogEntry.COMMANDS_FIELD_NUMBER, MessageEncoder.encode(command));
   }
 
   /** Encodes a batch of commands as one entry without a time. */
@@ -106,7 +100,9 @@ public final class EntryCodec {
         int length = in.readRawVarint32();
         int start = in.getTotalBytesRead();
         in.skipRawBytes(length);
-        commands.add(CommandReader.read(parse(fields.substring(start, start + length))));
+        InternalRaftRequest message = parse(fields.substring(start, start + length));
+        CommandFormat.check(message);
+        commands.add(new Command(message));
       }
     } catch (IOException | IllegalArgumentException e) {
       throw new EntryFormatException(

@@ -6,7 +6,6 @@ import io.tidemark.api.etcdserverpb.DowngradeInfo;
 import io.tidemark.api.logpb.RaiseFeatureLevelRequest;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.SystemTable;
-import io.tidemark.statemachine.command.Command;
 
 /**
  * The feature level and the downgrade status of the cluster, as stored in the META table.
@@ -32,11 +31,9 @@ public record ClusterVersion(FeatureLevel level, DowngradeInfo downgrade) {
     ByteString downgradeRow = view.tableGet(SystemTable.META, DOWNGRADE_KEY);
     try {
       FeatureLevel baseline = FeatureLevel.BASELINE;
-      Command.RaiseFeatureLevel stored =
-          levelRow == null
-              ? new Command.RaiseFeatureLevel(baseline.number(), baseline.release())
-              : Command.RaiseFeatureLevel.of(RaiseFeatureLevelRequest.parseFrom(levelRow));
-      FeatureLevel level = supported.require(stored.level(), stored.release());
+      RaiseFeatureLevelRequest stored =
+          levelRow == null ? baseline.toRequest() : RaiseFeatureLevelRequest.parseFrom(levelRow);
+      FeatureLevel level = supported.require(stored.getLevel(), stored.getRelease());
       return new ClusterVersion(
           level, DowngradeInfo.parseFrom(downgradeRow == null ? ByteString.EMPTY : downgradeRow));
     } catch (InvalidProtocolBufferException e) {

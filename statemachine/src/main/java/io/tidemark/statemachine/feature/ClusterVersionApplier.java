@@ -1,9 +1,11 @@
 package io.tidemark.statemachine.feature;
 
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.DowngradeInfo;
+import io.tidemark.api.logpb.HoldFeatureLevelRequest;
+import io.tidemark.api.logpb.RaiseFeatureLevelRequest;
 import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.SystemTable;
-import io.tidemark.statemachine.command.Command;
 import java.util.Optional;
 
 /**
@@ -35,29 +37,28 @@ public final class ClusterVersionApplier {
    * @throws IllegalStateException if the raise takes effect and this build does not support the
    *     level; the member must stop, because it cannot apply the entries that follow
    */
-  public Optional<EtcdError> raise(Command.RaiseFeatureLevel raise) {
+  public Optional<EtcdError> raise(RaiseFeatureLevelRequest raise) {
     if (version.downgrade().getEnabled()) {
       return Optional.of(EtcdError.DOWNGRADE_IN_PROCESS);
     }
-    if (raise.level() != version.level().number() + 1) {
+    if (raise.getLevel() != version.level().number() + 1) {
       return Optional.of(EtcdError.NOT_CAPABLE);
     }
     version =
-        new ClusterVersion(supported.require(raise.level(), raise.release()), version.downgrade());
-    txn.tablePut(
-        SystemTable.META,
-        ClusterVersion.LEVEL_KEY,
-        raise.toMessage().getRaiseFeatureLevel().toByteString());
+        new ClusterVersion(
+            supported.require(raise.getLevel(), raise.getRelease()), version.downgrade());
+    txn.tablePut(SystemTable.META, ClusterVersion.LEVEL_KEY, raise.toByteString());
     return Optional.empty();
   }
 
   /** Enables or cancels a downgrade. */
-  public Optional<EtcdError> downgrade(Command.Downgrade downgrade) {
-    if (downgrade.info().getEnabled() && downgrade.level() != version.level().number()) {
+  public Optional<EtcdError> downgrade(HoldFeatureLevelRequest request) {
+    DowngradeInfo downgrade = request.getDowngrade();
+    if (downgrade.getEnabled() && request.getLevel() != version.level().number()) {
       return Optional.of(EtcdError.INVALID_DOWNGRADE_TARGET_VERSION);
     }
-    version = new ClusterVersion(version.level(), downgrade.info());
-    txn.tablePut(SystemTable.META, ClusterVersion.DOWNGRADE_KEY, downgrade.info().toByteString());
+    version = new ClusterVersion(version.level(), downgrade);
+    txn.tablePut(SystemTable.META, ClusterVersion.DOWNGRADE_KEY, downgrade.toByteString());
     return Optional.empty();
   }
 }

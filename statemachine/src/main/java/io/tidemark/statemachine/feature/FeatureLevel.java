@@ -2,6 +2,7 @@ package io.tidemark.statemachine.feature;
 
 import com.google.common.collect.Sets;
 import io.tidemark.api.logpb.InternalRaftRequest.KindCase;
+import io.tidemark.api.logpb.RaiseFeatureLevelRequest;
 import io.tidemark.statemachine.request.AdmissionValidator;
 import java.util.EnumSet;
 import java.util.Set;
@@ -47,5 +48,10 @@ public record FeatureLevel(
    */
   public boolean allows(KindCase kind) {
     return commandKinds.contains(kind);
+  }
+
+  /** Returns the request that raises a cluster to this level. */
+  public RaiseFeatureLevelRequest toRequest() {
+    return RaiseFeatureLevelRequest.newBuilder().setLevel(number).setRelease(release).build();
   }
 }

@@ -2,7 +2,6 @@ package io.tidemark.statemachine.kv;
 
 import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
-import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import java.util.List;
@@ -19,18 +18,17 @@ public final class KvCounters {
   private final LongAdder deletes = new LongAdder();
   private final LongAdder txns = new LongAdder();
   private final LongAdder putBytes = new LongAdder();
-  private final OperationCounter operationCounter = new OperationCounter();
 
   public void countRange() {
     ranges.increment();
   }
 
   public void countPut(PutRequest request) {
-    countTransaction(operationCounter.put(request));
+    countTransaction(count(request));
   }
 
   public void countDeleteRange(DeleteRangeRequest request) {
-    countTransaction(operationCounter.deleteRange(request));
+    countTransaction(count(request));
   }
 
   /** Counts the deletion of a lease's keys. */
@@ -43,7 +41,7 @@ public final class KvCounters {
   public void countTxn(TxnRequest request, TxnPlan plan, boolean readOnly) {
     int compares = countCompares(request, plan);
     ranges.add(compares);
-    int steps = operationCounter.nested(plan);
+    int steps = count(plan);
     if (readOnly) {
       countTransaction(compares + steps);
     } else { // etcd evaluates the compares in a separate transaction
@@ -90,45 +88,41 @@ public final class KvCounters {
     return count;
   }
 
-  /**
-   * Updates the counters for a step and returns its number of operations. A put or delete that
-   * reads the previous key-value also counts as a range.
-   */
-  private final class OperationCounter implements TxnPlan.Step.Visitor<Integer> {
-    @Override
-    public Integer range(RangeRequest request) {
+  /** Updates the counters for the steps of a plan, and returns their number of operations. */
+  private int count(TxnPlan plan) {
+    int count = 0;
+    for (TxnPlan.Step step : plan.steps()) {
+      count +=
+          switch (step) {
+            case TxnPlan.Step.Range _ -> {
+              ranges.increment();
+              yield 1;
+            }
+            case TxnPlan.Step.Put(PutRequest request) -> count(request);
+            case TxnPlan.Step.DeleteRange(DeleteRangeRequest request) -> count(request);
+            case TxnPlan.Step.Nested(TxnPlan nested) -> count(nested);
+          };
+    }
+    return count;
+  }
+
+  private int count(PutRequest request) {
+    puts.increment();
+    putBytes.add((long) request.getKey().size() + request.getValue().size());
+    return countWithPrevKv(
+        request.getPrevKv() || request.getIgnoreValue() || request.getIgnoreLease());
+  }
+
+  private int count(DeleteRangeRequest request) {
+    deletes.increment();
+    return countWithPrevKv(request.getPrevKv());
+  }
+
+  /** A put or delete that reads the previous key-value also counts as a range. */
+  private int countWithPrevKv(boolean readsPrevious) {
+    if (readsPrevious) {
       ranges.increment();
-      return 1;
     }
-
-    @Override
-    public Integer put(PutRequest request) {
-      puts.increment();
-      putBytes.add((long) request.getKey().size() + request.getValue().size());
-      return countWithPrevKv(
-          request.getPrevKv() || request.getIgnoreValue() || request.getIgnoreLease());
-    }
-
-    @Override
-    public Integer deleteRange(DeleteRangeRequest request) {
-      deletes.increment();
-      return countWithPrevKv(request.getPrevKv());
-    }
-
-    @Override
-    public Integer nested(TxnPlan plan) {
-      int count = 0;
-      for (TxnPlan.Step step : plan.steps()) {
-        count += step.accept(this);
-      }
-      return count;
-    }
-
-    private int countWithPrevKv(boolean readsPrevious) {
-      if (readsPrevious) {
-        ranges.increment();
-      }
-      return readsPrevious ? 2 : 1;
-    }
+    return readsPrevious ? 2 : 1;
   }
 }

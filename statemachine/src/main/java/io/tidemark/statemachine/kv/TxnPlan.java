@@ -46,15 +46,6 @@ public record TxnPlan(boolean succeeded, List<Step> steps) {
     return new TxnPlan(succeeded, steps);
   }
 
-  /** Executes the steps in order and returns their results. */
-  public <R> List<R> execute(Step.Visitor<R> executor) {
-    List<R> results = new ArrayList<>(steps.size());
-    for (Step step : steps) {
-      results.add(step.accept(executor));
-    }
-    return results;
-  }
-
   private static Step toStep(RequestOp operation, CompareEvaluator compares) {
     return switch (operation.getRequestCase()) {
       case REQUEST_RANGE -> new Step.Range(operation.getRequestRange());
@@ -68,48 +59,17 @@ public record TxnPlan(boolean succeeded, List<Step> steps) {
 
   /** One operation of the selected branch. */
   public sealed interface Step {
-    <R> R accept(Visitor<R> visitor);
-
-    interface Visitor<R> {
-      R range(RangeRequest request);
-
-      R put(PutRequest request);
-
-      R deleteRange(DeleteRangeRequest request);
-
-      R nested(TxnPlan plan);
-    }
 
     /** Reads a range. */
-    record Range(RangeRequest request) implements Step {
-      @Override
-      public <R> R accept(Visitor<R> visitor) {
-        return visitor.range(request);
-      }
-    }
+    record Range(RangeRequest request) implements Step {}
 
     /** Puts a key. */
-    record Put(PutRequest request) implements Step {
-      @Override
-      public <R> R accept(Visitor<R> visitor) {
-        return visitor.put(request);
-      }
-    }
+    record Put(PutRequest request) implements Step {}
 
     /** Deletes a range. */
-    record DeleteRange(DeleteRangeRequest request) implements Step {
-      @Override
-      public <R> R accept(Visitor<R> visitor) {
-        return visitor.deleteRange(request);
-      }
-    }
+    record DeleteRange(DeleteRangeRequest request) implements Step {}
 
     /** Executes the selected branch of a nested transaction. */
-    record Nested(TxnPlan plan) implements Step {
-      @Override
-      public <R> R accept(Visitor<R> visitor) {
-        return visitor.nested(plan);
-      }
-    }
+    record Nested(TxnPlan plan) implements Step {}
   }
 }

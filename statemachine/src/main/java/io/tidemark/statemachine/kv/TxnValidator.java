@@ -14,10 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks that every step of a {@link TxnPlan} can be executed, like etcd's {@code checkTxn}. This
  * runs before the first step because a transaction must not fail once it has written.
- *
- * <p>Each visitor method returns true if validation should continue.
  */
-public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
+public final class TxnValidator {
   private final ApplyLimits limits;
   private final KvView before;
   private final LongPredicate leaseExists;
@@ -26,7 +24,6 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
   private @Nullable KeyRange widestOpenEndedDelete;
 
   private long keptValueBytes;
-  private @Nullable EtcdError error;
 
   private TxnValidator(ApplyLimits limits, KvView before, LongPredicate leaseExists) {
     this.limits = limits;
@@ -43,49 +40,54 @@ public final class TxnValidator implements TxnPlan.Step.Visitor<Boolean> {
    */
   public static @Nullable EtcdError validate(
       TxnPlan plan, KvView before, LongPredicate leaseExists, ApplyLimits limits) {
-    TxnValidator validator = new TxnValidator(limits, before, leaseExists);
-    return validator.nested(plan) ? null : validator.error;
+    return new TxnValidator(limits, before, leaseExists).validate(plan);
   }
 
-  @Override
-  public Boolean range(RangeRequest request) {
-    RevisionException revisionError = RangeEvaluator.checkRevisionInTxn(request, before);
-    error = revisionError == null ? null : RangeEvaluator.toEtcdError(revisionError);
-    return error == null;
+  private @Nullable EtcdError validate(TxnPlan plan) {
+    for (TxnPlan.Step step : plan.steps()) {
+      EtcdError error =
+          switch (step) {
+            case TxnPlan.Step.Range(RangeRequest request) -> validate(request);
+            case TxnPlan.Step.Put(PutRequest request) -> validate(request);
+            case TxnPlan.Step.DeleteRange(DeleteRangeRequest request) -> {
+              onDelete(new KeyRange(request.getKey(), request.getRangeEnd()));
+              yield null;
+            }
+            case TxnPlan.Step.Nested(TxnPlan nested) -> validate(nested);
+          };
+      if (error != null) {
+        return error;
+      }
+    }
+    return null;
   }
 
-  @Override
-  public Boolean put(PutRequest request) {
+  private @Nullable EtcdError validate(RangeRequest request) {
+    RevisionException error = RangeEvaluator.checkRevisionInTxn(request, before);
+    return error == null ? null : RangeEvaluator.toEtcdError(error);
+  }
+
+  private @Nullable EtcdError validate(PutRequest request) {
     if (request.getLease() != 0 && !leaseExists.test(request.getLease())) {
-      error = EtcdError.LEASE_NOT_FOUND;
-    } else if ((request.getIgnoreValue() || request.getIgnoreLease())
-        && !keyExists(request.getKey())) {
-      error = EtcdError.KEY_NOT_FOUND;
-    } else if (request.getIgnoreValue()) {
+      return EtcdError.LEASE_NOT_FOUND;
+    }
+    if ((request.getIgnoreValue() || request.getIgnoreLease()) && !keyExists(request.getKey())) {
+      return EtcdError.KEY_NOT_FOUND;
+    }
+    if (request.getIgnoreValue()) {
       // Check before adding, so that a single value of any size is allowed.
-      error = keptValueBytes > limits.maxKeptValueBytes() ? EtcdError.TXN_KEEPS_TOO_MUCH : null;
+      if (keptValueBytes > limits.maxKeptValueBytes()) {
+        return EtcdError.TXN_KEEPS_TOO_MUCH;
+      }
       keptValueBytes += before.valueBytes(request.getKey());
     }
-    return error == null;
+    return null;
   }
 
-  @Override
-  public Boolean deleteRange(DeleteRangeRequest request) {
-    KeyRange range = new KeyRange(request.getKey(), request.getRangeEnd());
+  private void onDelete(KeyRange range) {
     if (range.isUnbounded() && !isDeleted(range.key())) {
       widestOpenEndedDelete = range;
     }
-    return true;
-  }
-
-  @Override
-  public Boolean nested(TxnPlan plan) {
-    for (TxnPlan.Step step : plan.steps()) {
-      if (!step.accept(this)) {
-        return false;
-      }
-    }
-    return true;
   }
 
   /**

@@ -10,6 +10,7 @@ import io.tidemark.api.etcdserverpb.PutResponse;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.logpb.InternalRaftRequest;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.RangeQuery;
@@ -68,9 +69,8 @@ public final class WriteResponse {
 
   /** Returns whether the response of a command can have key-values. */
   public static boolean hasKeyValues(Command command) {
-    return command instanceof Command.Txn
-        || (command instanceof Command.Put put && put.request().getPrevKv())
-        || (command instanceof Command.DeleteRange delete && delete.request().getPrevKv());
+    InternalRaftRequest m = command.toMessage();
+    return m.hasTxn() || m.getPut().getPrevKv() || m.getDeleteRange().getPrevKv();
   }
 
   /** Returns the estimated heap of this object. */
@@ -111,12 +111,13 @@ public final class WriteResponse {
 
     Body parse(Command command) throws IOException {
       readHeader();
-      if (command instanceof Command.Put put) {
-        return put(put.request());
-      } else if (command instanceof Command.DeleteRange delete) {
-        return deletion(delete.request(), readOutcome(response.size()));
-      }
-      return txn(((Command.Txn) command).request(), response.size());
+      InternalRaftRequest m = command.toMessage();
+      return switch (command.kind()) {
+        case PUT -> put(m.getPut());
+        case DELETE_RANGE -> deletion(m.getDeleteRange(), readOutcome(response.size()));
+        case TXN -> txn(m.getTxn(), response.size());
+        default -> throw new IllegalArgumentException("the response has no key-values: " + command);
+      };
     }
 
     private Body txn(TxnRequest request, int end) throws IOException {

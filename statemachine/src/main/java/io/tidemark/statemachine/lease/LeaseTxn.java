@@ -1,6 +1,7 @@
 package io.tidemark.statemachine.lease;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.logpb.CheckpointLeasesRequest;
 import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.SystemTable;
 import java.util.ArrayList;
@@ -58,10 +59,10 @@ public final class LeaseTxn {
   }
 
   /** Sets or removes a checkpoint, unless its lease has ended. */
-  public void checkpoint(LeaseCheckpoints.Checkpoint checkpoint) {
-    Lease lease = find(checkpoint.id());
-    if (lease != null && lease.grantIndex() == checkpoint.grantIndex()) {
-      set(checkpoint.id(), lease.withCheckpoint(checkpoint.millis()));
+  public void checkpoint(CheckpointLeasesRequest.Checkpoint checkpoint) {
+    Lease lease = find(checkpoint.getId());
+    if (lease != null && lease.grantIndex() == checkpoint.getGrantIndex()) {
+      set(checkpoint.getId(), lease.withCheckpoint(checkpoint.getMillis()));
     }
   }
 

@@ -33,9 +33,8 @@ public final class StampRecorder {
     if (txn.revision() == last) {
       return;
     }
-    String commandUser =
-        command instanceof Command.Authenticated wrapper ? wrapper.authInfo().user() : "";
-    boolean isExpiry = command instanceof Command.ExpireLease;
+    String commandUser = command.toMessage().getUser().getName();
+    boolean isExpiry = command.toMessage().hasExpireLease();
     if (!commandUser.equals(user) || isExpiry != leaseExpiry) {
       flush();
       user = commandUser;

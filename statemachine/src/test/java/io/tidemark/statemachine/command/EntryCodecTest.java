@@ -14,14 +14,16 @@ import io.tidemark.api.etcdserverpb.DowngradeInfo;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.logpb.CheckpointLeasesRequest;
+import io.tidemark.api.logpb.ExpireLeaseRequest;
+import io.tidemark.api.logpb.HoldFeatureLevelRequest;
 import io.tidemark.api.logpb.InternalRaftRequest;
 import io.tidemark.api.logpb.InternalRaftRequest.KindCase;
 import io.tidemark.api.logpb.LogEntry;
 import io.tidemark.api.logpb.LogProto;
+import io.tidemark.api.logpb.RaiseFeatureLevelRequest;
 import io.tidemark.statemachine.auth.AuthInfo;
-import io.tidemark.statemachine.cluster.MemberChange;
-import io.tidemark.statemachine.lease.LeaseCheckpoints;
-import io.tidemark.statemachine.lease.LeaseExpiry;
+import io.tidemark.statemachine.cluster.MemberChanges;
 import io.tidemark.statemachine.testing.TestAuthCommands;
 import io.tidemark.statemachine.testing.TestRequests;
 import java.io.IOException;
@@ -34,35 +36,60 @@ import org.junit.jupiter.api.Test;
 final class EntryCodecTest {
   private static final BatchId ID = new BatchId(0x0102030405060708L, -2, 3);
   private static final long TIME_MILLIS = 0x19b76daa800L;
-  private static final Command PUT = new Command.Put(TestRequests.put("k", "v"));
+  private static final Command PUT = Command.put(TestRequests.put("k", "v"));
   private static final Member MEMBER = Member.newBuilder().setID(-5).addPeerURLs("p").build();
   private static final List<Command> COMMANDS =
       List.of(
           PUT,
-          new Command.Authenticated(new AuthInfo("u", 7), PUT),
-          new Command.Authenticated(
-              new AuthInfo("u", 7), new Command.Put(TestRequests.put("k", "v".repeat(600_000)))),
-          new Command.DeleteRange(TestRequests.delete("a", "b")),
-          new Command.Txn(TestRequests.txn(TestRequests.op(TestRequests.range("k")))),
-          new Command.Txn(TestRequests.txn()),
-          new Command.Compact(TestRequests.compact(7)),
-          new Command.AutoCompact(TestRequests.compact(7)),
-          new Command.PublishMember(MEMBER),
-          new Command.ChangeMembers(new MemberChange.Add(MEMBER, true, 1)),
-          new Command.ChangeMembers(MemberChange.Add.ofReadReplica(MEMBER)),
-          new Command.ChangeMembers(new MemberChange.Remove(-5, false)),
-          new Command.ChangeMembers(new MemberChange.Update(5, List.of("p"))),
-          new Command.ChangeMembers(new MemberChange.Promote(5, true)),
-          new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).setID(9).build()),
-          new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(9).build()),
-          new Command.CheckpointLeases(
-              new LeaseCheckpoints(3, List.of(new LeaseCheckpoints.Checkpoint(9, 0x102, 0x101)))),
-          new Command.ExpireLease(new LeaseExpiry(3, -2, 0x101)),
-          new Command.Alarm(AlarmRequest.newBuilder().setMemberID(1).build()),
-          new Command.RaiseAlarm(AlarmMember.newBuilder().setMemberID(1).build()),
-          new Command.Downgrade(
-              1, DowngradeInfo.newBuilder().setEnabled(true).setTargetVersion("0.4").build()),
-          new Command.RaiseFeatureLevel(0x102, "99.0"),
+          PUT.withUser(new AuthInfo("u", 7)),
+          Command.put(TestRequests.put("k", "v".repeat(600_000))).withUser(new AuthInfo("u", 7)),
+          Command.deleteRange(TestRequests.delete("a", "b")),
+          Command.txn(TestRequests.txn(TestRequests.op(TestRequests.range("k")))),
+          Command.txn(TestRequests.txn()),
+          Command.of(m -> m.setCompact(TestRequests.compact(7))),
+          Command.of(m -> m.setAutoCompact(TestRequests.compact(7))),
+          Command.of(m -> m.setPublishMember(MEMBER)),
+          MemberChanges.add(MEMBER, true, 1),
+          MemberChanges.addReadReplica(MEMBER),
+          MemberChanges.remove(-5, false),
+          MemberChanges.update(5, List.of("p")),
+          MemberChanges.promote(5, true),
+          Command.of(
+              m -> m.setLeaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).setID(9).build())),
+          Command.of(m -> m.setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(9).build())),
+          Command.of(m ->
+              m.setCheckpointLeases(
+                  CheckpointLeasesRequest.newBuilder()
+                      .setTerm(3)
+                      .addAllCheckpoints(
+                          List.of(
+                              CheckpointLeasesRequest.Checkpoint.newBuilder()
+                                  .setId(9)
+                                  .setGrantIndex(0x102)
+                                  .setMillis(0x101)
+                                  .build()))
+                      .build())),
+          Command.of(m ->
+              m.setExpireLease(
+                  ExpireLeaseRequest.newBuilder()
+                      .setTerm(3)
+                      .setId(-2)
+                      .setGrantIndex(0x101)
+                      .build())),
+          Command.of(m -> m.setAlarm(AlarmRequest.newBuilder().setMemberID(1).build())),
+          Command.of(m -> m.setRaiseAlarm(AlarmMember.newBuilder().setMemberID(1).build())),
+          Command.of(m ->
+              m.setDowngrade(
+                  HoldFeatureLevelRequest.newBuilder()
+                      .setLevel(1)
+                      .setDowngrade(
+                          DowngradeInfo.newBuilder()
+                              .setEnabled(true)
+                              .setTargetVersion("0.4")
+                              .build()))),
+          Command.of(m ->
+              m.setRaiseFeatureLevel(
+                  RaiseFeatureLevelRequest.newBuilder().setLevel(0x102).setRelease("99.0"))),
           TestAuthCommands.enable(),
           TestAuthCommands.disable(),
           TestAuthCommands.userAdd("u", "h"),
@@ -124,7 +151,7 @@ final class EntryCodecTest {
             .build();
     assertRejected(entry(List.of(PUT)).concat(unknown.toByteString()));
     for (Command command : COMMANDS) {
-      InternalRaftRequest message = command.toMessage().build();
+      InternalRaftRequest message = command.toMessage();
       assertRejected(entryOf(message.toBuilder().setUnknownFields(unknown).build()));
       for (FieldDescriptor field : message.getAllFields().keySet()) {
         Message extended =
@@ -157,7 +184,7 @@ final class EntryCodecTest {
   }
 
   private static ByteString entryOf(InternalRaftRequest command) {
-    return EntryCodec.encode(ID, List.of(EntryCodec.encode(command)));
+    return EntryCodec.encode(ID, List.of(new Command(command).encode()));
   }
 
   private static void assertRejected(ByteString entry) {

@@ -2,6 +2,7 @@ package io.tidemark.statemachine.lease;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.api.logpb.CheckpointLeasesRequest;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.MvccLimits;
@@ -33,7 +34,12 @@ final class LeaseTableTest {
               model.put(id, new Lease(id, index, Lease.NO_CHECKPOINT));
             } else if (random.nextBoolean()) {
               Lease lease = Objects.requireNonNull(model.get(id));
-              leases.checkpoint(new LeaseCheckpoints.Checkpoint(id, lease.grantIndex(), index));
+              leases.checkpoint(
+                  CheckpointLeasesRequest.Checkpoint.newBuilder()
+                      .setId(id)
+                      .setGrantIndex(lease.grantIndex())
+                      .setMillis(index)
+                      .build());
               model.put(id, lease.withCheckpoint(index));
             } else {
               leases.revoke(id, false);

@@ -96,10 +96,11 @@ class RequestSummaryTest {
 
   @Test
   void entriesShowTheirLargestCommand() {
-    Command grant = new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setTTL(9).build());
+    Command grant =
+        Command.of(m -> m.setLeaseGrant(LeaseGrantRequest.newBuilder().setTTL(9).build()));
     ByteString entry =
         EntryCodec.encode(
-            new BatchId(1, 2, 3), List.of(grant.encode(), new Command.Put(put("k")).encode()));
+            new BatchId(1, 2, 3), List.of(grant.encode(), Command.put(put("k")).encode()));
     assertEquals("2 commands, the largest: put key:\"k\" value_size:6", EntrySummary.of(entry));
     ByteString single = EntryCodec.encode(new BatchId(1, 2, 3), List.of(grant.encode()));
     assertEquals("lease grant TTL:9", EntrySummary.of(single));

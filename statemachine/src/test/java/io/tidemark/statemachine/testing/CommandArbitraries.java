@@ -13,9 +13,9 @@ import io.tidemark.api.etcdserverpb.RangeRequest.SortOrder;
 import io.tidemark.api.etcdserverpb.RangeRequest.SortTarget;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.logpb.CheckpointLeasesRequest;
+import io.tidemark.api.logpb.ExpireLeaseRequest;
 import io.tidemark.statemachine.command.Command;
-import io.tidemark.statemachine.lease.LeaseCheckpoints;
-import io.tidemark.statemachine.lease.LeaseExpiry;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
@@ -28,14 +28,14 @@ public final class CommandArbitraries {
   /** Generates KV, compaction and lease commands. */
   public static Arbitrary<Command> commands() {
     return Arbitraries.frequencyOf(
-        tuple(5, puts().map(Command.Put::new)),
-        tuple(2, deletes().map(Command.DeleteRange::new)),
-        tuple(6, txns(2).map(Command.Txn::new)),
+        tuple(5, puts().map(Command::put)),
+        tuple(2, deletes().map(Command::deleteRange)),
+        tuple(6, txns(2).map(Command::txn)),
         tuple(
             1,
             Arbitraries.longs()
                 .between(-2, 20)
-                .map(revision -> new Command.Compact(TestRequests.compact(revision)))),
+                .map(revision -> Command.of(m -> m.setCompact(TestRequests.compact(revision))))),
         tuple(2, grants()),
         tuple(1, revokes()),
         tuple(2, checkpoints()),
@@ -51,12 +51,14 @@ public final class CommandArbitraries {
     return Combinators.combine(
             Arbitraries.of(7L, 8L, -9L, 0L), Arbitraries.of(1L, 2L, 9_000_000_001L))
         .as((id, ttl) ->
-            new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build()));
+            Command.of(m ->
+                m.setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build())));
   }
 
   private static Arbitrary<Command> revokes() {
     return leases()
-        .map(id -> new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build()));
+        .map(id ->
+            Command.of(m -> m.setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build())));
   }
 
   /** Generates 0, which a test replaces with the index of the lease's grant, or a stale index. */
@@ -69,18 +71,25 @@ public final class CommandArbitraries {
   }
 
   private static Arbitrary<Command> checkpoints() {
-    Arbitrary<LeaseCheckpoints.Checkpoint> checkpoint =
+    Arbitrary<CheckpointLeasesRequest.Checkpoint> checkpoint =
         Combinators.combine(leases(), grantIndexes(), Arbitraries.longs().between(0, 3))
-            .as(LeaseCheckpoints.Checkpoint::new);
+            .as((id, granted, millis) ->
+                CheckpointLeasesRequest.Checkpoint.newBuilder()
+                    .setId(id)
+                    .setGrantIndex(granted)
+                    .setMillis(millis)
+                    .build());
     return Combinators.combine(terms(), checkpoint.list().ofMaxSize(3))
-        .as(LeaseCheckpoints::new)
-        .map(Command.CheckpointLeases::new);
+        .as((term, all) ->
+            CheckpointLeasesRequest.newBuilder().setTerm(term).addAllCheckpoints(all))
+        .map(request -> Command.of(m -> m.setCheckpointLeases(request)));
   }
 
   private static Arbitrary<Command> expiries() {
     return Combinators.combine(terms(), leases(), grantIndexes())
-        .as(LeaseExpiry::new)
-        .map(Command.ExpireLease::new);
+        .as((term, id, granted) ->
+            ExpireLeaseRequest.newBuilder().setTerm(term).setId(id).setGrantIndex(granted))
+        .map(request -> Command.of(m -> m.setExpireLease(request)));
   }
 
   private static Tuple.Tuple2<Integer, Arbitrary<? extends Command>> tuple(

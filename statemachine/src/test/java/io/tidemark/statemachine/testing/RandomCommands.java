@@ -7,8 +7,10 @@ import io.tidemark.api.etcdserverpb.AlarmRequest.AlarmAction;
 import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.api.etcdserverpb.DowngradeInfo;
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.logpb.HoldFeatureLevelRequest;
+import io.tidemark.api.logpb.RaiseFeatureLevelRequest;
 import io.tidemark.statemachine.auth.AuthInfo;
-import io.tidemark.statemachine.cluster.MemberChange;
+import io.tidemark.statemachine.cluster.MemberChanges;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.feature.SupportedLevels;
@@ -50,7 +52,8 @@ public final class RandomCommands {
   public Command nextMetadataCommand() {
     return switch (random.nextInt(4)) {
       case 0 -> nextMemberChange();
-      case 1 -> new Command.PublishMember(member().setName("n" + random.nextInt(3)).build());
+      case 1 ->
+          Command.of(m -> m.setPublishMember(member().setName("n" + random.nextInt(3)).build()));
       case 2 -> nextClusterVersionChange();
       default -> nextAuthChange();
     };
@@ -65,18 +68,21 @@ public final class RandomCommands {
       case 0 -> TestAuthCommands.enable();
       case 1 -> TestAuthCommands.disable();
       case 2 ->
-          new Command.RaiseAlarm(
-              AlarmMember.newBuilder().setMemberID(pick(MEMBERS)).setAlarm(pick(ALARMS)).build());
+          Command.of(m ->
+              m.setRaiseAlarm(
+                  AlarmMember.newBuilder()
+                      .setMemberID(pick(MEMBERS))
+                      .setAlarm(pick(ALARMS))
+                      .build()));
       case 3, 4 ->
-          new Command.Alarm(
-              AlarmRequest.newBuilder()
-                  .setAction(nextBoolean() ? AlarmAction.DEACTIVATE : AlarmAction.GET)
-                  .setMemberID(pick(MEMBERS))
-                  .setAlarm(pick(ALARMS))
-                  .build());
-      default ->
-          new Command.Authenticated(
-              new AuthInfo(pick(USERS), random.nextInt(30)), nextKvOrLeaseCommand());
+          Command.of(m ->
+              m.setAlarm(
+                  AlarmRequest.newBuilder()
+                      .setAction(nextBoolean() ? AlarmAction.DEACTIVATE : AlarmAction.GET)
+                      .setMemberID(pick(MEMBERS))
+                      .setAlarm(pick(ALARMS))
+                      .build()));
+      default -> nextKvOrLeaseCommand().withUser(new AuthInfo(pick(USERS), random.nextInt(30)));
     };
   }
 
@@ -86,28 +92,34 @@ public final class RandomCommands {
   private Command nextClusterVersionChange() {
     FeatureLevel level = LEVELS.get(random.nextInt(LEVELS.size()));
     return random.nextInt(3) == 0
-        ? new Command.RaiseFeatureLevel(level.number(), level.release())
-        : new Command.Downgrade(
-            level.number(), DowngradeInfo.newBuilder().setEnabled(nextBoolean()).build());
+        ? Command.of(m ->
+            m.setRaiseFeatureLevel(
+                RaiseFeatureLevelRequest.newBuilder()
+                    .setLevel(level.number())
+                    .setRelease(level.release())))
+        : Command.of(m ->
+            m.setDowngrade(
+                HoldFeatureLevelRequest.newBuilder()
+                    .setLevel(level.number())
+                    .setDowngrade(DowngradeInfo.newBuilder().setEnabled(nextBoolean()).build())));
   }
 
   private Command nextMemberChange() {
     long id = pick(MEMBERS);
     boolean strict = nextBoolean();
-    return new Command.ChangeMembers(
-        switch (random.nextInt(4)) {
-          case 0 ->
-              new MemberChange.Add(
-                  member()
-                      .setIsLearner(nextBoolean())
-                      .addPeerURLs("http://h" + random.nextInt(4))
-                      .build(),
-                  strict,
-                  1 + random.nextInt(2));
-          case 1 -> new MemberChange.Remove(id, strict);
-          case 2 -> new MemberChange.Update(id, List.of("http://h" + random.nextInt(4)));
-          default -> new MemberChange.Promote(id, strict);
-        });
+    return switch (random.nextInt(4)) {
+      case 0 ->
+          MemberChanges.add(
+              member()
+                  .setIsLearner(nextBoolean())
+                  .addPeerURLs("http://h" + random.nextInt(4))
+                  .build(),
+              strict,
+              1 + random.nextInt(2));
+      case 1 -> MemberChanges.remove(id, strict);
+      case 2 -> MemberChanges.update(id, List.of("http://h" + random.nextInt(4)));
+      default -> MemberChanges.promote(id, strict);
+    };
   }
 
   private Command nextAuthChange() {

@@ -3,22 +3,25 @@ package io.tidemark.statemachine.testing;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.api.etcdserverpb.CompactionResponse;
 import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrantResponse;
+import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.LeaseRevokeResponse;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.logpb.CheckpointLeasesRequest;
+import io.tidemark.api.logpb.ExpireLeaseRequest;
+import io.tidemark.api.logpb.InternalRaftRequest;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.Change;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
-import io.tidemark.statemachine.lease.LeaseCheckpoints;
-import io.tidemark.statemachine.lease.LeaseExpiry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * A simple reference model of the state machine and the store, which keeps a full sorted map for
  * each revision.
  */
-public final class ReferenceStateMachine implements Command.Visitor<CommandResult> {
+public final class ReferenceStateMachine {
   /** The term of every entry. */
   public static final long TERM = 1;
 
@@ -66,12 +69,24 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
   }
 
   public CommandResult apply(Command command) {
-    return command.accept(this);
+    InternalRaftRequest m = command.toMessage();
+    return switch (command.kind()) {
+      case PUT -> put(m.getPut());
+      case DELETE_RANGE -> deleteRange(m.getDeleteRange());
+      case TXN -> txn(m.getTxn());
+      case COMPACT -> compact(m.getCompact());
+      case AUTO_COMPACT -> compact(m.getAutoCompact());
+      case PUBLISH_MEMBER -> new CommandResult.Rejected(EtcdError.MEMBER_NOT_FOUND);
+      case LEASE_GRANT -> leaseGrant(m.getLeaseGrant());
+      case LEASE_REVOKE -> leaseRevoke(m.getLeaseRevoke());
+      case CHECKPOINT_LEASES -> checkpointLeases(m.getCheckpointLeases());
+      case EXPIRE_LEASE -> expireLease(m.getExpireLease());
+      // Membership, alarms, feature levels and auth have tests of their own.
+      default -> throw new UnsupportedOperationException("not modeled: " + command);
+    };
   }
 
-  @Override
-  public CommandResult put(Command.Put command) {
-    PutRequest request = command.request();
+  private CommandResult put(PutRequest request) {
     EtcdError validationError = ReferenceTxn.validateRequest(request);
     if (validationError != null) {
       return new CommandResult.Rejected(validationError);
@@ -87,9 +102,7 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
     return commit(txn, response);
   }
 
-  @Override
-  public CommandResult deleteRange(Command.DeleteRange command) {
-    DeleteRangeRequest request = command.request();
+  private CommandResult deleteRange(DeleteRangeRequest request) {
     if (request.getKey().isEmpty()) {
       return new CommandResult.Rejected(EtcdError.EMPTY_KEY);
     }
@@ -98,9 +111,7 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
     return commit(txn, response);
   }
 
-  @Override
-  public CommandResult txn(Command.Txn command) {
-    TxnRequest request = command.request();
+  private CommandResult txn(TxnRequest request) {
     ReferenceTxn txn = new ReferenceTxn(this);
     EtcdError error = txn.validate(request);
     if (error != null) {
@@ -110,9 +121,8 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
     return commit(txn, response);
   }
 
-  @Override
-  public CommandResult compact(Command.Compact command) {
-    long revision = command.request().getRevision();
+  private CommandResult compact(CompactionRequest request) {
+    long revision = request.getRevision();
     if (revision <= compactRevision) {
       return new CommandResult.Rejected(EtcdError.COMPACTED);
     }
@@ -125,57 +135,7 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
     return new CommandResult.Success(response.toByteString(), revision());
   }
 
-  @Override
-  public CommandResult autoCompact(Command.AutoCompact command) {
-    return compact(new Command.Compact(command.request()));
-  }
-
-  @Override
-  public CommandResult publishMember(Command.PublishMember publish) {
-    return new CommandResult.Rejected(EtcdError.MEMBER_NOT_FOUND);
-  }
-
-  /** Membership is not modeled; see MemberChangeApplyTest. */
-  @Override
-  public CommandResult changeMembers(Command.ChangeMembers change) {
-    throw new UnsupportedOperationException();
-  }
-
-  /** Alarms are not modeled; see AlarmApplyTest. */
-  @Override
-  public CommandResult alarm(Command.Alarm alarm) {
-    throw new UnsupportedOperationException();
-  }
-
-  @Override
-  public CommandResult raiseAlarm(Command.RaiseAlarm alarm) {
-    throw new UnsupportedOperationException();
-  }
-
-  @Override
-  public CommandResult raiseFeatureLevel(Command.RaiseFeatureLevel raise) {
-    throw new UnsupportedOperationException("the model has no feature levels");
-  }
-
-  @Override
-  public CommandResult downgrade(Command.Downgrade downgrade) {
-    throw new UnsupportedOperationException();
-  }
-
-  /** Auth is not modeled; see AuthApplyTest. */
-  @Override
-  public CommandResult auth(Command.Auth auth) {
-    throw new UnsupportedOperationException();
-  }
-
-  @Override
-  public CommandResult authenticated(Command.Authenticated authenticated) {
-    throw new UnsupportedOperationException();
-  }
-
-  @Override
-  public CommandResult leaseGrant(Command.LeaseGrant command) {
-    LeaseGrantRequest request = command.request();
+  private CommandResult leaseGrant(LeaseGrantRequest request) {
     if (request.getTTL() > 9_000_000_000L) {
       return new CommandResult.Rejected(EtcdError.LEASE_TTL_TOO_LARGE);
     }
@@ -196,42 +156,39 @@ public final class ReferenceStateMachine implements Command.Visitor<CommandResul
     return new CommandResult.Success(response.toByteString(), revision());
   }
 
-  @Override
-  public CommandResult leaseRevoke(Command.LeaseRevoke command) {
-    if (leases.remove(command.request().getID()) == null) {
+  private CommandResult leaseRevoke(LeaseRevokeRequest request) {
+    if (leases.remove(request.getID()) == null) {
       return new CommandResult.Rejected(EtcdError.LEASE_NOT_FOUND);
     }
-    deleteKeysOf(command.request().getID());
+    deleteKeysOf(request.getID());
     LeaseRevokeResponse response =
         LeaseRevokeResponse.newBuilder().setHeader(header(revision())).build();
     return new CommandResult.Success(response.toByteString(), revision());
   }
 
-  @Override
-  public CommandResult checkpointLeases(Command.CheckpointLeases command) {
-    if (command.checkpoints().term() != TERM) {
+  private CommandResult checkpointLeases(CheckpointLeasesRequest request) {
+    if (request.getTerm() != TERM) {
       return new CommandResult.Rejected(EtcdError.LEADER_CHANGED);
     }
-    for (LeaseCheckpoints.Checkpoint checkpoint : command.checkpoints().checkpoints()) {
-      if (checkpoint.grantIndex() == grantIndex(checkpoint.id())) {
+    for (CheckpointLeasesRequest.Checkpoint checkpoint : request.getCheckpointsList()) {
+      if (checkpoint.getGrantIndex() == grantIndex(checkpoint.getId())) {
         leases.computeIfPresent(
-            checkpoint.id(), (id, lease) -> new Lease(lease.ttl(), checkpoint.millis()));
+            checkpoint.getId(), (id, lease) -> new Lease(lease.ttl(), checkpoint.getMillis()));
       }
     }
     return new CommandResult.Success(ByteString.EMPTY, revision());
   }
 
-  @Override
-  public CommandResult expireLease(Command.ExpireLease command) {
-    LeaseExpiry expiry = command.expiry();
-    if (expiry.term() != TERM) {
+  private CommandResult expireLease(ExpireLeaseRequest expiry) {
+    if (expiry.getTerm() != TERM) {
       return new CommandResult.Rejected(EtcdError.LEADER_CHANGED);
     }
-    if (!leases.containsKey(expiry.id()) || expiry.grantIndex() != grantIndex(expiry.id())) {
+    if (!leases.containsKey(expiry.getId())
+        || expiry.getGrantIndex() != grantIndex(expiry.getId())) {
       return new CommandResult.Rejected(EtcdError.LEASE_NOT_FOUND);
     }
-    leases.remove(expiry.id());
-    deleteKeysOf(expiry.id());
+    leases.remove(expiry.getId());
+    deleteKeysOf(expiry.getId());
     return new CommandResult.Success(ByteString.EMPTY, revision());
   }
 

@@ -3,13 +3,13 @@ package io.tidemark.server.service.auth;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.authpb.User;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.AuthEnableRequest;
 import io.tidemark.api.etcdserverpb.AuthUserAddRequest;
 import io.tidemark.api.etcdserverpb.AuthUserChangePasswordRequest;
 import io.tidemark.api.etcdserverpb.AuthUserGrantRoleRequest;
 import io.tidemark.clusterconfig.model.Password;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.member.propose.Proposals;
-import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.statemachine.command.Command;
@@ -62,8 +62,8 @@ public final class AuthBootstrap {
       return Optional.empty();
     }
     if (!authStore.state().isEnabled()) {
-      for (AuthChange change : changes(password.value())) {
-        Optional<EtcdError> error = proposals.propose(new Command.Auth(change)).join().failure();
+      for (Command change : changes(password.value())) {
+        Optional<EtcdError> error = proposals.propose(change).join().failure();
         if (authStore.state().isEnabled()) {
           break;
         }
@@ -76,26 +76,29 @@ public final class AuthBootstrap {
     return Optional.empty();
   }
 
-  private List<AuthChange> changes(String secret) {
+  private List<Command> changes(String secret) {
     String hash = Base64.getEncoder().encodeToString(hasher.hash(secret).toByteArray());
     return List.of(
-        new AuthChange.UserAdd(
-            AuthUserAddRequest.newBuilder()
-                .setName(AuthState.ROOT)
-                .setHashedPassword(hash)
-                .build()),
+        Command.of(m ->
+            m.setUserAdd(
+                AuthUserAddRequest.newBuilder()
+                    .setName(AuthState.ROOT)
+                    .setHashedPassword(hash)
+                    .build())),
         // The user may be left from a time when authentication was enabled.
-        new AuthChange.UserChangePassword(
-            AuthUserChangePasswordRequest.newBuilder()
-                .setName(AuthState.ROOT)
-                .setHashedPassword(hash)
-                .build()),
-        new AuthChange.UserGrantRole(
-            AuthUserGrantRoleRequest.newBuilder()
-                .setUser(AuthState.ROOT)
-                .setRole(AuthState.ROOT)
-                .build()),
-        new AuthChange.Enable());
+        Command.of(m ->
+            m.setUserChangePassword(
+                AuthUserChangePasswordRequest.newBuilder()
+                    .setName(AuthState.ROOT)
+                    .setHashedPassword(hash)
+                    .build())),
+        Command.of(m ->
+            m.setUserGrantRole(
+                AuthUserGrantRoleRequest.newBuilder()
+                    .setUser(AuthState.ROOT)
+                    .setRole(AuthState.ROOT)
+                    .build())),
+        Command.of(m -> m.setAuthEnable(AuthEnableRequest.getDefaultInstance())));
   }
 
   /** Verifies in the background, because the stored hash may have any cost. */

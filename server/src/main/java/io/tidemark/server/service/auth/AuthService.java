@@ -21,6 +21,7 @@ import io.tidemark.api.etcdserverpb.AuthUserGetResponse;
 import io.tidemark.api.etcdserverpb.AuthUserListRequest;
 import io.tidemark.api.etcdserverpb.AuthUserListResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
+import io.tidemark.api.logpb.InternalRaftRequest;
 import io.tidemark.server.request.AuthorizationResult;
 import io.tidemark.server.request.ReadCall;
 import io.tidemark.server.request.RequiredPermission;
@@ -28,7 +29,6 @@ import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RequestHandler;
 import io.tidemark.server.rpc.Responder;
-import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.command.Command;
 import java.util.Base64;
@@ -63,41 +63,55 @@ public record AuthService(ServiceContext context, AuthenticationManager authMana
         .add(AuthGrpc.getUserChangePasswordMethod(), this::changePassword)
         .add(AuthGrpc.getRoleGetMethod(), this::roleGet)
         .add(AuthGrpc.getRoleListMethod(), this::roleList)
-        .add(AuthGrpc.getAuthEnableMethod(), changeHandler(request -> new AuthChange.Enable()))
-        .add(AuthGrpc.getAuthDisableMethod(), changeHandler(request -> new AuthChange.Disable()))
-        .add(AuthGrpc.getUserDeleteMethod(), changeHandler(AuthChange.UserDelete::new))
-        .add(AuthGrpc.getUserGrantRoleMethod(), changeHandler(AuthChange.UserGrantRole::new))
-        .add(AuthGrpc.getUserRevokeRoleMethod(), changeHandler(AuthChange.UserRevokeRole::new))
-        .add(AuthGrpc.getRoleAddMethod(), changeHandler(AuthChange.RoleAdd::new))
-        .add(AuthGrpc.getRoleDeleteMethod(), changeHandler(AuthChange.RoleDelete::new))
+        .add(
+            AuthGrpc.getAuthEnableMethod(),
+            changeHandler(InternalRaftRequest.Builder::setAuthEnable))
+        .add(
+            AuthGrpc.getAuthDisableMethod(),
+            changeHandler(InternalRaftRequest.Builder::setAuthDisable))
+        .add(
+            AuthGrpc.getUserDeleteMethod(),
+            changeHandler(InternalRaftRequest.Builder::setUserDelete))
+        .add(
+            AuthGrpc.getUserGrantRoleMethod(),
+            changeHandler(InternalRaftRequest.Builder::setUserGrantRole))
+        .add(
+            AuthGrpc.getUserRevokeRoleMethod(),
+            changeHandler(InternalRaftRequest.Builder::setUserRevokeRole))
+        .add(AuthGrpc.getRoleAddMethod(), changeHandler(InternalRaftRequest.Builder::setRoleAdd))
+        .add(
+            AuthGrpc.getRoleDeleteMethod(),
+            changeHandler(InternalRaftRequest.Builder::setRoleDelete))
         .add(
             AuthGrpc.getRoleGrantPermissionMethod(),
-            changeHandler(AuthChange.RoleGrantPermission::new))
+            changeHandler(InternalRaftRequest.Builder::setRoleGrantPermission))
         .add(
             AuthGrpc.getRoleRevokePermissionMethod(),
-            changeHandler(AuthChange.RoleRevokePermission::new));
+            changeHandler(InternalRaftRequest.Builder::setRoleRevokePermission));
   }
 
-  private <ReqT> RequestHandler<ReqT> changeHandler(Function<ReqT, AuthChange> change) {
-    return (request, responder) -> propose(change.apply(request), responder);
+  private <ReqT> RequestHandler<ReqT> changeHandler(
+      BiFunction<InternalRaftRequest.Builder, ReqT, InternalRaftRequest.Builder> setKind) {
+    return (request, responder) -> propose(Command.of(m -> setKind.apply(m, request)), responder);
   }
 
-  private void propose(AuthChange change, Responder responder) {
-    context.writeHandler().propose(new Command.Auth(change), responder);
+  private void propose(Command change, Responder responder) {
+    context.writeHandler().propose(change, responder);
   }
 
   private void userAdd(AuthUserAddRequest request, Responder responder) {
     AuthUserAddRequest withoutPassword =
         request.toBuilder().clearPassword().clearHashedPassword().build();
     if (request.getOptions().getNoPassword()) {
-      propose(new AuthChange.UserAdd(withoutPassword), responder);
+      propose(Command.of(m -> m.setUserAdd(withoutPassword)), responder);
       return;
     }
     proposeWithPasswordHash(
         request.getPassword(),
         responder,
         hash ->
-            new AuthChange.UserAdd(withoutPassword.toBuilder().setHashedPassword(hash).build()));
+            Command.of(
+                m -> m.setUserAdd(withoutPassword.toBuilder().setHashedPassword(hash).build())));
   }
 
   /**
@@ -106,7 +120,7 @@ public record AuthService(ServiceContext context, AuthenticationManager authMana
    */
   private void changePassword(AuthUserChangePasswordRequest request, Responder responder) {
     if (request.getPassword().isEmpty()) {
-      propose(new AuthChange.UserChangePassword(request), responder);
+      propose(Command.of(m -> m.setUserChangePassword(request)), responder);
       return;
     }
     AuthUserChangePasswordRequest withoutPassword =
@@ -115,8 +129,9 @@ public record AuthService(ServiceContext context, AuthenticationManager authMana
         request.getPassword(),
         responder,
         hash ->
-            new AuthChange.UserChangePassword(
-                withoutPassword.toBuilder().setHashedPassword(hash).build()));
+            Command.of(m ->
+                m.setUserChangePassword(
+                    withoutPassword.toBuilder().setHashedPassword(hash).build())));
   }
 
   /**
@@ -124,7 +139,7 @@ public record AuthService(ServiceContext context, AuthenticationManager authMana
    * hash.
    */
   private void proposeWithPasswordHash(
-      String password, Responder responder, Function<String, AuthChange> change) {
+      String password, Responder responder, Function<String, Command> change) {
     context
         .authorizer()
         .authorizeWriteThen(
@@ -139,7 +154,7 @@ public record AuthService(ServiceContext context, AuthenticationManager authMana
 
   /** Hashes the password and proposes the change. Runs on a password hashing thread. */
   private void hashAndPropose(
-      String password, Responder responder, Function<String, AuthChange> change) {
+      String password, Responder responder, Function<String, Command> change) {
     if (!PasswordHasher.isWithinLengthLimit(password)) {
       responder.fail(Status.UNKNOWN.withDescription("bcrypt: password length exceeds 72 bytes"));
       return;

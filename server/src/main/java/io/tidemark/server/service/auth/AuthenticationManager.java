@@ -4,13 +4,13 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AuthenticateResponse;
+import io.tidemark.api.logpb.IssueTokenRequest;
 import io.tidemark.common.log.LogPosition;
 import io.tidemark.member.monitor.StatusReporter;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.server.request.Authenticator;
 import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.request.TokenProvider;
-import io.tidemark.statemachine.auth.AuthChange;
 import io.tidemark.statemachine.command.Command;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -107,7 +107,12 @@ public final class AuthenticationManager implements AutoCloseable {
       context
           .writeHandler()
           .proposeWithoutAuthorization(
-              new Command.Auth(new AuthChange.IssueToken(user, logged, authRevision)),
+              Command.of(m ->
+                  m.setIssueToken(
+                      IssueTokenRequest.newBuilder()
+                          .setUser(user)
+                          .setTokenPrefix(logged)
+                          .setAuthRevision(authRevision))),
               responder,
               response -> replaceInToken(response, logged, secret),
               error -> {

@@ -137,10 +137,10 @@ final class LocalKvClient {
     if (lease != 0) {
       return CompletableFuture.completedFuture(lease);
     }
-    Command.LeaseGrant grant =
+    Command grant =
         grants.create(LeaseGrantRequest.newBuilder().setTTL(DEFAULT_SESSION_TTL_SECONDS).build());
     return execute(grant, BackendQuota.LEASE_COST, null)
-        .thenApply(granted -> grant.request().getID());
+        .thenApply(granted -> grant.toMessage().getLeaseGrant().getID());
   }
 
   /**
@@ -182,7 +182,7 @@ final class LocalKvClient {
 
   private CompletableFuture<TxnResponse> txn(
       TxnRequest request, Consumer<CommandResult.Success> onApplied) {
-    Command command = new Command.Txn(request);
+    Command command = Command.txn(request);
     CompactionHold hold = context.store().holdCompaction();
     call.onResponded(hold::close);
     return execute(command, BackendQuota.cost(request), context.validator().validateTxn(request))
@@ -219,7 +219,7 @@ final class LocalKvClient {
   CompletableFuture<Long> delete(ByteString key) {
     DeleteRangeRequest request = DeleteRangeRequest.newBuilder().setKey(key).build();
     return execute(
-            new Command.DeleteRange(request), 0, context.validator().validateDeleteRange(request))
+            Command.deleteRange(request), 0, context.validator().validateDeleteRange(request))
         .thenApply(CommandResult.Success::revision);
   }
 
@@ -246,7 +246,7 @@ final class LocalKvClient {
    */
   private record Cleaner(ServiceContext context, Executor executor, Flow flow, AuthInfo authInfo) {
     CompletableFuture<Void> cleanUp(TxnRequest request) {
-      Command command = new Command.Txn(request);
+      Command command = Command.txn(request);
       return new WaiterKeyCleanup(
               attempt -> context.proposals().propose(attempt, flow, executor, new CallScope()),
               CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, executor),
@@ -258,8 +258,8 @@ final class LocalKvClient {
     private Command asUser(Command command) {
       return authInfo.isAnonymous()
           ? command
-          : new Command.Authenticated(
-              new AuthInfo(authInfo.user(), context.authorizer().authState().revision()), command);
+          : command.withUser(
+              new AuthInfo(authInfo.user(), context.authorizer().authState().revision()));
     }
 
     Consumer<ProposalResult> deleteIfCreated(@Nullable ByteString key) {

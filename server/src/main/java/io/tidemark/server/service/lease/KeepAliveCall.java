@@ -200,7 +200,10 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
       }
       pending.remove();
       unsent++;
-      head.result.join().accept(new ResponseSender(head));
+      switch (head.result.join()) {
+        case LeaseResult.Ttl(long millis) -> respond(head, millis);
+        case LeaseResult.Failed(EtcdError error) -> fail(head, error);
+      }
     }
     if (closed) {
       return;
@@ -262,41 +265,28 @@ final class KeepAliveCall extends ServerCall.Listener<RawRequest>
     }
   }
 
-  private final class ResponseSender implements LeaseResult.Visitor<Boolean> {
-    private final PendingRenewal renewal;
+  private void respond(PendingRenewal renewal, long ttlMillis) {
+    ByteString response =
+        LeaseKeepAliveResponse.newBuilder()
+            .setHeader(renewer.context().header(renewal.revision))
+            .setID(renewal.id)
+            .setTTL(ttlMillis / 1000)
+            .build()
+            .toByteString();
 
-    ResponseSender(PendingRenewal renewal) {
-      this.renewal = renewal;
+    call.sendMessage(response);
+    client.add(Usage.SENT_BYTES, response.size());
+  }
+
+  private void fail(PendingRenewal renewal, EtcdError error) {
+    if (error == EtcdError.TOO_MANY_REQUESTS) {
+      client.recordRejection(Limit.PENDING_WORK);
     }
-
-    @Override
-    public Boolean ttl(LeaseResult.Ttl ttl) {
-      ByteString response =
-          LeaseKeepAliveResponse.newBuilder()
-              .setHeader(renewer.context().header(renewal.revision))
-              .setID(renewal.id)
-              .setTTL(ttl.millis() / 1000)
-              .build()
-              .toByteString();
-
-      call.sendMessage(response);
-      client.add(Usage.SENT_BYTES, response.size());
-      return true;
-    }
-
-    @Override
-    public Boolean failed(LeaseResult.Failed failed) {
-      EtcdError error = failed.error();
-      if (error == EtcdError.TOO_MANY_REQUESTS) {
-        client.recordRejection(Limit.PENDING_WORK);
-      }
-      methodRegistry.audit(
-          call,
-          renewer.credentials(),
-          LeaseKeepAliveRequest.newBuilder().setID(renewal.id).build(),
-          error);
-      end(RpcStatus.of(error));
-      return false;
-    }
+    methodRegistry.audit(
+        call,
+        renewer.credentials(),
+        LeaseKeepAliveRequest.newBuilder().setID(renewal.id).build(),
+        error);
+    end(RpcStatus.of(error));
   }
 }

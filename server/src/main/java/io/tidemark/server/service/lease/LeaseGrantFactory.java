@@ -18,15 +18,16 @@ public final class LeaseGrantFactory {
   }
 
   /** Returns the command for a client's request. */
-  public Command.LeaseGrant create(LeaseGrantRequest request) {
+  public Command create(LeaseGrantRequest request) {
     long id =
         request.getID() != 0
             ? request.getID()
             : ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
-    return new Command.LeaseGrant(
-        LeaseGrantRequest.newBuilder()
-            .setID(id)
-            .setTTL(Math.max(minTtlSeconds, request.getTTL()))
-            .build());
+    return Command.of(m ->
+        m.setLeaseGrant(
+            LeaseGrantRequest.newBuilder()
+                .setID(id)
+                .setTTL(Math.max(minTtlSeconds, request.getTTL()))
+                .build()));
   }
 }

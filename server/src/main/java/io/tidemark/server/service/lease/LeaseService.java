@@ -91,8 +91,8 @@ public final class LeaseService implements AutoCloseable {
    */
   private void grant(LeaseGrantRequest request, Responder responder) {
     if (context.quota().checkAvailable(BackendQuota.LEASE_COST, responder::fail)) {
-      Command.LeaseGrant grant = grantFactory.create(request);
-      long id = grant.request().getID();
+      Command grant = grantFactory.create(request);
+      long id = grant.toMessage().getLeaseGrant().getID();
       long startNanos = System.nanoTime();
       context
           .writeHandler()
@@ -127,7 +127,7 @@ public final class LeaseService implements AutoCloseable {
   }
 
   private void revoke(LeaseRevokeRequest request, Responder responder) {
-    context.writeHandler().propose(new Command.LeaseRevoke(request), responder);
+    context.writeHandler().propose(Command.of(m -> m.setLeaseRevoke(request)), responder);
   }
 
   private void timeToLive(LeaseTimeToLiveRequest request, Responder responder) {

@@ -7,6 +7,7 @@ import io.tidemark.api.etcdserverpb.DowngradeInfo;
 import io.tidemark.api.etcdserverpb.DowngradeRequest;
 import io.tidemark.api.etcdserverpb.DowngradeResponse;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
+import io.tidemark.api.logpb.HoldFeatureLevelRequest;
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.MethodRegistry;
@@ -125,7 +126,11 @@ public final class DowngradeRpcHandler {
     context
         .writeHandler()
         .propose(
-            new Command.Downgrade(current.level().number(), info),
+            Command.of(m ->
+                m.setDowngrade(
+                    HoldFeatureLevelRequest.newBuilder()
+                        .setLevel(current.level().number())
+                        .setDowngrade(info))),
             responder,
             header -> header.concat(version));
   }

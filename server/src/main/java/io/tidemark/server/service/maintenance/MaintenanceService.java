@@ -134,7 +134,7 @@ public final class MaintenanceService {
   }
 
   private void changeAlarm(AlarmRequest request, Responder responder) {
-    context.writeHandler().propose(new Command.Alarm(request), responder);
+    context.writeHandler().propose(Command.of(m -> m.setAlarm(request)), responder);
   }
 
   private void listAlarms(AlarmRequest request, Responder responder) {

@@ -32,7 +32,7 @@ final class WaiterKeyCleanupTest {
                   return CompletableFuture.completedFuture(remaining.remove());
                 },
                 retries::add,
-                () -> new Command.Txn(TxnRequest.getDefaultInstance()))
+                () -> Command.txn(TxnRequest.getDefaultInstance()))
             .start();
     for (Runnable retry = retries.poll(); retry != null; retry = retries.poll()) {
       retry.run();
