@@ -96,16 +96,14 @@
     <gson.version>2.15.0</gson.version>
     <guava.version>33.8.0-jre</guava.version>
     <jetcd.version>0.8.7</jetcd.version>
-    <!-- The last version that runs on both Netty 4.1 and 4.2, and so with both Spring Boot 3 and 4. -->
-    <jetcd.oldest.version>0.8.5</jetcd.oldest.version>
     <jmh.version>1.37</jmh.version>
     <!-- Later versions print an unrelated notice into the output of every test run. -->
     <jqwik.version>1.9.3</jqwik.version>
     <jspecify.version>1.0.1</jspecify.version>
+    <testcontainers-bom.version>2.0.5</testcontainers-bom.version>
+    <!-- Only for devtools/checks, which names the JUnit module by its artifact ID of Testcontainers 1. -->
     <testcontainers.version>1.21.4</testcontainers.version>
     <junit.version>6.1.3</junit.version>
-    <!-- The testkit is compiled with JUnit 5, so that its extension works with both JUnit 5 and 6. -->
-    <junit.oldest.version>5.14.5</junit.oldest.version>
     <java-diff-utils.version>4.18</java-diff-utils.version>
     <!-- The source of the names of Kubernetes' fields. -->
     <kubernetes-proto.version>27.0.1</kubernetes-proto.version>
@@ -115,7 +113,7 @@
     <netty.version>4.2.22.Final</netty.version>
     <nullaway.version>0.14.4</nullaway.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
+    <nimbus-jose-jwt.version>10.11.2</nimbus-jose-jwt.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <picocli.version>4.7.7</picocli.version>
     <preact.version>10.28.0</preact.version>
@@ -126,10 +124,9 @@
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml.version>2.7</snakeyaml.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
-    <spring.version>6.2.19</spring.version>
-    <spring-boot.version>3.5.16</spring-boot.version>
-    <spring-cloud-context.version>4.3.3</spring-cloud-context.version>
-    <spring-boot-4.version>4.0.10</spring-boot-4.version>
+    <spring.version>7.1.1</spring.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
+    <spring-cloud-context.version>5.1.1</spring-cloud-context.version>
     <tink.version>1.24.0</tink.version>
   </properties>
 
@@ -168,6 +165,13 @@
         <groupId>org.junit</groupId>
         <artifactId>junit-bom</artifactId>
         <version>${junit.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.testcontainers</groupId>
+        <artifactId>testcontainers-bom</artifactId>
+        <version>${testcontainers-bom.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -318,16 +322,9 @@
         <version>${spring-boot.version}</version>
       </dependency>
       <dependency>
-        <!-- Spring Boot 4 moved the health API here. -->
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-health</artifactId>
-        <version>${spring-boot-4.version}</version>
-        <exclusions>
-          <exclusion>
-            <groupId>*</groupId>
-            <artifactId>*</artifactId>
-          </exclusion>
-        </exclusions>
+        <version>${spring-boot.version}</version>
       </dependency>
       <dependency>
         <groupId>org.springframework</groupId>
@@ -528,7 +525,7 @@
           <!-- Lists the licenses of the dependencies. A dependency without a license fails the build. -->
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>license-maven-plugin</artifactId>
-          <version>2.11.0</version>
+          <version>2.11.1</version>
           <executions>
             <execution>
               <id>notices</id>

@@ -50,7 +50,7 @@
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-actuator</artifactId>
+      <artifactId>spring-boot-health</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

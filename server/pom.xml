@@ -46,6 +46,11 @@
       <artifactId>tidemark-values</artifactId>
     </dependency>
     <dependency>
+      <!-- Direct, so that in a user's project it wins over the protobuf 3 that gRPC and jetcd bring. -->
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java-util</artifactId>
       <scope>test</scope>

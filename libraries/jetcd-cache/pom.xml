@@ -17,7 +17,6 @@
     <dependency>
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-core</artifactId>
-      <version>${jetcd.oldest.version}</version>
       <scope>compile</scope>
     </dependency>
     <dependency>

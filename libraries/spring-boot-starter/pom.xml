@@ -11,7 +11,7 @@
   </parent>
   <artifactId>tidemark-spring-boot-starter</artifactId>
   <name>Tidemark Spring Boot starter</name>
-  <description>A jetcd client, configuration import with live refresh, and a health indicator for Spring Boot 3 and 4. Works with Tidemark and with etcd.</description>
+  <description>A jetcd client, configuration import with live refresh, and a health indicator for Spring Boot. Works with Tidemark and with etcd.</description>
 
   <dependencies>
     <dependency>
@@ -21,7 +21,6 @@
     <dependency>
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-core</artifactId>
-      <version>${jetcd.oldest.version}</version>
       <scope>compile</scope>
     </dependency>
     <dependency>
@@ -29,7 +28,6 @@
       <artifactId>slf4j-api</artifactId>
     </dependency>
     <dependency>
-      <!-- This version is for Spring Boot 3. Spring Cloud's BOM overrides it for Spring Boot 4. -->
       <groupId>org.springframework.cloud</groupId>
       <artifactId>spring-cloud-context</artifactId>
       <version>${spring-cloud-context.version}</version>
@@ -38,11 +36,6 @@
       <!-- The application chooses the version of Spring Boot. -->
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-autoconfigure</artifactId>
-      <scope>provided</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-actuator</artifactId>
       <scope>provided</scope>
     </dependency>
     <dependency>
@@ -72,16 +65,4 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <!-- These tests run on Spring Boot 3. The project in examples/ also runs on Spring Boot 4. -->
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <classpathDependencyExcludes>org.springframework.boot:spring-boot-health</classpathDependencyExcludes>
-        </configuration>
-      </plugin>
-    </plugins>
-  </build>
 </project>

@@ -13,10 +13,6 @@
   <name>Tidemark testkit, compatibility classes</name>
   <description>Runs tests that were written for jetcd-test on the testkit, without Docker.</description>
 
-  <properties>
-    <junit.version>${junit.oldest.version}</junit.version>
-  </properties>
-
   <dependencies>
     <dependency>
       <!-- This module is built and tested with it, because the shaded jar exists only after packaging. -->
@@ -32,7 +28,6 @@
     <dependency>
       <groupId>org.testcontainers</groupId>
       <artifactId>testcontainers</artifactId>
-      <version>${testcontainers.version}</version>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
@@ -46,8 +41,7 @@
     </dependency>
     <dependency>
       <groupId>org.testcontainers</groupId>
-      <artifactId>junit-jupiter</artifactId>
-      <version>${testcontainers.version}</version>
+      <artifactId>testcontainers-junit-jupiter</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -15,7 +15,6 @@
 
   <properties>
     <test.forks>3</test.forks>
-    <junit.version>${junit.oldest.version}</junit.version>
   </properties>
 
   <dependencies>
@@ -33,6 +32,11 @@
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-cluster-config</artifactId>
+    </dependency>
+    <dependency>
+      <!-- Direct, so that in a user's project it wins over the protobuf 3 that gRPC and jetcd bring. -->
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java</artifactId>
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>

@@ -10,7 +10,7 @@
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <jetcd.version>0.8.7</jetcd.version>
     <junit.version>6.1.3</junit.version>
     <logback.version>1.6.10</logback.version>

@@ -10,9 +10,13 @@
     <relativePath />
   </parent>
   <groupId>io.tidemark.examples</groupId>
-  <artifactId>spring-boot-4-example</artifactId>
+  <artifactId>spring-boot-example</artifactId>
   <version>1</version>
-  <name>A Spring Boot 4 service with live configuration</name>
+  <name>A Spring Boot service with live configuration</name>
+
+  <properties>
+    <java.version>25</java.version>
+  </properties>
 
   <dependencyManagement>
     <dependencies>
@@ -21,13 +25,6 @@
         <artifactId>tidemark-bom</artifactId>
         <!-- Set in ../.mvn/maven.config. In a copy, use the version that scripts/dist printed. -->
         <version>${tidemark.version}</version>
-        <type>pom</type>
-        <scope>import</scope>
-      </dependency>
-      <dependency>
-        <groupId>org.springframework.cloud</groupId>
-        <artifactId>spring-cloud-dependencies</artifactId>
-        <version>2026.0.1</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

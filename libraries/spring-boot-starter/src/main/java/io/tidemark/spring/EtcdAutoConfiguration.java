@@ -10,6 +10,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.cloud.autoconfigure.ConfigurationPropertiesRebinderAutoConfiguration;
 import org.springframework.cloud.autoconfigure.RefreshAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -61,41 +62,16 @@ public class EtcdAutoConfiguration {
     return clients.getIfUnique(() -> clients.orderedStream().findFirst().orElseThrow());
   }
 
-  /** The health indicator for Spring Boot 3. */
+  /** A class of its own, because an application without the actuator lacks the health API. */
   @Configuration(proxyBeanMethods = false)
-  @ConditionalOnClass(org.springframework.boot.actuate.health.HealthIndicator.class)
+  @ConditionalOnClass(HealthIndicator.class)
   @ConditionalOnProperty(name = "management.health.etcd.enabled", matchIfMissing = true)
-  static class Boot3Health {
+  static class HealthConfiguration {
     @Bean
     @ConditionalOnMissingBean(name = "etcdHealthIndicator")
-    org.springframework.boot.actuate.health.HealthIndicator etcdHealthIndicator(
-        ObjectProvider<Client> clients, EtcdProperties properties) {
-      EtcdHealth etcd = new EtcdHealth(properties.timeout());
-      return () -> {
-        EtcdHealth.Result health = etcd.check(choose(clients));
-        return org.springframework.boot.actuate.health.Health.status(health.status())
-            .withDetails(health.details())
-            .build();
-      };
-    }
-  }
-
-  /** The health indicator for Spring Boot 4. */
-  @Configuration(proxyBeanMethods = false)
-  @ConditionalOnClass(org.springframework.boot.health.contributor.HealthIndicator.class)
-  @ConditionalOnProperty(name = "management.health.etcd.enabled", matchIfMissing = true)
-  static class Boot4Health {
-    @Bean
-    @ConditionalOnMissingBean(name = "etcdHealthIndicator")
-    org.springframework.boot.health.contributor.HealthIndicator etcdHealthIndicator(
-        ObjectProvider<Client> clients, EtcdProperties properties) {
-      EtcdHealth etcd = new EtcdHealth(properties.timeout());
-      return () -> {
-        EtcdHealth.Result health = etcd.check(choose(clients));
-        return org.springframework.boot.health.contributor.Health.status(health.status())
-            .withDetails(health.details())
-            .build();
-      };
+    HealthIndicator etcdHealthIndicator(ObjectProvider<Client> clients, EtcdProperties properties) {
+      EtcdHealth health = new EtcdHealth(properties.timeout());
+      return () -> health.check(choose(clients));
     }
   }
 }

@@ -6,13 +6,14 @@ import io.etcd.jetcd.Client;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Deque;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.TimeUnit;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.Status;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
@@ -30,14 +31,6 @@ final class EtcdHealth {
   /** The number of reads without any response after which all checks back off. */
   private static final int BACKOFF_THRESHOLD = 16;
 
-  /**
-   * The result of a check.
-   *
-   * @param status {@code UP} or {@code DOWN}
-   * @param details the revision of the store, or the error
-   */
-  record Result(String status, Map<String, Object> details) {}
-
   private final Duration timeout;
 
   @GuardedBy("this")
@@ -54,9 +47,9 @@ final class EtcdHealth {
   }
 
   /** Blocks for at most the timeout. */
-  Result check(Client client) {
-    BlockingQueue<Result> result = new ArrayBlockingQueue<>(1);
-    Deque<Result> failures = new ConcurrentLinkedDeque<>();
+  Health check(Client client) {
+    BlockingQueue<Health> result = new ArrayBlockingQueue<>(1);
+    Deque<Health> failures = new ConcurrentLinkedDeque<>();
     long limit = timeout.toNanos();
     long minDelay = Math.min(HEDGING_DELAY_NANOS, limit / 10);
     long start = System.nanoTime();
@@ -66,7 +59,7 @@ final class EtcdHealth {
           var unused = read(client).thenAccept(read -> onResponse(read, result, failures));
         }
         long delay = Math.min(Math.max(minDelay, elapsed / 4), limit - (System.nanoTime() - start));
-        Result first = result.poll(delay, TimeUnit.NANOSECONDS);
+        Health first = result.poll(delay, TimeUnit.NANOSECONDS);
         if (first != null) {
           return first;
         }
@@ -97,9 +90,9 @@ final class EtcdHealth {
   }
 
   private synchronized void onResponse(
-      Result read, BlockingQueue<Result> result, Deque<Result> failures) {
+      Health read, BlockingQueue<Health> result, Deque<Health> failures) {
     readsSinceResponse = 0;
-    if (read.status().equals("UP") || failures.size() + 1 == MAX_FAILURES) {
+    if (read.getStatus().equals(Status.UP) || failures.size() + 1 == MAX_FAILURES) {
       result.offer(read);
     } else {
       failures.add(read);
@@ -107,20 +100,21 @@ final class EtcdHealth {
   }
 
   /** As for {@code etcdctl endpoint health}, a denied read counts as healthy. */
-  private static CompletableFuture<Result> read(Client client) {
+  private static CompletableFuture<Health> read(Client client) {
     return client
         .getKVClient()
         .get(KEY)
-        .thenApply(read -> new Result("UP", Map.of("revision", read.getHeader().getRevision())))
+        .thenApply(
+            read -> Health.up().withDetail("revision", read.getHeader().getRevision()).build())
         .exceptionally(e -> {
           String error = NestedExceptionUtils.getMostSpecificCause(e).toString();
           return error.contains("etcdserver: permission denied")
-              ? new Result("UP", Map.of())
+              ? Health.up().build()
               : down(error);
         });
   }
 
-  private static Result down(String error) {
-    return new Result("DOWN", Map.of("error", error));
+  private static Health down(String error) {
+    return Health.down().withDetail("error", error).build();
   }
 }

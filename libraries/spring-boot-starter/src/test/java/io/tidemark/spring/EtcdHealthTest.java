@@ -32,6 +32,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.Status;
 
 /** Checks a cluster of three members with authentication, as a user who may read nothing. */
 @Timeout(120)
@@ -45,7 +47,7 @@ class EtcdHealthTest {
   /** Shorter than a member's request timeout, after which jetcd would try the next member. */
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  private static final EtcdHealth.Result UP = new EtcdHealth.Result("UP", Map.of());
+  private static final Health UP = Health.up().build();
 
   @BeforeAll
   static void enableAuth() {
@@ -97,7 +99,7 @@ class EtcdHealthTest {
       assertEquals(UP, health.check(client));
       cluster.member(0).pause();
       cluster.member(1).pause();
-      assertEquals("DOWN", new EtcdHealth(Duration.ofMillis(300)).check(client).status());
+      assertEquals(Status.DOWN, new EtcdHealth(Duration.ofMillis(300)).check(client).getStatus());
       repair();
       assertEquals(UP, health.check(client));
     }
@@ -123,7 +125,7 @@ class EtcdHealthTest {
             .build()) {
       EtcdHealth health = new EtcdHealth(Duration.ofMillis(2));
       for (int i = 0; i < 300; i++) {
-        assertEquals(Map.of("error", "no response within 2 ms"), health.check(client).details());
+        assertEquals(Map.of("error", "no response within 2 ms"), health.check(client).getDetails());
       }
       assertTrue(calls.get() < 70, calls + " calls");
     }

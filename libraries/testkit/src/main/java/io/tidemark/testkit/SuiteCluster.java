@@ -1,13 +1,11 @@
 package io.tidemark.testkit;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /** A cluster that JUnit keeps in a store, and closes after the last test. Thread-safe. */
-@SuppressWarnings("deprecation") // Before 5.13, JUnit closes only a CloseableResource.
-final class SuiteCluster implements ExtensionContext.Store.CloseableResource, AutoCloseable {
+final class SuiteCluster implements AutoCloseable {
   private static final ExtensionContext.Namespace NAMESPACE =
       ExtensionContext.Namespace.create(SuiteCluster.class);
 
@@ -24,17 +22,10 @@ final class SuiteCluster implements ExtensionContext.Store.CloseableResource, Au
   }
 
   static SuiteCluster of(ExtensionContext context, ClusterSettings settings) {
-    return Objects.requireNonNull(
-        store(context).getOrComputeIfAbsent(settings, SuiteCluster::new, SuiteCluster.class));
-  }
-
-  /** With several forks, Surefire gives each class its own root context, but the same session. */
-  private static ExtensionContext.Store store(ExtensionContext context) {
-    try {
-      return context.getStore(ExtensionContext.StoreScope.LAUNCHER_SESSION, NAMESPACE);
-    } catch (LinkageError olderJunit) {
-      return context.getRoot().getStore(NAMESPACE);
-    }
+    // With several forks, Surefire gives each class its own root context, but the same session.
+    return context
+        .getStore(ExtensionContext.StoreScope.LAUNCHER_SESSION, NAMESPACE)
+        .computeIfAbsent(settings, SuiteCluster::new, SuiteCluster.class);
   }
 
   /** Returns the running cluster, without the faults that its former users have left. */

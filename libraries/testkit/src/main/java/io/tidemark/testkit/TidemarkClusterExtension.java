@@ -13,7 +13,7 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * A JUnit 5 extension that starts and closes a {@link TidemarkCluster}. In a static field, it runs
+ * A JUnit extension that starts and closes a {@link TidemarkCluster}. In a static field, it runs
  * one cluster for all tests of the class. In an instance field, it runs a new cluster for each
  * test. {@link #forSuite} runs one cluster for all test classes.
  *

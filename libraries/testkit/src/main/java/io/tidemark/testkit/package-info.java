@@ -1,6 +1,6 @@
 /**
  * Runs Tidemark clusters inside the test's JVM, without containers. Start with {@link
- * io.tidemark.testkit.TidemarkCluster#builder} or, for JUnit 5, {@link
+ * io.tidemark.testkit.TidemarkCluster#builder} or, for JUnit, {@link
  * io.tidemark.testkit.TidemarkClusterExtension}.
  *
  * <p>The test that creates a cluster owns it and must close it. This module depends on {@code

@@ -45,7 +45,7 @@ class FreshJvmTest {
             .start();
     try {
       boolean exited = jvm.waitFor(2, TimeUnit.MINUTES);
-      // Newer JDKs warn about native access. A record of java.util.logging has another line too.
+      // The JDK warns about native access. A record of java.util.logging has another line too.
       assertEquals("", Files.readString(output).replaceAll("(?m)^WARNING: .*", "").strip());
       assertTrue(exited, "a thread keeps the JVM alive");
       assertEquals(0, jvm.exitValue());

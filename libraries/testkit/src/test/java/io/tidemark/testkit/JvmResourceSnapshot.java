@@ -44,7 +44,7 @@ record JvmResourceSnapshot(
 
   private static Set<String> threadNames() {
     return Thread.getAllStackTraces().keySet().stream()
-        .map(thread -> thread.getId() + " " + thread.getName())
+        .map(thread -> thread.threadId() + " " + thread.getName())
         .collect(Collectors.toCollection(TreeSet::new));
   }
 

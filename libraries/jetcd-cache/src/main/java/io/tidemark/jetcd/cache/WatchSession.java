@@ -7,7 +7,6 @@ import io.etcd.jetcd.common.exception.EtcdExceptionFactory;
 import io.etcd.jetcd.options.WatchOption;
 import io.etcd.jetcd.watch.WatchEvent;
 import io.etcd.jetcd.watch.WatchResponse;
-import io.grpc.Context;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +30,6 @@ final class WatchSession implements Watch.Listener, AutoCloseable {
   record Batch(List<WatchResponse> responses, boolean ended, @Nullable Throwable error) {}
 
   private final Runnable wakeUp;
-  private final Context.CancellableContext context = Context.ROOT.withCancellation();
   private Watch.@Nullable Watcher watcher;
 
   // Guarded by this. jetcd calls the listener under its own lock, so never call jetcd under ours.
@@ -45,7 +43,7 @@ final class WatchSession implements Watch.Listener, AutoCloseable {
   }
 
   void open(Watch client, ByteSequence key, WatchOption option) {
-    context.run(() -> watcher = client.watch(key, option, this));
+    watcher = client.watch(key, option, this);
   }
 
   @Override
@@ -100,13 +98,8 @@ final class WatchSession implements Watch.Listener, AutoCloseable {
 
   @Override
   public void close() {
-    try {
-      if (watcher != null) {
-        watcher.close();
-      }
-    } finally {
-      // jetcd 0.8.5 only half-closes the stream, which the server then keeps open.
-      context.close();
+    if (watcher != null) {
+      watcher.close();
     }
   }
 }

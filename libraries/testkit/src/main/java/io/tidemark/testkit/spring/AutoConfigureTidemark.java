@@ -16,8 +16,6 @@ import org.springframework.test.context.ContextCustomizerFactories;
  * <p>The cluster starts before Spring Boot imports configuration, so {@code
  * spring.config.import=etcd:} reads from it. It is closed with the application context. Test
  * classes that share a cached context therefore share the cluster and its data.
- *
- * <p>Requires Spring Boot 3.2 or later.
  */
 @Documented
 @Inherited

@@ -87,9 +87,10 @@ final class ClusterLauncher implements ApplicationListener<SpringApplicationEven
       MutablePropertySources sources) {
     TidemarkCluster cluster = builder(annotation).start();
     running.set(cluster);
-    HttpClient client = HttpClient.newBuilder().proxy(HttpClient.Builder.NO_PROXY).build();
-    for (String entry : annotation.keys()) {
-      put(client, cluster.member(0).clientEndpoint(), entry);
+    try (HttpClient client = HttpClient.newBuilder().proxy(HttpClient.Builder.NO_PROXY).build()) {
+      for (String entry : annotation.keys()) {
+        put(client, cluster.member(0).clientEndpoint(), entry);
+      }
     }
     String endpoints =
         cluster.clientEndpoints().stream().map(URI::toString).collect(Collectors.joining(","));
