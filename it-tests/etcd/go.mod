@@ -8,5 +8,5 @@ require (
 	go.etcd.io/etcd/etcdutl/v3 v3.7.5
 	go.etcd.io/etcd/server/v3 v3.7.5
 	go.etcd.io/etcd/tests/v3 v3.7.5
-	go.etcd.io/etcd/v3 v3.7.3
+	go.etcd.io/etcd/v3 v3.7.5
 )
