@@ -57,7 +57,7 @@ record ApplyDispatcher(
 
   private void onMembersChanged() {
     membership.propagate();
-    context.node().snapshotter().onMembersChanged();
+    context.log().onMembersChanged();
     // The member that prevented a raise may just have started, or have been removed.
     backgroundTasks.checkFeatureLevel();
     if (membership.isRemoved()) {

@@ -37,13 +37,12 @@ import io.tidemark.member.propose.WriteMetrics;
 import io.tidemark.member.read.ReadIndexBatcher;
 import io.tidemark.member.store.LocalReplica;
 import io.tidemark.member.store.LocalStore;
+import io.tidemark.raftcore.LogReader;
 import io.tidemark.raftcore.RaftEventListener;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.config.RaftNodeConfig;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.node.ReplicatedLog;
-import io.tidemark.raftcore.ratis.LogReader;
-import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import io.tidemark.raftcore.ratis.transport.TimelineHeader;
@@ -101,7 +100,6 @@ public final class RaftMember implements AutoCloseable {
   private final WatchableStore watchableStore;
   private final AppliedIndexTracker appliedIndex;
   private final ReplicatedLog log;
-  private final RatisNode node;
   private final MemberRpc rpc;
   private final MemberContext context;
   private final LeaseManager leases;
@@ -170,9 +168,8 @@ public final class RaftMember implements AutoCloseable {
                 new ReplicatedLog.Threads(executors.timer, executors.background),
                 registry,
                 snapshotMetrics));
-    this.node = log.node();
     this.rpc = new MemberRpc(log.peers());
-    this.context = new MemberContext(config, replica, appliedIndex, node, rpc, executors);
+    this.context = new MemberContext(config, replica, appliedIndex, log, rpc, executors);
 
     OnDemandTimer requestTimer =
         new OnDemandTimer(executors.timer, tickInterval(), this::tickRequests);
@@ -218,7 +215,7 @@ public final class RaftMember implements AutoCloseable {
 
     this.membership =
         new MembershipManager(
-            config, replica, node, rpc, executors, storage.metadata(), this::terminateAfterRemoval);
+            config, replica, log, rpc, executors, storage.metadata(), this::terminateAfterRemoval);
     this.memberChanges = new MemberChangeProposer(context, proposer, membership);
     this.timelineMonitor =
         new TimelineMonitor(
@@ -227,13 +224,13 @@ public final class RaftMember implements AutoCloseable {
             new TimelineMonitor.Dependencies(
                 membership::voters,
                 membership::hasRemoved,
-                node::term,
-                () -> node.leader() != null,
+                log.leadership()::term,
+                () -> log.leadership().leader() != null,
                 fatal("joining the cluster"),
                 this::terminateAfterFence));
     this.prober =
         new PeerProber(
-            config, membership, node, timelineMonitor, rpc, log.peerMetrics(), executors.prober);
+            config, membership, log, timelineMonitor, rpc, log.peerMetrics(), executors.prober);
     this.statusReporter = new StatusReporter(context, watchableStore, membership, prober);
     this.backgroundTasks =
         resources.add(
@@ -318,7 +315,7 @@ public final class RaftMember implements AutoCloseable {
   }
 
   public LogReader logReader() {
-    return node.logReader();
+    return log.entries();
   }
 
   public BackgroundTasks backgroundTasks() {
@@ -344,16 +341,11 @@ public final class RaftMember implements AutoCloseable {
 
   /** Returns the last entry of the Raft log, which may be neither committed nor applied. */
   public LogPosition lastLogEntry() {
-    return node.lastEntry();
+    return log.entries().lastEntry();
   }
 
   public WatchableStore watchableStore() {
     return watchableStore;
-  }
-
-  /** Lets tests append an entry without the proposer. */
-  RatisNode node() {
-    return node;
   }
 
   /** Lets tests inspect the timers. */
@@ -367,7 +359,7 @@ public final class RaftMember implements AutoCloseable {
 
   /** Returns the bound peer port, or -1 for a Unix domain socket. */
   public int peerPort() {
-    return node.peerPort();
+    return log.peerPort();
   }
 
   /**
@@ -390,12 +382,12 @@ public final class RaftMember implements AutoCloseable {
     if (!stopped.compareAndSet(false, true)) {
       return;
     }
-    node.expectClose();
+    log.expectStop();
     proposer.close();
-    node.leadershipTransfers()
+    log.leadership()
         .transferBeforeShutdown(
             timeout.compareTo(STOP_TIMEOUT) < 0 ? timeout : STOP_TIMEOUT.dividedBy(2),
-            peer -> prober.servingMillis(RatisNode.memberId(peer)));
+            prober::servingMillis);
     resources.closeAll();
   }
 
@@ -413,7 +405,7 @@ public final class RaftMember implements AutoCloseable {
     if (!stopped.compareAndSet(false, true)) {
       return;
     }
-    node.expectClose();
+    log.expectStop();
     proposer.close();
     storage.skipFlush();
     resources.closeAll();
@@ -441,7 +433,7 @@ public final class RaftMember implements AutoCloseable {
   private void onPublished(ProposalResult result) {
     if (result instanceof ProposalResult.Applied) {
       LOG.atInfo()
-          .addKeyValue("local-member-id", node.id())
+          .addKeyValue("local-member-id", log.peerId())
           .addKeyValue("name", config.name())
           .addKeyValue("client-urls", config.clientUrls())
           .addKeyValue("cluster-id", Long.toHexString(config.clusterId()))
@@ -460,7 +452,7 @@ public final class RaftMember implements AutoCloseable {
     replica.initializeStores(store -> {
       store.setCompactionHandler(watchableStore::onCompaction);
       store.setPrevKvWatched(watchableStore::isPrevKvWatched);
-      store.setReclaimHandler(node.snapshotter()::replaceLatest);
+      store.setReclaimHandler(log::replaceSnapshot);
       store.onFailure(fatal("flushing or compacting the store"));
     });
     if (replica.store().resumedCompaction()) {
@@ -580,7 +572,7 @@ public final class RaftMember implements AutoCloseable {
     if (!terminated.compareAndSet(false, true)) {
       return;
     }
-    node.expectClose();
+    log.expectStop();
     proposer.close();
     readIndexBatcher.close();
     leases.close();
@@ -596,7 +588,7 @@ public final class RaftMember implements AutoCloseable {
   private void sampleLeadership() {
     log.tick();
     leaderContact.check(
-        node.leaderCommitTracker().observe().age(), appliedIndex.get(), replica.revision());
+        log.leadership().observeLeaderCommit().age(), appliedIndex.get(), replica.revision());
     membership.sample();
   }
 

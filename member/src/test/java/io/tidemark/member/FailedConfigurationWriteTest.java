@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.member.testing.TestCluster;
-import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.LogLayout;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -23,7 +23,7 @@ final class FailedConfigurationWriteTest {
     try (TestCluster cluster = new TestCluster(directory, 2)) {
       cluster.start(0); // alone, so it applies nothing yet
       Path group =
-          RatisNode.groupDirectory(cluster.directoryOf(0).resolve("member"), cluster.clusterId());
+          LogLayout.groupDirectory(cluster.directoryOf(0).resolve("member"), cluster.clusterId());
       Path obstacle = Files.createDirectory(group.resolve("current/raft-meta.conf.tmp"));
 
       cluster.start(1);

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.member.testing.TestCluster;
+import io.tidemark.raftcore.LogLayout;
 import io.tidemark.raftcore.fixtures.FakeRaftPeer;
-import io.tidemark.raftcore.ratis.RatisNode;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;
@@ -91,7 +91,7 @@ final class FailedTermWriteTest {
 
   private static Path logDirectory(TestCluster cluster) {
     Path member = cluster.directoryOf(0).resolve("member");
-    return RatisNode.groupDirectory(member, cluster.clusterId()).resolve("current");
+    return LogLayout.groupDirectory(member, cluster.clusterId()).resolve("current");
   }
 
   private static boolean isClosed(int port) {

@@ -93,7 +93,7 @@ final class VersionCompatibilityTest {
       ByteString kind99 = ByteString.fromHex("12039a0600");
       ByteString entry = EntryCodec.encode(new BatchId(77, 1, 1), List.of(kind99));
       // Append directly, as a newer leader would: a forwarded entry in this format is rejected.
-      var unused = cluster.member(0).node().submit(entry);
+      var unused = cluster.member(0).log().proposeAsLeader(entry);
       TestCluster.await("the fatal error", () -> !cluster.fatalErrors.isEmpty());
       String fatalError = cluster.fatalErrors.remove();
       assertTrue(

@@ -2,7 +2,9 @@ package io.tidemark.raftcore;
 
 import com.google.protobuf.ByteString;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 
 /**
  * The operations on the Raft group that membership management needs. Thread-safe; a method blocks
@@ -54,4 +56,15 @@ public interface ReplicationGroup {
    * criterion for learner promotion.
    */
   boolean isCaughtUp(long id);
+
+  /**
+   * Returns each follower's match index by peer ID, or nothing if this member is not the leader.
+   */
+  Map<String, Long> matchIndexes();
+
+  /** Sets the IDs of the members that are read replicas, which may include this member. */
+  void setReadReplicas(Set<Long> ids);
+
+  /** Returns whether this member is a read replica. */
+  boolean isReadReplica();
 }

@@ -36,7 +36,7 @@ record RaftGauges(
     RaftMemberConfig config) {
 
   void addTo(Scrape scrape) {
-    scrape.add("etcd_server_leader_changes_seen_total", (double) log.node().leaderChanges());
+    scrape.add("etcd_server_leader_changes_seen_total", (double) log.leadership().leaderChanges());
     ProposerStats proposerStats = proposer.get();
     scrape.add("etcd_server_proposals_pending", proposerStats.commands());
 

@@ -9,7 +9,7 @@ import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.rocksdb.RocksDbLibrary;
-import io.tidemark.raftcore.ratis.LogReader;
+import io.tidemark.raftcore.LogReader;
 import io.tidemark.raftcore.snapshot.SnapshotFiles;
 import io.tidemark.statemachine.EntryApplier;
 import io.tidemark.statemachine.auth.AuthStore;

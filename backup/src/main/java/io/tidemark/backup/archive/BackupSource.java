@@ -3,7 +3,7 @@ package io.tidemark.backup.archive;
 import io.tidemark.member.monitor.StatusReporter;
 import io.tidemark.member.read.LinearizableReads;
 import io.tidemark.member.store.LocalStore;
-import io.tidemark.raftcore.ratis.LogReader;
+import io.tidemark.raftcore.LogReader;
 
 /**
  * The parts of a running member that the continuous backup reads.

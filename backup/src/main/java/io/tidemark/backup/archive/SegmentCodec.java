@@ -2,8 +2,8 @@ package io.tidemark.backup.archive;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.backup.bbolt.CorruptFileException;
+import io.tidemark.raftcore.LogReader;
 import io.tidemark.raftcore.config.RaftLimits;
-import io.tidemark.raftcore.ratis.LogReader;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;

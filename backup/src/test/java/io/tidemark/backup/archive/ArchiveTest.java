@@ -11,7 +11,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.backup.archive.ArchiveObject.Kind;
 import io.tidemark.backup.archive.ArchiveObject.State;
 import io.tidemark.backup.storage.ObjectStore;
-import io.tidemark.raftcore.ratis.LogReader;
+import io.tidemark.raftcore.LogReader;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -9,7 +9,7 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.backup.archive.ArchiveObject.Kind;
 import io.tidemark.backup.archive.ArchiveObject.State;
 import io.tidemark.backup.storage.ObjectStore;
-import io.tidemark.raftcore.ratis.LogReader;
+import io.tidemark.raftcore.LogReader;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.EntryCodec;

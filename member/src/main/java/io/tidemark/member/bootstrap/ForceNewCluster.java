@@ -11,14 +11,11 @@ import io.tidemark.member.datadir.WalDirectory;
 import io.tidemark.member.store.LocalReplica;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.config.PeerInfo;
-import io.tidemark.raftcore.ratis.OfflineLog;
-import io.tidemark.raftcore.ratis.replication.AppliedPositionFile;
-import io.tidemark.raftcore.ratis.replication.LeaderHistory;
+import io.tidemark.raftcore.node.OfflineLog;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import io.tidemark.statemachine.cluster.MemberTable;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.slf4j.Logger;
@@ -119,9 +116,7 @@ final class ForceNewCluster {
       // Leave the timeline first, so that a changed store can never meet the old members.
       MetadataFile.open(directory)
           .update(old -> old.withDirectory(fork(old.override(stored), members)));
-      // The new timeline may reuse terms.
-      Files.deleteIfExists(directory.resolve(LeaderHistory.FILE_NAME));
-      Files.deleteIfExists(directory.resolve(AppliedPositionFile.FILE_NAME));
+      log.deleteHistory();
       // Use at least term 1 and index 1, so that the position differs from that of a new store.
       replica.forceNewCluster(
           Math.max(1, last.term()), Math.max(1, last.index() + 1), self, bumpRevision);

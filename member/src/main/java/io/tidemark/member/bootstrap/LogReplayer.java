@@ -5,7 +5,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.member.store.LocalReplica;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
-import io.tidemark.raftcore.ratis.OfflineLog;
+import io.tidemark.raftcore.node.OfflineLog;
 import io.tidemark.statemachine.cluster.InitialCluster;
 import io.tidemark.statemachine.cluster.MemberChanges;
 import io.tidemark.statemachine.command.EntryCodec;
@@ -65,7 +65,7 @@ final class LogReplayer implements OfflineLog.EntryVisitor {
   }
 
   @Override
-  public void onRatisEntry(long term, long index) {
+  public void onEmptyEntry(long term, long index) {
     requireNoGapBefore(index);
     replica.advance(term, index);
   }

@@ -8,8 +8,8 @@ import io.tidemark.member.datadir.WalDirectory;
 import io.tidemark.member.store.LocalReplica;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.MvccLimits;
-import io.tidemark.raftcore.ratis.OfflineLog;
-import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.LogLayout;
+import io.tidemark.raftcore.node.OfflineLog;
 import io.tidemark.raftcore.snapshot.SnapshotFiles;
 import io.tidemark.statemachine.cluster.InitialCluster;
 import java.io.IOException;
@@ -66,7 +66,7 @@ public final class OfflineBackup {
     Path scratch = Files.createTempDirectory(scratchParent, "tidemark-backup");
     try {
       Path copy = scratch.resolve("member");
-      Path group = RatisNode.groupDirectory(member, metadata.fields().getClusterId());
+      Path group = LogLayout.groupDirectory(member, metadata.fields().getClusterId());
       try (FileChannel unused = lock(group.resolve("in_use.lock"), member);
           FileChannel unusedToo =
               lock(group.resolve("current").resolve(WalDirectory.LOCK_FILE), member)) {

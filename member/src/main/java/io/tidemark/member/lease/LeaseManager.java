@@ -10,7 +10,6 @@ import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.peer.MemberRpc;
 import io.tidemark.raftcore.node.ReplicatedLog;
 import io.tidemark.raftcore.peer.SubmitResult;
-import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.raftcore.readindex.NotLeaderException;
 import io.tidemark.statemachine.AppliedEntry;
@@ -31,7 +30,7 @@ public final class LeaseManager implements AutoCloseable {
   /** Timeout of a renewal RPC, which needs a quorum. The caller retries after a timeout. */
   private static final long RENEW_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  private final RatisNode node;
+  private final ReplicatedLog log;
   private final MemberRpc rpc;
   private final LeaseState state;
   private final LeaseRequestBatcher timesToLive;
@@ -63,7 +62,7 @@ public final class LeaseManager implements AutoCloseable {
       BatchId incarnationId,
       LeaseState state,
       Dependencies dependencies) {
-    this.node = dependencies.log().node();
+    this.log = dependencies.log();
     this.rpc = dependencies.rpc();
     this.state = state;
 
@@ -84,7 +83,7 @@ public final class LeaseManager implements AutoCloseable {
         readOnly ->
             new LeaseRequestBatcher(
                 request -> sendToLeader(request.setReadOnly(readOnly).build()),
-                () -> node.leader() != null,
+                () -> log.leadership().leader() != null,
                 config.requestTimeout(),
                 config.memory().heap(),
                 dependencies.requestTick(),
@@ -105,7 +104,7 @@ public final class LeaseManager implements AutoCloseable {
    * Returns whether keep-alives have a leader to go to, as they may even if the member has none.
    */
   public boolean hasLeader() {
-    return node.newestLeader() != null;
+    return log.leadership().newestLeader() != null;
   }
 
   /** Returns the batcher that asks for the remaining time of leases without renewing them. */
@@ -144,11 +143,11 @@ public final class LeaseManager implements AutoCloseable {
   }
 
   private CompletableFuture<LeaseRenewResponse> sendToLeader(LeaseRenewRequest request) {
-    String leader = node.newestLeader();
+    String leader = log.leadership().newestLeader();
     if (leader == null) {
       return CompletableFuture.failedFuture(new NotLeaderException());
     }
-    return leader.equals(node.id())
+    return leader.equals(log.peerId())
         ? lessor.renew(request)
         : rpc.renewLeases(leader, request, RENEW_TIMEOUT_NANOS);
   }
@@ -156,7 +155,7 @@ public final class LeaseManager implements AutoCloseable {
   private record LocalLog(ReplicatedLog log, AppliedIndexTracker applied) implements LeaderLog {
     @Override
     public long term() {
-      return log.node().term();
+      return log.leadership().term();
     }
 
     @Override
@@ -171,12 +170,12 @@ public final class LeaseManager implements AutoCloseable {
 
     @Override
     public long readyLeaderTerm() {
-      return log.node().readyLeaderTerm();
+      return log.leadership().readyLeaderTerm();
     }
 
     @Override
     public CompletableFuture<SubmitResult> submit(ByteString entry) {
-      return log.node().submit(entry);
+      return log.proposeAsLeader(entry);
     }
   }
 

@@ -26,7 +26,8 @@ import io.tidemark.member.peer.MemberRpc;
 import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.member.propose.Proposals;
 import io.tidemark.member.store.LocalReplica;
-import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.PeerIds;
+import io.tidemark.raftcore.node.ReplicatedLog;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.command.Command;
@@ -53,7 +54,7 @@ public final class BackgroundTasks implements AutoCloseable {
   private static final long RPC_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final RaftMemberConfig config;
-  private final RatisNode node;
+  private final ReplicatedLog log;
   private final LocalReplica replica;
   private final MembershipManager membership;
   private final Proposals proposer;
@@ -77,7 +78,7 @@ public final class BackgroundTasks implements AutoCloseable {
       PeerProber prober,
       Consumer<RuntimeException> errorHandler) {
     this.config = context.config();
-    this.node = context.node();
+    this.log = context.log();
     this.replica = context.replica();
     this.membership = membership;
     this.proposer = proposer;
@@ -88,13 +89,13 @@ public final class BackgroundTasks implements AutoCloseable {
         new JoinCoordinator(
             config.memberId(),
             config.backgroundTasks().autopilot(),
-            node.group(),
+            log.group(),
             new JoinContext(prober));
     this.levelMonitor =
         new FeatureLevelMonitor(
             SupportedLevels.OF_PROCESS,
             new FeatureLevelMonitor.Dependencies(
-                node.group()::isLeaderReady,
+                log.group()::isLeaderReady,
                 replica::clusterVersion,
                 statusReporter::clusterStatus,
                 proposer::propose,
@@ -120,7 +121,7 @@ public final class BackgroundTasks implements AutoCloseable {
       LearnerAutoPromoter promoter =
           new LearnerAutoPromoter(
               config.memberId(),
-              node.group(),
+              log.group(),
               membership::membersExceptReadReplicas,
               change -> proposeAsRoot(change).thenApply(Optional::isEmpty),
               executors.timer);
@@ -143,7 +144,7 @@ public final class BackgroundTasks implements AutoCloseable {
   }
 
   private void tickQuotaAlarms() {
-    if (node.isLeader() && quotaAlarms.tick()) {
+    if (log.leadership().isLeader() && quotaAlarms.tick()) {
       quotaTimer.arm();
     }
   }
@@ -186,7 +187,7 @@ public final class BackgroundTasks implements AutoCloseable {
             new AutoCompactor.Dependencies(
                 System::nanoTime,
                 replica::revision,
-                node::isLeader,
+                log.leadership()::isLeader,
                 proposer::propose,
                 executors.timer));
     executors.schedulePeriodic(schedule.pollInterval().toMillis(), compactor::tick);
@@ -236,7 +237,7 @@ public final class BackgroundTasks implements AutoCloseable {
 
     @Override
     public String timeline() {
-      return node.addressBook().timeline();
+      return log.addressBook().timeline();
     }
 
     @Override
@@ -256,7 +257,7 @@ public final class BackgroundTasks implements AutoCloseable {
 
     @Override
     public CompletableFuture<Long> joiningIdAt(String peerUrl) {
-      return DiscoveryRpc.identify(node.openChannel(URI.create(peerUrl)), 2 * RPC_TIMEOUT_NANOS)
+      return DiscoveryRpc.identify(log.openChannel(URI.create(peerUrl)), 2 * RPC_TIMEOUT_NANOS)
           .handle((response, failure) -> failure == null ? response.getJoiningId() : 0);
     }
 
@@ -268,7 +269,7 @@ public final class BackgroundTasks implements AutoCloseable {
       for (long peer : membership.peerIds()) {
         active =
             active.thenCombine(
-                rpc.describe(RatisNode.peerId(peer), request, RPC_TIMEOUT_NANOS)
+                rpc.describe(PeerIds.of(peer), request, RPC_TIMEOUT_NANOS)
                     .handle((response, failure) ->
                         failure == null
                             && response.getDirectory().getTimeline().equals(timeline())
@@ -297,7 +298,7 @@ public final class BackgroundTasks implements AutoCloseable {
 
     @Override
     public boolean isLeader() {
-      return node.isLeader();
+      return log.leadership().isLeader();
     }
 
     @Override
@@ -311,7 +312,7 @@ public final class BackgroundTasks implements AutoCloseable {
     public CompletableFuture<PeerHashKvResponse> fetchHash(long member, PeerHashKvRequest request) {
       return member == localMemberId()
           ? hashKv(request)
-          : rpc.hashKv(RatisNode.peerId(member), request, RPC_TIMEOUT_NANOS);
+          : rpc.hashKv(PeerIds.of(member), request, RPC_TIMEOUT_NANOS);
     }
 
     @Override

@@ -1,7 +1,7 @@
 package io.tidemark.member.membership;
 
 import io.tidemark.api.etcdserverpb.Member;
-import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
+import io.tidemark.raftcore.LeadershipTransferResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

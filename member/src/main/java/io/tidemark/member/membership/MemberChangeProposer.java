@@ -21,7 +21,7 @@ import io.tidemark.member.store.LocalReplica;
 import io.tidemark.raftcore.ConfState;
 import io.tidemark.raftcore.ReplicationGroup;
 import io.tidemark.raftcore.config.RaftLimits;
-import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.node.ReplicatedLog;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.LeaseKeyLookup;
@@ -67,7 +67,7 @@ public final class MemberChangeProposer implements Proposals {
   private final MembershipManager membership;
   private final LocalReplica replica;
   private final AppliedIndexTracker appliedIndex;
-  private final RatisNode node;
+  private final ReplicatedLog log;
   private final ReplicationGroup group;
   private final MemberRpc rpc;
   private final MemberExecutors executors;
@@ -82,8 +82,8 @@ public final class MemberChangeProposer implements Proposals {
     this.membership = membership;
     this.replica = context.replica();
     this.appliedIndex = context.appliedIndex();
-    this.node = context.node();
-    this.group = node.group();
+    this.log = context.log();
+    this.group = log.group();
     this.rpc = context.rpc();
     this.executors = context.executors();
     this.waitNanos = config.electionTimeout().toNanos();
@@ -131,7 +131,7 @@ public final class MemberChangeProposer implements Proposals {
     }
 
     void send() {
-      String leader = node.leader();
+      String leader = log.leadership().leader();
       if (result.isDone()) {
         return;
       }
@@ -147,7 +147,7 @@ public final class MemberChangeProposer implements Proposals {
         ChangeMembersRequest request =
             ChangeMembersRequest.newBuilder().setEntry(entry).setRetry(maybeAppended).build();
         Futures.whenComplete(
-            leader.equals(node.id())
+            leader.equals(log.peerId())
                 ? onRequest(request)
                 : rpc.changeMembers(leader, request, 3 * waitNanos),
             (response, failure) -> onResponse(response == null ? UNKNOWN : response),
@@ -220,7 +220,7 @@ public final class MemberChangeProposer implements Proposals {
    * follower may already have responded to a client for one that the leader has not applied.
    */
   public CompletableFuture<ChangeMembersResponse> onRequest(ChangeMembersRequest request) {
-    return awaitApplied(node.commitIndex(), config.requestTimeout().toNanos())
+    return awaitApplied(log.entries().commitIndex(), config.requestTimeout().toNanos())
         .thenCompose(applied ->
             applied && group.isLeaderReady()
                 ? validateAndAppend(request)

@@ -11,9 +11,10 @@ import io.tidemark.member.datadir.MetadataFile;
 import io.tidemark.member.peer.MemberRpc;
 import io.tidemark.member.store.LocalReplica;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.raftcore.LeadershipTransferResult;
+import io.tidemark.raftcore.PeerIds;
 import io.tidemark.raftcore.config.PeerInfo;
-import io.tidemark.raftcore.ratis.RatisNode;
-import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
+import io.tidemark.raftcore.node.ReplicatedLog;
 import io.tidemark.statemachine.cluster.ClusterMembers;
 import io.tidemark.statemachine.cluster.MemberChanges;
 import io.tidemark.statemachine.cluster.MemberTable;
@@ -52,7 +53,7 @@ public final class MembershipManager implements ClusterAdmin {
 
   private final RaftMemberConfig config;
   private final LocalReplica replica;
-  private final RatisNode node;
+  private final ReplicatedLog raft;
   private final MemberRpc rpc;
   private final MemberExecutors executors;
   private final PeerHealthTracker health;
@@ -80,19 +81,19 @@ public final class MembershipManager implements ClusterAdmin {
   public MembershipManager(
       RaftMemberConfig config,
       LocalReplica replica,
-      RatisNode node,
+      ReplicatedLog raft,
       MemberRpc rpc,
       MemberExecutors executors,
       MetadataFile metadata,
       Runnable onRemoved) {
     this.config = config;
     this.replica = replica;
-    this.node = node;
+    this.raft = raft;
     this.rpc = rpc;
     this.executors = executors;
     this.metadata = metadata;
     this.onRemoved = onRemoved;
-    this.health = new PeerHealthTracker(node.group(), config.electionTimeout(), System::nanoTime);
+    this.health = new PeerHealthTracker(raft.group(), config.electionTimeout(), System::nanoTime);
     this.peers = metadata.get().members();
     this.log = new MembershipLogger(config.clusterId(), config.memberId());
     config.initialMembers().forEach(this::putAddress);
@@ -115,13 +116,13 @@ public final class MembershipManager implements ClusterAdmin {
     try (ReadView view = replica.view()) {
       table = ClusterMembers.load(view);
     }
-    node.setReadReplicas(table.readReplicas());
+    raft.group().setReadReplicas(table.readReplicas());
     Map<String, String> names = new HashMap<>();
     if (!isLoaded()) {
-      config.initialMembers().forEach(peer -> names.put(RatisNode.peerId(peer.id()), peer.name()));
+      config.initialMembers().forEach(peer -> names.put(PeerIds.of(peer.id()), peer.name()));
     }
-    members().forEach(member -> names.put(RatisNode.peerId(member.getID()), member.getName()));
-    node.addressBook().setNames(names);
+    members().forEach(member -> names.put(PeerIds.of(member.getID()), member.getName()));
+    raft.addressBook().setNames(names);
     Stream<Long> ids =
         isLoaded() ? members().stream().map(Member::getID) : peers.stream().map(PeerInfo::id);
     peerIds = ids.filter(id -> id != config.memberId()).toList();
@@ -174,7 +175,7 @@ public final class MembershipManager implements ClusterAdmin {
     synchronized (metadata) {
       Set<URI> urls = new LinkedHashSet<>(metadata.get().previousUrls(peer.id()));
       urls.addAll(peer.peerUrls());
-      node.addressBook().put(RatisNode.peerId(peer.id()), List.copyOf(urls));
+      raft.addressBook().put(PeerIds.of(peer.id()), List.copyOf(urls));
     }
   }
 
@@ -197,7 +198,8 @@ public final class MembershipManager implements ClusterAdmin {
    * address. May block on disk I/O.
    */
   private ClusterMembers loadUnappliedChanges() {
-    List<ByteString> changes = node.leader() == null ? node.group().unappliedChanges() : List.of();
+    List<ByteString> changes =
+        raft.leadership().leader() == null ? raft.group().unappliedChanges() : List.of();
     ClusterMembers latest =
         isLoaded() || changes.isEmpty()
             ? table
@@ -214,7 +216,7 @@ public final class MembershipManager implements ClusterAdmin {
     }
     if (!changes.isEmpty()) {
       MemberMetadata.toPeers(latest.members()).stream()
-          .filter(peer -> !node.addressBook().contains(RatisNode.peerId(peer.id())))
+          .filter(peer -> !raft.addressBook().contains(PeerIds.of(peer.id())))
           .forEach(this::putAddress);
     }
     return latest;
@@ -305,7 +307,7 @@ public final class MembershipManager implements ClusterAdmin {
       long id = voter.id();
       if (id != config.memberId()) {
         CompletableFuture<?> passed =
-            rpc.describe(RatisNode.peerId(id), barrier, config.electionTimeout().toNanos() / 4)
+            rpc.describe(PeerIds.of(id), barrier, config.electionTimeout().toNanos() / 4)
                 .handle((response, failure) ->
                     failure == null ? slowVoters.remove(id) : slowVoters.add(id));
         if (!slowVoters.contains(id)) {
@@ -324,7 +326,7 @@ public final class MembershipManager implements ClusterAdmin {
   @Override
   public CompletableFuture<LeadershipTransferResult> transferLeadership(
       long targetId, Duration timeout) {
-    return node.leadershipTransfers().transferLeadership(RatisNode.peerId(targetId), timeout);
+    return raft.leadership().transferTo(targetId, timeout);
   }
 
   /**
@@ -348,7 +350,7 @@ public final class MembershipManager implements ClusterAdmin {
                   .toList())
           .setArchive(metadata.get().fields().getArchive())
           .setMemberActive(active)
-          .setHasLeader(node.leader() != null)
+          .setHasLeader(raft.leadership().leader() != null)
           .setRemoved(MemberTable.isRemoved(view, id))
           .addAllMembers(members)
           .addAllInitialMembers(
@@ -368,7 +370,7 @@ public final class MembershipManager implements ClusterAdmin {
 
   /** Records outages, for which Ratis has no events. Called on the timer thread. */
   public void sample() {
-    health.sample(peerIds, node.leader() != null);
+    health.sample(peerIds, raft.leadership().leader() != null);
   }
 
   /**

@@ -11,9 +11,10 @@ import io.tidemark.member.datadir.RecoveryAdvice;
 import io.tidemark.member.membership.MembershipManager;
 import io.tidemark.member.peer.DiscoveryRpc;
 import io.tidemark.member.peer.MemberRpc;
+import io.tidemark.raftcore.PeerIds;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.metrics.PeerMetrics;
-import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.node.ReplicatedLog;
 import io.tidemark.raftcore.ratis.transport.TimelineHeader;
 import java.io.IOException;
 import java.net.URI;
@@ -48,7 +49,7 @@ public final class PeerProber {
 
   private final RaftMemberConfig config;
   private final MembershipManager membership;
-  private final RatisNode node;
+  private final ReplicatedLog log;
   private final TimelineMonitor timelineMonitor;
   private final MemberRpc rpc;
   private final PeerMetrics peerMetrics;
@@ -62,7 +63,7 @@ public final class PeerProber {
   public PeerProber(
       RaftMemberConfig config,
       MembershipManager membership,
-      RatisNode node,
+      ReplicatedLog log,
       TimelineMonitor timelineMonitor,
       MemberRpc rpc,
       PeerMetrics peerMetrics,
@@ -70,7 +71,7 @@ public final class PeerProber {
     this.config = config;
     this.memory = ClusterMemory.local(config.memory().heap());
     this.membership = membership;
-    this.node = node;
+    this.log = log;
     this.timelineMonitor = timelineMonitor;
     this.rpc = rpc;
     this.peerMetrics = peerMetrics;
@@ -96,7 +97,7 @@ public final class PeerProber {
   private void tryNewUrls(PeerInfo peer) {
     for (URI url : peer.peerUrls()) {
       Futures.whenComplete(
-          DiscoveryRpc.identify(node.openChannel(url), TIMEOUT_NANOS),
+          DiscoveryRpc.identify(log.openChannel(url), TIMEOUT_NANOS),
           (response, failure) -> {
             if (response != null
                 && response.getMemberId() == peer.id()
@@ -127,7 +128,7 @@ public final class PeerProber {
             .setMemberId(config.memberId())
             .setTimeline(timeline())
             .setFirstAncestor(timelineMonitor.directory().firstAncestor())
-            .setHasLeader(node.leader() != null)
+            .setHasLeader(log.leadership().leader() != null)
             .addAllRecipientUrls(recipient.urlStrings());
     all.stream()
         .filter(member -> member.id() == config.memberId())
@@ -224,7 +225,7 @@ public final class PeerProber {
         complete = false;
       }
     }
-    boolean upToDate = onNotFenced != null || node.readyLeaderTerm() >= 0;
+    boolean upToDate = onNotFenced != null || log.leadership().readyLeaderTerm() >= 0;
     if ((!complete && awaitsSilentPeers) || !timelineMonitor.check(responses, complete, upToDate)) {
       return;
     }
@@ -248,7 +249,7 @@ public final class PeerProber {
 
     Probe(long id) {
       this.id = id;
-      this.peerId = RatisNode.peerId(id);
+      this.peerId = PeerIds.of(id);
       this.peer = peerMetrics.peer(peerId);
     }
 
@@ -296,7 +297,7 @@ public final class PeerProber {
         if (peer.setActive(true)) {
           LOG.atInfo()
               .addKeyValue("peer-id", peerId)
-              .addKeyValue("peer-name", node.addressBook().name(peerId))
+              .addKeyValue("peer-name", log.addressBook().name(peerId))
               .log("peer became active");
         }
       }
@@ -307,13 +308,13 @@ public final class PeerProber {
       if (peer.setActive(false)) {
         LOG.atWarn()
             .addKeyValue("peer-id", peerId)
-            .addKeyValue("peer-name", node.addressBook().name(peerId))
+            .addKeyValue("peer-name", log.addressBook().name(peerId))
             .addKeyValue("error", error)
             .log("peer became inactive (message send to peer failed)");
       } else if (now - warnAtNanos >= 0) {
         LOG.atWarn()
             .addKeyValue("remote-peer-id", peerId)
-            .addKeyValue("remote-peer-name", node.addressBook().name(peerId))
+            .addKeyValue("remote-peer-name", log.addressBook().name(peerId))
             .addKeyValue("error", error)
             .log("prober detected unhealthy status");
       } else {

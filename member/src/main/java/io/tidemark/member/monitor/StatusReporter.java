@@ -18,8 +18,9 @@ import io.tidemark.member.membership.MembershipManager;
 import io.tidemark.member.peer.MemberRpc;
 import io.tidemark.member.store.LocalReplica;
 import io.tidemark.mvcc.model.KeyRange;
-import io.tidemark.raftcore.ratis.RatisNode;
-import io.tidemark.raftcore.ratis.replication.LeaderCommitTracker;
+import io.tidemark.raftcore.Leadership;
+import io.tidemark.raftcore.PeerIds;
+import io.tidemark.raftcore.node.ReplicatedLog;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.watch.WatchableStore;
@@ -51,7 +52,7 @@ public final class StatusReporter {
   private static final int MAX_LISTED_KEY_BYTES = 256;
 
   private final RaftMemberConfig config;
-  private final RatisNode node;
+  private final ReplicatedLog log;
   private final LocalReplica replica;
   private final AppliedIndexTracker appliedIndex;
   private final WatchableStore watchableStore;
@@ -71,7 +72,7 @@ public final class StatusReporter {
       MembershipManager membership,
       PeerProber prober) {
     this.config = context.config();
-    this.node = context.node();
+    this.log = context.log();
     this.replica = context.replica();
     this.appliedIndex = context.appliedIndex();
     this.watchableStore = watchableStore;
@@ -109,13 +110,13 @@ public final class StatusReporter {
 
   /** Returns this member's local Raft and store status. */
   public RaftStatus status() {
-    String leader = node.leader();
-    LeaderCommitTracker.Observation leaderCommit = node.leaderCommitTracker().observe();
+    String leader = log.leadership().leader();
+    Leadership.LeaderCommit leaderCommit = log.leadership().observeLeaderCommit();
     return new RaftStatus(
         config.memberId(),
-        leader == null ? 0 : Long.parseUnsignedLong(leader, 16),
-        node.term(),
-        node.commitIndex(),
+        leader == null ? 0 : PeerIds.memberId(leader),
+        log.leadership().term(),
+        log.entries().commitIndex(),
         appliedIndex.get(),
         membership.isLearner(),
         leaderCommit.commitIndex(),
@@ -128,28 +129,28 @@ public final class StatusReporter {
 
   /** Returns this member's current Raft term. */
   public long term() {
-    return node.term();
+    return log.leadership().term();
   }
 
   /** Returns the term in which this member is a leader that has committed an entry, or -1. */
   public long readyLeaderTerm() {
-    return node.readyLeaderTerm();
+    return log.leadership().readyLeaderTerm();
   }
 
   /** Returns the ID of this member's timeline, or an empty string until it has one. */
   public String timeline() {
-    return node.addressBook().timeline();
+    return log.addressBook().timeline();
   }
 
   /** Returns how many entries this member has missed during a restart, or 0 at its first start. */
   public long missedEntries() {
-    long lastIndex = node.lastIndexAtStart();
+    long lastIndex = log.entries().lastIndexAtStart();
     return lastIndex < 0 ? 0 : Math.max(0, appliedIndex.get() - lastIndex);
   }
 
   /** Returns whether this member currently has a known leader. */
   public boolean hasLeader() {
-    return node.leader() != null;
+    return log.leadership().leader() != null;
   }
 
   /**
@@ -158,9 +159,7 @@ public final class StatusReporter {
    * that has exited ends well within that time. Does not block.
    */
   public boolean hadLeaderRecently() {
-    return hasLeader()
-        || (node.leaderCommitTracker().observedWithin(config.electionTimeout())
-            && !node.leadershipTransfers().lostQuorumInCurrentTerm());
+    return log.leadership().hadLeaderRecently();
   }
 
   /** Records whether this member accepts client requests, which the other members can see. */
@@ -183,7 +182,7 @@ public final class StatusReporter {
 
   /** Returns whether this member is a read replica. */
   public boolean isReadReplica() {
-    return node.isReadReplica();
+    return log.group().isReadReplica();
   }
 
   /**
@@ -205,11 +204,11 @@ public final class StatusReporter {
    */
   public Map<String, Long> readReplicaLags() {
     Map<String, Long> lags = new TreeMap<>();
-    if (node.isLeader()) {
-      long commitIndex = node.commitIndex();
-      Map<String, Long> matchIndexes = node.matchIndexes();
+    if (log.leadership().isLeader()) {
+      long commitIndex = log.entries().commitIndex();
+      Map<String, Long> matchIndexes = log.group().matchIndexes();
       for (long id : membership.readReplicas()) {
-        String peerId = RatisNode.peerId(id);
+        String peerId = PeerIds.of(id);
         lags.put(peerId, Math.max(0, commitIndex - matchIndexes.getOrDefault(peerId, -1L)));
       }
     }
@@ -218,7 +217,7 @@ public final class StatusReporter {
 
   /** Returns whether this member is a candidate or pre-candidate. */
   public boolean isCampaigning() {
-    return node.isCandidate();
+    return log.leadership().isCandidate();
   }
 
   /**
@@ -226,7 +225,7 @@ public final class StatusReporter {
    * member is not the leader.
    */
   public Map<String, Long> matchIndexes() {
-    return node.matchIndexes();
+    return log.group().matchIndexes();
   }
 
   /**
@@ -235,7 +234,8 @@ public final class StatusReporter {
    * @return false after the request timeout; never completes exceptionally
    */
   public CompletableFuture<Boolean> logFlushed() {
-    return node.logFlushed()
+    return log.entries()
+        .flushed()
         .thenApply(flushed -> true)
         .completeOnTimeout(false, config.requestTimeout().toMillis(), TimeUnit.MILLISECONDS);
   }
@@ -381,7 +381,7 @@ public final class StatusReporter {
       return localStats(request).thenApply(stats -> view.setStatus(stats).build());
     }
     long startNanos = System.nanoTime();
-    return rpc.memberStats(RatisNode.peerId(member.getID()), request, RPC_TIMEOUT_NANOS)
+    return rpc.memberStats(PeerIds.of(member.getID()), request, RPC_TIMEOUT_NANOS)
         .handle((stats, failure) ->
             failure != null || stats.getMemberId() != member.getID()
                 ? view.build()

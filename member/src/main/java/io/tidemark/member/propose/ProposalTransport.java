@@ -30,7 +30,7 @@ public interface ProposalTransport {
     return new ProposalTransport() {
       @Override
       public @Nullable String leader() {
-        return log.node().leader();
+        return log.leadership().leader();
       }
 
       @Override
@@ -41,7 +41,7 @@ public interface ProposalTransport {
 
       @Override
       public boolean hasApplyBacklog() {
-        return log.node().commitIndex() - appliedIndex.get() > 1;
+        return log.entries().commitIndex() - appliedIndex.get() > 1;
       }
     };
   }

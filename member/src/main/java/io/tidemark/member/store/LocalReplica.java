@@ -19,8 +19,8 @@ import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.StorageStats;
 import io.tidemark.raftcore.CheckpointSource;
 import io.tidemark.raftcore.ConfState;
+import io.tidemark.raftcore.LogLayout;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
-import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import io.tidemark.statemachine.AppliedEntry;
 import io.tidemark.statemachine.EntryApplier;
@@ -102,7 +102,7 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
       MvccLimits limits,
       String name,
       SnapshotMetrics metrics) {
-    Path snapshotDir = RatisNode.groupDirectory(member, initialCluster.clusterId()).resolve("sm");
+    Path snapshotDir = LogLayout.groupDirectory(member, initialCluster.clusterId()).resolve("sm");
     return new LocalReplica(
         new StoreDirectory(member.resolve("kv"), snapshotDir, limits, name),
         initialCluster,

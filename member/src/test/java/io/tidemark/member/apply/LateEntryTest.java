@@ -7,9 +7,9 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.member.testing.TestCluster;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.raftcore.PeerIds;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.peer.SubmitResult;
-import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.EntryCodec;
@@ -33,7 +33,7 @@ final class LateEntryTest {
     try (TestCluster cluster =
         new TestCluster(directory, 2, RaftLimits.defaults(), Duration.ofSeconds(2)).startAll()) {
       long revision = cluster.putSync(0, "k", "v");
-      String leader = RatisNode.peerId(cluster.member(0).statusReporter().status().leaderId());
+      String leader = PeerIds.of(cluster.member(0).statusReporter().status().leaderId());
       ByteString put =
           Command.put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build())
               .encode();

@@ -237,8 +237,7 @@ final class ForceNewClusterTest {
       long id = cluster.initialMembers().get(leader).id();
       cluster.isolate(leader);
       var unused = survivor.proposals().propose(MemberChanges.remove(id, false));
-      TestCluster.await(
-          "the entry", () -> !survivor.log().node().group().unappliedChanges().isEmpty());
+      TestCluster.await("the entry", () -> !survivor.log().group().unappliedChanges().isEmpty());
       List.of(0, 1).forEach(cluster::abort);
 
       assertTrue(cluster.forceNewCluster(leader).awaitReady(READY));

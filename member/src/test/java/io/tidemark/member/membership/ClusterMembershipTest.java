@@ -166,7 +166,7 @@ public final class ClusterMembershipTest {
     try (TestCluster cluster = new TestCluster(directory, 1).startAll()) {
       RaftMember member = cluster.member(0);
       applyChange(member, add(cluster.allocateMember(B), false));
-      TestCluster.await("the loss of the quorum", () -> member.log().node().leader() == null);
+      TestCluster.await("the loss of the quorum", () -> member.log().leadership().leader() == null);
 
       assertEquals(
           Optional.of(EtcdError.MEMBER_NOT_ENOUGH_STARTED),
@@ -242,7 +242,7 @@ public final class ClusterMembershipTest {
       cluster.putSync(0, "k", "1");
       RaftMember a = cluster.member(0);
       Command healthy = MemberChanges.remove(cluster.initialMembers().get(1).id(), true);
-      ReplicationGroup group = cluster.member(cluster.awaitLeader(2)).log().node().group();
+      ReplicationGroup group = cluster.member(cluster.awaitLeader(2)).log().group();
       TestCluster.await("the stopped member to count as inactive", () -> !group.isConnected(dead));
       assertEquals(Optional.of(EtcdError.UNHEALTHY), propose(a, healthy).join());
       applyChange(a, MemberChanges.remove(dead, true));

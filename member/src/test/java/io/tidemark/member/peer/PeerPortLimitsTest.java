@@ -17,10 +17,11 @@ import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.api.peerpb.ReverseRequest;
 import io.tidemark.api.peerpb.ReverseResponse;
 import io.tidemark.member.testing.TestCluster;
+import io.tidemark.raftcore.LogLayout;
+import io.tidemark.raftcore.PeerIds;
 import io.tidemark.raftcore.fixtures.FakeRaftPeer;
 import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.peer.PeerRpcMethods;
-import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.ratis.transport.TimelineHeader;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -79,7 +80,7 @@ final class PeerPortLimitsTest {
   void start() {
     cluster = new TestCluster(directory, 3);
     port = cluster.start(0).peerPort();
-    group = RatisNode.group(cluster.initialMemberConfig(0).clusterId());
+    group = LogLayout.groupId(cluster.initialMemberConfig(0).clusterId());
     channel = cluster.openPeerChannel(port);
   }
 
@@ -221,7 +222,7 @@ final class PeerPortLimitsTest {
       DescribeClusterResponse probe =
           DiscoveryRpc.describe(channel, DescribeClusterRequest.getDefaultInstance(), timeoutNanos)
               .get();
-      assertEquals(id(0), RatisNode.peerId(probe.getMemberId()));
+      assertEquals(id(0), PeerIds.of(probe.getMemberId()));
     }
   }
 
@@ -238,7 +239,7 @@ final class PeerPortLimitsTest {
   }
 
   private String id(int member) {
-    return RatisNode.peerId(cluster.initialMembers().get(member).id());
+    return PeerIds.of(cluster.initialMembers().get(member).id());
   }
 
   private RaftServerProtocolServiceBlockingStub stub() {

@@ -14,13 +14,13 @@ import io.tidemark.api.logpb.RaiseFeatureLevelRequest;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.testing.TestCluster;
+import io.tidemark.raftcore.LogLayout;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.peer.PeerRpcMethods;
 import io.tidemark.raftcore.peer.ReverseStreamRegistry;
 import io.tidemark.raftcore.peer.SubmitResult;
-import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.cluster.MemberChanges;
 import io.tidemark.statemachine.command.BatchId;
@@ -164,7 +164,7 @@ class LargeProposalsTest {
       int port = config.listenPeerUrls().get(0).getPort();
       long timeout = TimeUnit.SECONDS.toNanos(30);
       long committed = cluster.committedIndex(0);
-      PeerRpcMethods methods = new PeerRpcMethods(RatisNode.group(config.clusterId()));
+      PeerRpcMethods methods = new PeerRpcMethods(LogLayout.groupId(config.clusterId()));
       try (PeerClient peer =
           new PeerClient(
               methods,

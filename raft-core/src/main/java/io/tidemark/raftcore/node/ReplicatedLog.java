@@ -10,8 +10,13 @@ import io.tidemark.api.peerpb.ReadIndexRequest;
 import io.tidemark.api.peerpb.ReadIndexResponse;
 import io.tidemark.common.concurrent.OnDemandTimer;
 import io.tidemark.raftcore.CheckpointSource;
+import io.tidemark.raftcore.Leadership;
+import io.tidemark.raftcore.LogLayout;
+import io.tidemark.raftcore.LogReader;
+import io.tidemark.raftcore.PeerIds;
 import io.tidemark.raftcore.RaftEventListener;
 import io.tidemark.raftcore.ReplicatedStateMachine;
+import io.tidemark.raftcore.ReplicationGroup;
 import io.tidemark.raftcore.config.RaftNodeConfig;
 import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
@@ -24,12 +29,12 @@ import io.tidemark.raftcore.peer.ReverseStreamDialer;
 import io.tidemark.raftcore.peer.ReverseStreamRegistry;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.ratis.RatisNode;
-import io.tidemark.raftcore.ratis.rpc.PeerIds;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.raftcore.readindex.NotLeaderException;
 import java.io.IOException;
+import java.net.URI;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -44,6 +49,9 @@ import java.util.function.UnaryOperator;
  * proposals and ReadIndex requests to the leader, and passes committed entries to a {@link
  * ReplicatedStateMachine}.
  *
+ * <p>It is the only way into a running log. {@link #leadership} tells who leads, {@link #group} who
+ * follows and how closely, and {@link #entries} what the log holds.
+ *
  * <p>The application drives its clock: it calls {@link #tick} and {@link #maintainConnections} on
  * the timer thread. Thread-safe otherwise; only {@link #start}, {@link #stop} and {@link #close}
  * block.
@@ -57,7 +65,10 @@ public final class ReplicatedLog implements AutoCloseable {
    */
   public record Threads(ScheduledExecutorService timer, Executor background) {}
 
+  private final String self;
   private final RaftNodeConfig config;
+  private final PeerAddressBook addressBook;
+  private final PeerTransport transport;
   private final PeerRpcMethods methods;
   private final PeerMetrics peerMetrics;
   private final RatisNode node;
@@ -83,9 +94,11 @@ public final class ReplicatedLog implements AutoCloseable {
       MetricRegistry registry,
       SnapshotMetrics snapshotMetrics)
       throws IOException {
-    String self = RatisNode.peerId(config.memberId());
+    this.self = PeerIds.of(config.memberId());
     this.config = config;
-    this.methods = new PeerRpcMethods(RatisNode.group(config.clusterId()));
+    this.addressBook = addressBook;
+    this.transport = transport;
+    this.methods = new PeerRpcMethods(LogLayout.groupId(config.clusterId()));
     this.peerMetrics = new PeerMetrics(registry, self);
     TidemarkMetricRegistries.register(self, registry);
     try {
@@ -104,7 +117,9 @@ public final class ReplicatedLog implements AutoCloseable {
     }
     this.reverseStreams =
         new ReverseStreamRegistry(methods, self, addressBook::contains, config.electionTimeout());
-    this.peers = new PeerClient(methods, node::openChannel, reverseStreams, peerMetrics);
+    this.peers =
+        new PeerClient(
+            methods, peer -> transport.openChannel(addressBook, peer), reverseStreams, peerMetrics);
     this.reverseDialer = new ReverseStreamDialer(methods, self, peers);
     this.readIndexTimer =
         new OnDemandTimer(
@@ -146,9 +161,36 @@ public final class ReplicatedLog implements AutoCloseable {
         List.of(unary.build(), reverseStreams.service(leaderMethods)));
   }
 
-  /** Returns the Raft state of this member, and the operations of a leader. */
-  public RatisNode node() {
-    return node;
+  /** Returns this member's {@linkplain PeerIds peer ID}. */
+  public String peerId() {
+    return self;
+  }
+
+  public Leadership leadership() {
+    return node.leadership();
+  }
+
+  public ReplicationGroup group() {
+    return node.group();
+  }
+
+  public LogReader entries() {
+    return node.entries();
+  }
+
+  /** Returns the names of the members, and the peer URLs that this member dials. */
+  public PeerAddressBook addressBook() {
+    return addressBook;
+  }
+
+  /** Returns the bound peer port, or -1 for a Unix socket. */
+  public int peerPort() {
+    return node.peerPort();
+  }
+
+  /** Opens a channel to whichever process a peer URL now leads to. The caller shuts it down. */
+  public ManagedChannel openChannel(URI peerUrl) {
+    return transport.openChannel(peerUrl, addressBook.addressMapper());
   }
 
   /** Returns the client for the methods of the {@link PeerServices}. */
@@ -166,9 +208,17 @@ public final class ReplicatedLog implements AutoCloseable {
    */
   public CompletableFuture<SubmitResult> propose(
       String leader, ByteString entry, long timeoutNanos) {
-    return leader.equals(node.id())
+    return leader.equals(self)
         ? node.submit(beforeAppend.apply(entry))
         : peers.forward(leader, entry, timeoutNanos);
+  }
+
+  /**
+   * Like {@link #propose}, for an entry that the leader itself has made. It is appended unchanged,
+   * and rejected unless this member is the leader.
+   */
+  public CompletableFuture<SubmitResult> proposeAsLeader(ByteString entry) {
+    return node.submit(entry);
   }
 
   /**
@@ -176,15 +226,15 @@ public final class ReplicatedLog implements AutoCloseable {
    * fails if there is no leader or the request does not reach it.
    */
   public CompletableFuture<Long> readIndex(long timeoutNanos) {
-    String leader = node.leader();
+    String leader = leadership().leader();
     if (leader == null) {
       return CompletableFuture.failedFuture(new NotLeaderException());
     }
-    return leader.equals(node.id())
+    return leader.equals(self)
         ? readIndexAsLeader()
         : peers.readIndex(
             leader,
-            ReadIndexRequest.newBuilder().setPeerId(node.id()).setTerm(node.term()).build(),
+            ReadIndexRequest.newBuilder().setPeerId(self).setTerm(leadership().term()).build(),
             timeoutNanos);
   }
 
@@ -194,21 +244,29 @@ public final class ReplicatedLog implements AutoCloseable {
   }
 
   /**
-   * Polls what Ratis has no events for: a lost leader, silent followers and a stalled log. Must be
-   * called at least once per heartbeat interval.
+   * Takes a snapshot if a new member would have to apply many entries after the latest one. Must be
+   * called on the apply thread.
+   */
+  public void onMembersChanged() {
+    node.snapshotter().onMembersChanged();
+  }
+
+  /** Replaces the latest snapshot in the background, to free files that the store has deleted. */
+  public void replaceSnapshot() {
+    node.snapshotter().replaceLatest();
+  }
+
+  /**
+   * Checks for a lost leader, silent followers and a stalled log. Must be called at least once per
+   * heartbeat interval.
    */
   public void tick() {
-    node.leadershipTransfers().checkQuorum();
-    node.leadershipTransfers().checkLogStall();
-    node.logLeaderChange();
+    node.tick();
   }
 
   /** Must be called on the timer thread after {@link RaftEventListener#onLeadershipChanged}. */
   public void onLeadershipChanged() {
-    node.logLeaderChange();
-    if (!node.isLeader()) {
-      node.readIndexCoordinator().onLeadershipLost();
-    }
+    node.onLeadershipChanged();
   }
 
   /**
@@ -220,7 +278,8 @@ public final class ReplicatedLog implements AutoCloseable {
       peers.connect(channel, config.electionTimeout().toNanos() / 2);
     }
     peers.tick();
-    reverseDialer.maintain(otherMembers.stream().map(RatisNode::peerId).toList(), node.isLeader());
+    reverseDialer.maintain(
+        otherMembers.stream().map(PeerIds::of).toList(), leadership().isLeader());
     forgetRemovedPeers();
   }
 
@@ -228,10 +287,14 @@ public final class ReplicatedLog implements AutoCloseable {
   private void forgetRemovedPeers() {
     node.removePeers(isRemoved);
     peers.removePeers(isRemoved);
-    if (node.addressBook().removePeers(isRemoved)
-        || peerMetrics.peerIds().stream().anyMatch(isRemoved)) {
+    if (addressBook.removePeers(isRemoved) || peerMetrics.peerIds().stream().anyMatch(isRemoved)) {
       peerMetrics.removePeers(isRemoved);
     }
+  }
+
+  /** Announces {@link #stop}, so that the end of the log is no longer reported as a fatal error. */
+  public void expectStop() {
+    node.expectClose();
   }
 
   /**
@@ -248,7 +311,12 @@ public final class ReplicatedLog implements AutoCloseable {
   public void close() {
     stop();
     peers.close();
-    TidemarkMetricRegistries.unregister(node.id());
+    TidemarkMetricRegistries.unregister(self);
+  }
+
+  /** Lets this module's tests reach Ratis. */
+  RatisNode node() {
+    return node;
   }
 
   private CompletableFuture<ForwardResponse> onForward(

@@ -1,4 +1,4 @@
-/** The entry point of the module: one member's end of the replicated log. */
+/** The entry points of the module: the log of a running member, and that of a stopped one. */
 @NullMarked
 package io.tidemark.raftcore.node;
 

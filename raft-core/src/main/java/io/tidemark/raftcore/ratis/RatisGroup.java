@@ -6,14 +6,19 @@ import com.google.protobuf.ByteString;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.raftcore.ConfState;
+import io.tidemark.raftcore.PeerIds;
 import io.tidemark.raftcore.ReplicationGroup;
 import io.tidemark.raftcore.ratis.configuration.ConfigurationEntries;
 import io.tidemark.raftcore.ratis.election.ElectionDriver;
+import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
 import io.tidemark.raftcore.ratis.replication.InlineLogAppender;
 import io.tidemark.raftcore.ratis.replication.LogAppenderRegistry;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -26,20 +31,20 @@ import org.jspecify.annotations.Nullable;
 final class RatisGroup implements ReplicationGroup {
   private static final double LEARNER_READY_RATIO = 0.9; // same as etcd
 
-  private final RatisNode node;
+  private final DivisionLeadership local;
   private final RaftServer.Division division;
   private final ElectionDriver elections;
   private final LogAppenderRegistry appenders;
   private final Duration electionTimeout;
+  private volatile boolean readReplica;
 
   RatisGroup(
-      RatisNode node,
-      RaftServer.Division division,
+      DivisionLeadership local,
       ElectionDriver elections,
       LogAppenderRegistry appenders,
       Duration electionTimeout) {
-    this.node = node;
-    this.division = division;
+    this.local = local;
+    this.division = local.division();
     this.elections = elections;
     this.appenders = appenders;
     this.electionTimeout = electionTimeout;
@@ -47,7 +52,7 @@ final class RatisGroup implements ReplicationGroup {
 
   @Override
   public boolean isLeaderReady() {
-    return node.readyLeaderTerm() >= 0;
+    return local.readyLeaderTerm() >= 0;
   }
 
   @Override
@@ -80,7 +85,7 @@ final class RatisGroup implements ReplicationGroup {
       Failpoint.BEFORE_LEADER_APPEND.hit();
       index = log.getNextIndex();
       Futures.logFailure(
-          log.appendEntry(ConfigurationEntries.encode(node.term(), index, next, command)));
+          log.appendEntry(ConfigurationEntries.encode(local.term(), index, next, command)));
     }
     appenders.notifyAppenders();
     return OptionalLong.of(index);
@@ -115,7 +120,24 @@ final class RatisGroup implements ReplicationGroup {
     return appender != null && appender.matchIndex() >= index;
   }
 
+  @Override
+  public Map<String, Long> matchIndexes() {
+    return local.isLeader() ? appenders.matchIndexes() : Map.of();
+  }
+
+  @Override
+  public void setReadReplicas(Set<Long> ids) {
+    Set<String> peerIds = ids.stream().map(PeerIds::of).collect(Collectors.toSet());
+    appenders.setReadReplicas(peerIds);
+    readReplica = peerIds.contains(local.peerId());
+  }
+
+  @Override
+  public boolean isReadReplica() {
+    return readReplica;
+  }
+
   private @Nullable InlineLogAppender appenderOf(long id) {
-    return appenders.get(RatisNode.peerId(id));
+    return appenders.get(PeerIds.of(id));
   }
 }

@@ -12,6 +12,10 @@ import io.tidemark.common.io.Volumes;
 import io.tidemark.common.log.LogPosition;
 import io.tidemark.raftcore.CheckpointSource;
 import io.tidemark.raftcore.ConfState;
+import io.tidemark.raftcore.Leadership;
+import io.tidemark.raftcore.LogLayout;
+import io.tidemark.raftcore.LogReader;
+import io.tidemark.raftcore.PeerIds;
 import io.tidemark.raftcore.RaftEventListener;
 import io.tidemark.raftcore.ReplicatedStateMachine;
 import io.tidemark.raftcore.ReplicationGroup;
@@ -42,11 +46,9 @@ import io.tidemark.raftcore.ratis.log.LogSyncer;
 import io.tidemark.raftcore.ratis.replication.AppliedPositionFile;
 import io.tidemark.raftcore.ratis.replication.DivergenceDetector;
 import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
-import io.tidemark.raftcore.ratis.replication.LeaderCommitTracker;
 import io.tidemark.raftcore.ratis.replication.LeaderHistory;
 import io.tidemark.raftcore.ratis.replication.LogAppenderRegistry;
 import io.tidemark.raftcore.ratis.rpc.LocalRequestFactory;
-import io.tidemark.raftcore.ratis.rpc.PeerIds;
 import io.tidemark.raftcore.ratis.rpc.TermFence;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
@@ -70,22 +72,17 @@ import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import io.tidemark.raftcore.snapshot.Snapshotter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -95,7 +92,6 @@ import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageDirectory;
@@ -103,8 +99,8 @@ import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps the Ratis server of one member: submits entries, reports the Raft state and purges the log.
- * Comparable to etcd's {@code raftNode}.
+ * Assembles, starts and closes the Ratis server of one member, and submits entries to it.
+ * Comparable to etcd's {@code raftNode}. Other modules reach it only through {@code ReplicatedLog}.
  *
  * <p>Thread-safe. Only {@link #start}, {@link #confState} and {@link #close} block.
  */
@@ -126,25 +122,22 @@ public final class RatisNode {
   private final PeerServer peerServer;
   private final RatisThreadGroup threads;
   private final RaftServer server;
-  private volatile @Nullable HardStateWriter hardState;
-  private final AtomicReference<@Nullable LeaderContact> newestContact = new AtomicReference<>();
   private final RaftServer.Division division;
   private final DivisionLog log;
   private final DurableIndexFile durableIndexFile;
   private final LogFlushTracker flushTracker = new LogFlushTracker();
-  private final DivisionLeadership leadership;
+  private final DivisionLeadership local;
   private final LocalRequestFactory requests;
   private final LeadershipTransferManager leadershipTransfers;
-  private final LeaderCommitTracker leaderCommitTracker;
   private final ElectionControl control;
   private final TermFence fence = new TermFence();
-  private final ElectionLogger electionLog;
   private final ElectionDriver elections;
   private final ReadIndexCoordinator readIndexCoordinator;
   private final RatisGroup ratisGroup;
+  private final RatisLeadership leadership;
+  private final LogReader entries;
   private final ExecutorService snapshotFsyncExecutor;
   private final Supplier<Boolean> closeOnce = Suppliers.memoize(this::closeServer);
-  private volatile boolean readReplica;
 
   /** The last term that this process has made durable. Guarded by Ratis's server lock. */
   private long durableTerm = -1;
@@ -166,9 +159,9 @@ public final class RatisNode {
       SnapshotMetrics snapshotMetrics)
       throws IOException {
     this.config = config;
-    this.id = peerId(config.memberId());
-    this.group = group(config.clusterId());
-    this.groupDirectory = groupDirectory(config.directory(), config.clusterId());
+    this.id = PeerIds.of(config.memberId());
+    this.group = LogLayout.groupId(config.clusterId());
+    this.groupDirectory = LogLayout.groupDirectory(config.directory(), config.clusterId());
     this.store = store;
     this.transport = transport;
     this.addressBook = addressBook;
@@ -201,21 +194,22 @@ public final class RatisNode {
     this.log = new DivisionLog(division, snapshots, groupDirectory);
     log.registerGauges(snapshotMetrics);
     this.durableIndexFile = new DurableIndexFile(logDirectory());
-    this.leadership = new DivisionLeadership(division, appenders);
+    this.local = new DivisionLeadership(division, appenders);
     this.requests = new LocalRequestFactory(RaftPeerId.valueOf(id), RaftGroupId.valueOf(group));
     this.leadershipTransfers =
         new LeadershipTransferManager(
             server,
             division,
             requests,
-            leadership,
+            local,
             appenders,
             config.heartbeatInterval(),
             config.electionTimeout());
     this.control =
         new ElectionControl(
             division, stateMachine::appliedConfState, appenders::stop, this::fsyncVote);
-    this.electionLog = new ElectionLogger(id, this::leader, addressBook::name);
+    ElectionLogger electionLog =
+        new ElectionLogger(id, () -> leadership().leader(), addressBook::name);
     this.elections =
         new ElectionDriver(
             config,
@@ -225,11 +219,17 @@ public final class RatisNode {
                 server, RaftGroupId.valueOf(group), this::openChannel, config.electionTimeout()),
             electionLog,
             e -> stateMachine.events().onFatalError("electing a leader", e));
-    this.leaderCommitTracker =
-        new LeaderCommitTracker(division, leadership, elections::silenceNanos);
-    this.readIndexCoordinator = new ReadIndexCoordinator(leadership);
-    this.ratisGroup =
-        new RatisGroup(this, division, elections, appenders, config.electionTimeout());
+    this.readIndexCoordinator = new ReadIndexCoordinator(local);
+    this.ratisGroup = new RatisGroup(local, elections, appenders, config.electionTimeout());
+    this.leadership =
+        new RatisLeadership(
+            local,
+            elections,
+            electionLog,
+            leadershipTransfers,
+            ratisGroup::isReadReplica,
+            config.electionTimeout());
+    this.entries = new RatisLogReader(division, log, control, flushTracker);
     appenders.attach(readIndexCoordinator);
   }
 
@@ -258,7 +258,7 @@ public final class RatisNode {
             group,
             id,
             addressBook::contains,
-            sender -> services.isRemoved().test(memberId(sender)),
+            sender -> services.isRemoved().test(PeerIds.memberId(sender)),
             timeline,
             peerMetrics);
     LogWorkerDrain drain = new LogWorkerDrain(division);
@@ -272,10 +272,10 @@ public final class RatisNode {
                 store::applied,
                 appliedPositionFile.atStart(),
                 error -> events.onFatalError("replicating", new WrongClusterException(error))),
-            leadership,
+            local,
             new ApplyBacklog(appliedIndex, config.heap().applyBacklogBytes()),
             elections,
-            this::onLeaderContact);
+            leadership::onLeaderContact);
     VoteHandler votes = new VoteHandler(validator, fence, elections);
     SnapshotHandler snapshotChunks =
         new SnapshotHandler(
@@ -294,9 +294,9 @@ public final class RatisNode {
     Files.deleteIfExists(logDirectory().resolve("raft-meta.conf"));
     HardStateWriter.initialize(logDirectory());
     log.open(() -> threads.start(server));
-    hardState =
+    leadership.attach(
         HardStateWriter.install(
-            division, e -> events.onFatalError("persisting the term and vote", e));
+            division, e -> events.onFatalError("persisting the term and vote", e)));
     flushIndexGuard.install(division.getRaftLog());
     StateMachineUpdaterFix updater = StateMachineUpdaterFix.install(division);
     stateMachine.beforeUnexpectedClose(() ->
@@ -337,11 +337,6 @@ public final class RatisNode {
             snapshotFsyncExecutor.execute(() -> peerMetrics.snapshotFsyncSeconds().time(fsync)));
   }
 
-  /** Returns {@link DivisionLog#lastIndexAtStart}. */
-  public long lastIndexAtStart() {
-    return log.lastIndexAtStart();
-  }
-
   private Path logDirectory() {
     return groupDirectory.resolve(RaftStorageDirectory.CURRENT_DIR_NAME);
   }
@@ -359,12 +354,12 @@ public final class RatisNode {
       stateMachine.events().onFatalError("persisting the term and vote", e);
       throw new UncheckedIOException(e);
     }
-    durableTerm = term();
+    durableTerm = local.term();
   }
 
   /** A member that has voted in the term must not keep its leader waiting for another fsync. */
   private void fsyncNewTerm() {
-    if (term() != durableTerm) {
+    if (local.term() != durableTerm) {
       fsyncVote();
     }
   }
@@ -381,7 +376,7 @@ public final class RatisNode {
           .setServerId(RaftPeerId.valueOf(id))
           .setGroup(RaftGroup.valueOf(RaftGroupId.valueOf(group)))
           .setStateMachine(stateMachine)
-          .setProperties(RatisProperties.of(config, storageDirectory(config.directory())))
+          .setProperties(RatisProperties.of(config, LogLayout.storageDirectory(config.directory())))
           .setParameters(parameters)
           .setThreadGroup(threads)
           .setOption(RaftStorage.StartupOption.RECOVER)
@@ -402,68 +397,30 @@ public final class RatisNode {
     }
   }
 
-  /** Converts a member ID to its Ratis peer ID, which is the ID in hexadecimal. */
-  public static String peerId(long memberId) {
-    return PeerIds.of(memberId);
-  }
-
-  /** Converts a Ratis peer ID to a member ID. */
-  public static long memberId(String peerId) {
-    return PeerIds.memberId(peerId);
-  }
-
-  /** Returns the Ratis group ID for a cluster ID. */
-  public static UUID group(long clusterId) {
-    return new UUID(0x7469_6465_6d61_4000L, 0x8000_0000_0000_0000L ^ clusterId);
-  }
-
-  /**
-   * Returns the directory of the log and the snapshots within a {@link RaftNodeConfig#directory}.
-   */
+  /** See {@link LogLayout#groupDirectory}. */
   public static Path groupDirectory(Path directory, long clusterId) {
-    return storageDirectory(directory).resolve(group(clusterId).toString());
+    return LogLayout.groupDirectory(directory, clusterId);
   }
 
-  /** Returns the parent of the {@link #groupDirectory}. */
+  /** See {@link LogLayout#storageDirectory}. */
   public static Path storageDirectory(Path directory) {
-    return directory.resolve("raft");
+    return LogLayout.storageDirectory(directory);
   }
 
-  /** Opens a channel to a member's peer port. */
-  public ManagedChannel openChannel(String peerId) {
+  private ManagedChannel openChannel(String peerId) {
     return transport.openChannel(addressBook, peerId);
   }
 
-  /** Opens a channel to whichever process a peer URL now leads to. The caller shuts it down. */
-  public ManagedChannel openChannel(URI peerUrl) {
-    return transport.openChannel(peerUrl, addressBook.addressMapper());
+  public Leadership leadership() {
+    return leadership;
   }
 
-  /**
-   * Returns a future that completes on the log worker when the current log flush ends. It is
-   * already complete if no flush is in progress.
-   */
-  public CompletableFuture<Void> logFlushed() {
-    return flushTracker.completion();
-  }
-
-  public LogReader logReader() {
-    return new LogReader(division);
-  }
-
-  /** Returns the last entry of the log or of a snapshot, or (0, 0). */
-  public LogPosition lastEntry() {
-    return control.lastEntry();
-  }
-
-  /** Returns the view of the Raft configuration and of follower progress. */
   public ReplicationGroup group() {
     return ratisGroup;
   }
 
-  /** Returns the peer URLs that this member dials. */
-  public PeerAddressBook addressBook() {
-    return addressBook;
+  public LogReader entries() {
+    return entries;
   }
 
   /** Returns the bound peer port, or -1 for a Unix socket. */
@@ -471,85 +428,24 @@ public final class RatisNode {
     return peerServer.isUnix() ? -1 : peerServer.port();
   }
 
-  /** Returns this member's Ratis peer ID. */
-  public String id() {
-    return id;
-  }
-
   /** Returns the coordinator of the ReadIndex rounds that this member runs as the leader. */
   public ReadIndexCoordinator readIndexCoordinator() {
     return readIndexCoordinator;
   }
 
-  /** Sets the IDs of the members that are read replicas, which may include this member. */
-  public void setReadReplicas(Set<Long> memberIds) {
-    Set<String> peerIds = memberIds.stream().map(RatisNode::peerId).collect(Collectors.toSet());
-    appenders.setReadReplicas(peerIds);
-    readReplica = peerIds.contains(id);
-  }
-
-  /** Returns whether this member is a read replica. */
-  public boolean isReadReplica() {
-    return readReplica;
-  }
-
-  /** A voter notices the loss of its leader, but a learner keeps its leader, as in etcd. */
-  private long replicaSilenceNanos() {
-    return readReplica ? elections.silenceNanos() : 0;
-  }
-
-  /**
-   * Returns the peer ID of the current leader, or null if there is none or Ratis has stopped. A
-   * read replica has no leader after two election timeouts without contact, as a voter would.
-   */
-  public @Nullable String leader() {
-    DivisionInfo info = division.getInfo();
-    if (!info.isAlive() || replicaSilenceNanos() > 2 * config.electionTimeout().toNanos()) {
-      return null;
-    }
-    RaftPeerId leader = info.getLeaderId();
-    return leader == null ? null : leader.toString();
-  }
-
-  /**
-   * Returns {@link #leader}, or the leader that this member has last heard from while its disk
-   * keeps it from entering a new term. Does not block.
-   */
-  public @Nullable String newestLeader() {
-    LeaderContact contact = newestContact.get();
-    HardStateWriter writer = hardState;
-    return contact != null && (contact.term() > term() || (writer != null && writer.isWriting()))
-        ? contact.leader()
-        : leader();
-  }
-
-  private void onLeaderContact(String leader, long term) {
-    newestContact.updateAndGet(
-        known -> known == null || known.term() < term ? new LeaderContact(leader, term) : known);
-  }
-
-  private record LeaderContact(String leader, long term) {}
-
-  /** Returns whether this member is the leader, even if it is not ready to serve yet. */
-  public boolean isLeader() {
-    return leadership.isLeader();
-  }
-
-  /** Returns whether this member is a candidate or pre-candidate. */
-  public boolean isCandidate() {
-    Election.Role role = elections.role();
-    return elections.isRunning()
-        && (role == Election.Role.PRE_CANDIDATE || role == Election.Role.CANDIDATE);
-  }
-
-  /** Logs a change of the role, term or leader, not all of which Ratis reports. */
-  public void logLeaderChange() {
+  /** Polls what Ratis has no events for: a lost leader, silent followers and a stalled log. */
+  public void tick() {
+    leadershipTransfers.checkQuorum();
+    leadershipTransfers.checkLogStall();
     elections.logChanges();
   }
 
-  /** Returns the number of leaders that this member has seen since it started. */
-  public long leaderChanges() {
-    return electionLog.leaderChanges();
+  /** Logs the change, and fails the ReadIndex rounds of a leadership that has ended. */
+  public void onLeadershipChanged() {
+    elections.logChanges();
+    if (!local.isLeader()) {
+      readIndexCoordinator.onLeadershipLost();
+    }
   }
 
   /** Returns whether Ratis has started and is not closing. */
@@ -557,44 +453,16 @@ public final class RatisNode {
     return division.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING;
   }
 
-  /**
-   * Returns the match index of each follower by peer ID, or an empty map if this member is not the
-   * leader.
-   */
-  public Map<String, Long> matchIndexes() {
-    return isLeader() ? appenders.matchIndexes() : Map.of();
-  }
-
-  /** Returns the current Raft term. */
-  public long term() {
-    return division.getInfo().getCurrentTerm();
-  }
-
-  /** Returns this member's commit index. */
-  public long commitIndex() {
-    return division.getRaftLog().getLastCommittedIndex();
-  }
-
   /** Returns the configuration by which this member campaigns. May block on disk I/O. */
   public ConfState confState() {
     return Election.configuration(control.state());
-  }
-
-  /** Returns the tracker of the leader's commit index as seen by this member. */
-  public LeaderCommitTracker leaderCommitTracker() {
-    return leaderCommitTracker;
-  }
-
-  /** Returns the manager of leadership transfers and step-downs. */
-  public LeadershipTransferManager leadershipTransfers() {
-    return leadershipTransfers;
   }
 
   /** Returns the channels that this member needs as a candidate and as the leader. */
   public List<ManagedChannel> channelsToVoters() {
     return stateMachine.appliedConfState().voters().stream()
         .filter(voter -> voter != config.memberId())
-        .map(voter -> RaftTransport.channels(server, RaftPeerId.valueOf(peerId(voter))))
+        .map(voter -> RaftTransport.channels(server, RaftPeerId.valueOf(PeerIds.of(voter))))
         .flatMap(channels -> Stream.of(channels.entries(), channels.heartbeats()))
         .toList();
   }
@@ -605,14 +473,6 @@ public final class RatisNode {
     snapshots.pins().removePeers(ids);
     RaftTransport.removePeers(server, ids);
     ConfigurationPurger.purge(division, ids);
-  }
-
-  /**
-   * Returns the term in which this member is a leader that has applied all earlier entries, or -1.
-   */
-  public long readyLeaderTerm() {
-    long termBefore = term();
-    return leadership.isLeaderReady() && term() == termBefore ? termBefore : -1;
   }
 
   /**
@@ -689,6 +549,11 @@ public final class RatisNode {
     durableIndexFile.close();
     appliedPositionFile.close();
     return logClosed;
+  }
+
+  /** Lets tests see why a leader steps down. */
+  LeadershipTransferManager leadershipTransfers() {
+    return leadershipTransfers;
   }
 
   /** Lets tests send requests to Ratis itself. */

@@ -25,7 +25,7 @@ final class ReverseStreamTest {
       int leader = cluster.awaitLeader(-1);
       int follower = 1 - leader;
       URI closedPort = URI.create("http://127.0.0.1:" + FreePorts.take());
-      cluster.node(follower).addressBook().put(cluster.peerId(leader), List.of(closedPort));
+      cluster.log(follower).addressBook().put(cluster.peerId(leader), List.of(closedPort));
       ToyCluster.await(
           "the follower to lose its connections",
           () ->

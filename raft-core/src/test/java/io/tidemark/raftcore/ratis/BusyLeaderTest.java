@@ -36,7 +36,7 @@ final class BusyLeaderTest {
           () -> {
             var unused = node.submit(ByteString.copyFromUtf8("next"));
             LockSupport.parkNanos(PROPOSAL_INTERVAL_NANOS);
-            return !node.isLeader();
+            return !node.leadership().isLeader();
           });
 
       assertEquals(SubmitResult.UNKNOWN, first.join());

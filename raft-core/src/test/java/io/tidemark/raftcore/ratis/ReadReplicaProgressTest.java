@@ -21,17 +21,18 @@ final class ReadReplicaProgressTest {
     try (ToyCluster cluster = new ToyCluster(directory, 1).startAll()) {
       addReadReplica(cluster);
       cluster.committedIndex(1);
-      assertEquals(cluster.peerId(0), cluster.node(1).leader());
+      assertEquals(cluster.peerId(0), cluster.leadership(1).leader());
 
       cluster.abort(0);
 
-      ToyCluster.await("the replica to have no leader", () -> cluster.node(1).leader() == null);
+      ToyCluster.await(
+          "the replica to have no leader", () -> cluster.leadership(1).leader() == null);
     }
   }
 
   private static void addReadReplica(ToyCluster cluster) {
     Set<Long> replicas = Set.of(cluster.id(cluster.startNewNode()));
-    cluster.runningNodes().forEach(i -> cluster.node(i).setReadReplicas(replicas));
+    cluster.runningNodes().forEach(i -> cluster.log(i).group().setReadReplicas(replicas));
     cluster.configure(Set.of(0), Set.of(1));
   }
 }

@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import com.google.protobuf.ByteString;
+import io.tidemark.raftcore.LogLayout;
 import io.tidemark.raftcore.fixtures.FakeRaftPeer;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.ratis.election.LeadershipTransferManager;
@@ -52,7 +53,7 @@ final class StalledDiskTest {
 
       RatisNode node = cluster.node(leader);
       assertTrue(node.leadershipTransfers().lostQuorumInCurrentTerm());
-      ToyCluster.await("the leader to step down", () -> !node.isLeader());
+      ToyCluster.await("the leader to step down", () -> !node.leadership().isLeader());
     }
   }
 
@@ -87,7 +88,7 @@ final class StalledDiskTest {
         Stall stall = new Stall()) {
       int leader = cluster.awaitLeader(-1);
       int follower = (leader + 1) % 3;
-      long term = cluster.node(leader).term();
+      long term = cluster.leadership(leader).term();
       long last = cluster.committedIndex(follower);
       stall.blockLogWorker(cluster, follower);
       try (FakeRaftPeer newStream = new FakeRaftPeer(cluster, leader, term, follower)) {
@@ -120,7 +121,7 @@ final class StalledDiskTest {
     }
 
     void blockLogWorker(ToyCluster cluster, int i) throws IOException {
-      RaftGroupId group = RaftGroupId.valueOf(RatisNode.group(cluster.clusterId()));
+      RaftGroupId group = RaftGroupId.valueOf(LogLayout.groupId(cluster.clusterId()));
       ((RatisStateMachineAdapter) cluster.node(i).server().getDivision(group).getStateMachine())
           .beforeEachFlush(this::block);
     }

@@ -7,14 +7,17 @@ import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.raftcore.ConfState;
+import io.tidemark.raftcore.Leadership;
+import io.tidemark.raftcore.LeadershipTransferResult;
+import io.tidemark.raftcore.PeerIds;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.config.RaftNodeConfig;
 import io.tidemark.raftcore.fixtures.LocalCluster;
+import io.tidemark.raftcore.node.RatisAccess;
 import io.tidemark.raftcore.node.ReplicatedLog;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.ratis.RatisNode;
-import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.ratis.transport.TimelineHeader;
 import java.io.IOException;
@@ -90,7 +93,7 @@ public final class ToyCluster extends LocalCluster {
   public void start(int i) {
     PeerAddressBook addressBook =
         new PeerAddressBook(new TimelineHeader(this::timeline), address -> route(i, address));
-    peers.forEach(peer -> addressBook.put(RatisNode.peerId(peer.id()), peer.peerUrls()));
+    peers.forEach(peer -> addressBook.put(PeerIds.of(peer.id()), peer.peerUrls()));
     try {
       ToyNode node =
           new ToyNode(
@@ -213,8 +216,8 @@ public final class ToyCluster extends LocalCluster {
         () -> {
           found[0] =
               runningNodes().stream()
-                  .filter(i -> node(i).readyLeaderTerm() >= 0)
-                  .max(Comparator.comparingLong(i -> node(i).term()))
+                  .filter(i -> leadership(i).readyLeaderTerm() >= 0)
+                  .max(Comparator.comparingLong(i -> leadership(i).term()))
                   .orElse(-1);
           return found[0] >= 0;
         });
@@ -235,13 +238,14 @@ public final class ToyCluster extends LocalCluster {
           if (!stateMachine.confState().equals(conf)) {
             var unused = beginChange(leader, voters, learners);
           }
-          while (node(leader).isLeader() && !node(leader).group().unappliedChanges().isEmpty()) {
+          while (leadership(leader).isLeader()
+              && !node(leader).group().unappliedChanges().isEmpty()) {
             LockSupport.parkNanos(1_000_000);
           }
           // A leader that removes itself steps down just before it applies the entry.
           await(
               "the committed entries",
-              () -> stateMachine.applied().index() >= node(leader).commitIndex());
+              () -> stateMachine.applied().index() >= log(leader).entries().commitIndex());
           return stateMachine.confState().equals(conf);
         });
   }
@@ -251,16 +255,13 @@ public final class ToyCluster extends LocalCluster {
    * successor, and knows nothing of that one's changes.
    */
   private boolean isDeposed(int leader) {
-    long term = node(leader).readyLeaderTerm();
+    long term = leadership(leader).readyLeaderTerm();
     return runningNodes().stream().anyMatch(i -> stateMachine(i).applied().term() > term);
   }
 
   /** Tries once to transfer leadership, and returns whether that succeeded. */
   public boolean transferLeadership(int leader, int transferee) {
-    return node(leader)
-            .leadershipTransfers()
-            .transferLeadership(peerId(transferee), Duration.ofSeconds(3))
-            .join()
+    return leadership(leader).transferTo(id(transferee), Duration.ofSeconds(3)).join()
         == LeadershipTransferResult.DONE;
   }
 
@@ -297,7 +298,7 @@ public final class ToyCluster extends LocalCluster {
     PeerInfo peer = newPeer(~id(0) + i, "new" + i);
     peers.add(peer);
     for (ToyNode node : running.values()) {
-      node.log.node().addressBook().put(RatisNode.peerId(peer.id()), peer.peerUrls());
+      node.log.addressBook().put(PeerIds.of(peer.id()), peer.peerUrls());
     }
     return i;
   }
@@ -320,7 +321,7 @@ public final class ToyCluster extends LocalCluster {
   }
 
   public String peerId(int i) {
-    return RatisNode.peerId(id(i));
+    return PeerIds.of(id(i));
   }
 
   public Path directoryOf(int i) {
@@ -336,7 +337,11 @@ public final class ToyCluster extends LocalCluster {
   }
 
   public RatisNode node(int i) {
-    return log(i).node();
+    return RatisAccess.node(log(i));
+  }
+
+  public Leadership leadership(int i) {
+    return log(i).leadership();
   }
 
   public ToyStateMachine stateMachine(int i) {
@@ -349,7 +354,7 @@ public final class ToyCluster extends LocalCluster {
 
   @Override
   protected boolean isLeader(int i) {
-    return running.containsKey(i) && peerId(i).equals(node(i).leader());
+    return running.containsKey(i) && peerId(i).equals(leadership(i).leader());
   }
 
   /** Proposes a line once, through node {@code i} to node {@code leader}. */
@@ -374,7 +379,7 @@ public final class ToyCluster extends LocalCluster {
     await(
         "a leader to apply the proposal",
         () -> {
-          String leader = node(i).leader();
+          String leader = leadership(i).leader();
           return leader != null && propose(i, leader, line) == SubmitResult.APPLIED;
         });
     await("the proposer to apply the line", () -> stateMachine(i).lines().contains(line));

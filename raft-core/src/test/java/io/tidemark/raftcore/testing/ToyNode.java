@@ -1,12 +1,12 @@
 package io.tidemark.raftcore.testing;
 
 import com.codahale.metrics.MetricRegistry;
+import io.tidemark.raftcore.PeerIds;
 import io.tidemark.raftcore.RaftEventListener;
 import io.tidemark.raftcore.config.RaftNodeConfig;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.node.ReplicatedLog;
 import io.tidemark.raftcore.peer.PeerServices;
-import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
 import io.tidemark.raftcore.ratis.transport.PeerTransport;
 import java.io.IOException;
@@ -48,7 +48,7 @@ final class ToyNode implements RaftEventListener {
     this.fatalErrors = fatalErrors;
     this.onElected = onElected;
     this.stateMachine = stateMachine;
-    this.transport = new PeerTransport(RatisNode.peerId(config.memberId()), null);
+    this.transport = new PeerTransport(PeerIds.of(config.memberId()), null);
     this.log =
         new ReplicatedLog(
             config,
@@ -92,8 +92,8 @@ final class ToyNode implements RaftEventListener {
 
   @Override
   public void onLeadershipChanged() {
-    long term = log.node().term(); // first, since a leadership ends before the term changes
-    if (log.node().isLeader() && log.node().term() == term) {
+    long term = log.leadership().term(); // first, since a leadership ends before the term changes
+    if (log.leadership().isLeader() && log.leadership().term() == term) {
       onElected.accept(term);
     }
     timer.execute(() -> run(log::onLeadershipChanged));
@@ -101,13 +101,13 @@ final class ToyNode implements RaftEventListener {
 
   @Override
   public void onGroupClosed() {
-    fatalErrors.accept(log.node().id() + ": Ratis closed the group");
+    fatalErrors.accept(log.peerId() + ": Ratis closed the group");
   }
 
   @Override
   public void onFatalError(String operation, Throwable cause) {
     transport.sockets().close();
     LoggerFactory.getLogger(ToyNode.class).error("fatal error while {}", operation, cause);
-    fatalErrors.accept(log.node().id() + " " + operation + ": " + cause);
+    fatalErrors.accept(log.peerId() + " " + operation + ": " + cause);
   }
 }

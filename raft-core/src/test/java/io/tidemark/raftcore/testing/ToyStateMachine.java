@@ -9,9 +9,9 @@ import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.common.log.LogPosition;
 import io.tidemark.raftcore.CheckpointSource;
 import io.tidemark.raftcore.ConfState;
+import io.tidemark.raftcore.LogLayout;
 import io.tidemark.raftcore.ReplicatedStateMachine;
 import io.tidemark.raftcore.config.RaftNodeConfig;
-import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.raftcore.snapshot.SnapshotFiles;
 import java.io.IOException;
@@ -61,7 +61,7 @@ public final class ToyStateMachine implements ReplicatedStateMachine, Checkpoint
     if (Files.exists(directory.resolve(FILE))) {
       load(directory);
     }
-    Path snapshots = RatisNode.groupDirectory(config.directory(), config.clusterId()).resolve("sm");
+    Path snapshots = LogLayout.groupDirectory(config.directory(), config.clusterId()).resolve("sm");
     for (SnapshotFiles.SnapshotDir snapshot : SnapshotFiles.list(snapshots)) {
       if (snapshot.position().index() > applied.index()) {
         load(snapshot.directory());

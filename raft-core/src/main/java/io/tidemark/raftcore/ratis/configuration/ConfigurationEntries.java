@@ -2,7 +2,7 @@ package io.tidemark.raftcore.ratis.configuration;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.raftcore.ConfState;
-import io.tidemark.raftcore.ratis.rpc.PeerIds;
+import io.tidemark.raftcore.PeerIds;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Base64;

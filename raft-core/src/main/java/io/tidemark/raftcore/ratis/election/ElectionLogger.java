@@ -1,9 +1,9 @@
 package io.tidemark.raftcore.ratis.election;
 
+import io.tidemark.raftcore.PeerIds;
 import io.tidemark.raftcore.election.Action;
 import io.tidemark.raftcore.election.Election.Role;
 import io.tidemark.raftcore.election.VoteRequest;
-import io.tidemark.raftcore.ratis.rpc.PeerIds;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;

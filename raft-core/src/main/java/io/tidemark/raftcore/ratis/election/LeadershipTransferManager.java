@@ -2,6 +2,7 @@ package io.tidemark.raftcore.ratis.election;
 
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.common.concurrent.Futures;
+import io.tidemark.raftcore.LeadershipTransferResult;
 import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
 import io.tidemark.raftcore.ratis.replication.InlineLogAppender;
 import io.tidemark.raftcore.ratis.replication.LogAppenderRegistry;

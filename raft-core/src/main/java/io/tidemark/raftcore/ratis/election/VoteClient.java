@@ -2,11 +2,11 @@ package io.tidemark.raftcore.ratis.election;
 
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
+import io.tidemark.raftcore.PeerIds;
 import io.tidemark.raftcore.election.Action;
 import io.tidemark.raftcore.election.VoteRequest;
 import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.peer.PeerRpcMethods;
-import io.tidemark.raftcore.ratis.rpc.PeerIds;
 import io.tidemark.raftcore.ratis.transport.RaftTransport;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

@@ -34,6 +34,12 @@ public final class DivisionLeadership implements LeadershipView {
     return division.getInfo().isAlive() && division.getInfo().isLeaderReady();
   }
 
+  /** Returns the term in which {@link #isLeaderReady} holds, or -1. */
+  public long readyLeaderTerm() {
+    long termBefore = term();
+    return isLeaderReady() && term() == termBefore ? termBefore : -1;
+  }
+
   /** Returns whether this member is the leader, even if it is not ready to serve yet. */
   public boolean isLeader() {
     DivisionInfo info = division.getInfo();

@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.ratis.replication;
 
+import io.tidemark.raftcore.Leadership.LeaderCommit;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
@@ -13,7 +14,7 @@ public final class LeaderCommitTracker {
   private final RaftServer.Division division;
   private final DivisionLeadership leadership;
   private final LongSupplier silenceNanos;
-  private volatile Observation last = new Observation(-1, System.nanoTime());
+  private volatile LeaderCommit last = new LeaderCommit(-1, System.nanoTime());
 
   /**
    * Creates the tracker.
@@ -27,25 +28,13 @@ public final class LeaderCommitTracker {
     this.leadership = leadership;
   }
 
-  /** A commit index and the {@link System#nanoTime} at which it was received. */
-  public record Observation(long commitIndex, long observedAtNanos) {
-    /** Returns the time since the commit index was received. */
-    public Duration age() {
-      return Duration.ofNanos(Math.max(0, System.nanoTime() - observedAtNanos));
-    }
-  }
-
-  /**
-   * Refreshes and returns the latest observation. Without a leader, returns the previous
-   * observation, whose age keeps growing. Call periodically, so that the observation is recent when
-   * the leader is lost.
-   */
-  public Observation observe() {
+  /** Refreshes and returns the latest observation, or the previous one without a leader. */
+  public LeaderCommit observe() {
     long now = System.nanoTime();
-    Observation previous = last;
-    Observation current =
+    LeaderCommit previous = last;
+    LeaderCommit current =
         leadership.isLeader()
-            ? new Observation(leadership.commitIndex(), now)
+            ? new LeaderCommit(leadership.commitIndex(), now)
             : observeAsFollower(now);
     if (current == null || current.observedAtNanos() - previous.observedAtNanos() < 0) {
       return previous;
@@ -59,11 +48,11 @@ public final class LeaderCommitTracker {
    * period}.
    */
   public boolean observedWithin(Duration period) {
-    Observation observation = last;
+    LeaderCommit observation = last;
     return observation.commitIndex() >= 0 && observation.age().compareTo(period) < 0;
   }
 
-  private @Nullable Observation observeAsFollower(long now) {
+  private @Nullable LeaderCommit observeAsFollower(long now) {
     DivisionInfo info = division.getInfo();
     RaftPeerId leader = info.getLeaderId();
     if (leader == null) {
@@ -75,7 +64,7 @@ public final class LeaderCommitTracker {
             .mapToLong(CommitInfoProto::getCommitIndex)
             .max()
             .orElse(leadership.commitIndex());
-    return new Observation(
+    return new LeaderCommit(
         Math.max(commit, leadership.commitIndex()), now - silenceNanos.getAsLong());
   }
 }

@@ -112,18 +112,18 @@ final class BareMajorityTest {
       ToyNetwork network = cluster.useNetwork();
       int leader = cluster.startAll().awaitLatestLeader();
       List<Integer> followers = IntStream.range(0, 5).filter(i -> i != leader).boxed().toList();
-      long term = cluster.node(leader).term();
+      long term = cluster.leadership(leader).term();
       network.block((from, to) -> from == leader && followers.indexOf(to) < 2);
       cluster.append(leader, "last");
 
       long startNanos = System.nanoTime();
       network.connectOnly(Set.copyOf(followers.subList(0, 3)));
       int next = followers.get(2);
-      await("the next leader", () -> cluster.node(next).readyLeaderTerm() > term);
+      await("the next leader", () -> cluster.leadership(next).readyLeaderTerm() > term);
 
       Duration took = Duration.ofNanos(System.nanoTime() - startNanos);
       assertTrue(took.compareTo(timeout.multipliedBy(2)) < 0, took::toString);
-      assertEquals(term + 1, cluster.node(next).term());
+      assertEquals(term + 1, cluster.leadership(next).term());
     }
   }
 

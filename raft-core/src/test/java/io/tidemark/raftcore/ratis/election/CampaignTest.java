@@ -42,13 +42,13 @@ final class CampaignTest {
       RatisNode node = startCandidate(cluster, 0);
       assertFalse(rival.requestVote(1, 0).join().getServerReply().getSuccess());
       assertEquals(2, deposed.append(1, 1, 5).join().getTerm());
-      assertTrue(node.isCandidate());
+      assertTrue(node.leadership().isCandidate());
 
       assertTrue(rival.append(1, 1, entries).join().getServerReply().getSuccess());
 
-      assertFalse(node.isCandidate());
-      assertEquals(cluster.peerId(2), node.leader());
-      assertEquals(2, node.term());
+      assertFalse(node.leadership().isCandidate());
+      assertEquals(cluster.peerId(2), node.leadership().leader());
+      assertEquals(2, node.leadership().term());
       assertEquals(entries, node.group().lastIndex());
     }
   }
@@ -65,12 +65,12 @@ final class CampaignTest {
       }
       RatisNode node = cluster.node(0);
       assertEquals(!leader, rival.grantsPreVote());
-      assertEquals(2, node.term());
+      assertEquals(2, node.leadership().term());
 
       assertTrue(rival.requestVote(2, 9).join().getServerReply().getSuccess());
 
-      assertEquals(3, node.term());
-      assertFalse(node.isLeader() || node.isCandidate());
+      assertEquals(3, node.leadership().term());
+      assertFalse(node.leadership().isLeader() || node.leadership().isCandidate());
     }
   }
 
@@ -79,8 +79,8 @@ final class CampaignTest {
     try (ToyCluster cluster = new ToyCluster(directory, 3, SHORT_TIMEOUT)) {
       ToyNetwork network = cluster.useNetwork();
       network.isolate(0);
-      assertEquals(2, startCandidate(cluster, 0).term());
-      assertEquals(2, startCandidate(cluster, 1).term());
+      assertEquals(2, startCandidate(cluster, 0).leadership().term());
+      assertEquals(2, startCandidate(cluster, 1).leadership().term());
 
       network.heal();
 
@@ -99,8 +99,8 @@ final class CampaignTest {
       cluster.transferLeadership(first, (first + 1) % 3);
       int leader = cluster.awaitLatestLeader();
       network.isolate(leader);
-      await("CheckQuorum", () -> !cluster.node(leader).isLeader());
-      long term = cluster.node(leader).term();
+      await("CheckQuorum", () -> !cluster.leadership(leader).isLeader());
+      long term = cluster.leadership(leader).term();
 
       network.connectOnly(Set.of(leader, slow));
 
@@ -169,16 +169,16 @@ final class CampaignTest {
       ToyNetwork network = cluster.useNetwork();
       int leader = cluster.startAll().awaitLatestLeader();
       int follower = (leader + 1) % 3;
-      long term = cluster.node(leader).term();
+      long term = cluster.leadership(leader).term();
 
       network.block((from, to) -> from == leader && to == follower);
-      await("a pre-vote", cluster.node(follower)::isCandidate);
-      assertNull(cluster.node(follower).leader());
+      await("a pre-vote", cluster.leadership(follower)::isCandidate);
+      assertNull(cluster.leadership(follower).leader());
       network.heal();
 
       assertEquals(1, cluster.append(follower, "v"));
-      assertEquals(term, cluster.node(follower).term());
-      assertEquals(term, cluster.node(leader).readyLeaderTerm());
+      assertEquals(term, cluster.leadership(follower).term());
+      assertEquals(term, cluster.leadership(leader).readyLeaderTerm());
     }
   }
 
@@ -196,7 +196,8 @@ final class CampaignTest {
       await(
           "the last turn to pass",
           () -> {
-            assertFalse(outsider.isCandidate() || cluster.node(learner).isCandidate());
+            assertFalse(
+                outsider.leadership().isCandidate() || cluster.leadership(learner).isCandidate());
             return System.nanoTime() - endNanos > 0;
           });
     }

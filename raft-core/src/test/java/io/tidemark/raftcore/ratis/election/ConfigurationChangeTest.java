@@ -64,7 +64,7 @@ final class ConfigurationChangeTest {
     changeTo(Set.of(0, 1, voter), Set.of(learner));
     changeTo(Set.of(0, 1, voter), Set.of());
 
-    assertEquals(2, cluster.node(0).readyLeaderTerm());
+    assertEquals(2, cluster.leadership(0).readyLeaderTerm());
   }
 
   /** Members 0 and 1 are a majority of the three voters, but not of the four. */
@@ -85,7 +85,7 @@ final class ConfigurationChangeTest {
     }
     var proposal = leader.submit(ByteString.copyFromUtf8("v"));
     await("the proposal", () -> leader.group().hasReplicated(cluster.id(1), index + 1));
-    assertEquals(addition ? index : index - 1, leader.commitIndex());
+    assertEquals(addition ? index : index - 1, leader.entries().commitIndex());
     assertEquals(cluster.confState(addition ? four : three, Set.of()), cluster.node(1).confState());
 
     network.heal();
@@ -184,7 +184,7 @@ final class ConfigurationChangeTest {
 
     cluster.configure(Set.of(1, 2), Set.of());
 
-    assertFalse(cluster.node(0).isLeader());
+    assertFalse(cluster.leadership(0).isLeader());
     assertTrue(cluster.node(0).isRunning());
     assertEquals(1, cluster.append(1, "v"));
     Duration took = Duration.ofNanos(System.nanoTime() - startNanos);
@@ -201,16 +201,16 @@ final class ConfigurationChangeTest {
         (local, remote) -> local.equals(cluster.peerId(1)) && remote.equals(cluster.peerId(2)));
     ScenarioSteps.raiseTerm(cluster, 1, 0, 3); // so that member 0 commits nothing
     campaign(cluster, 2, 2);
-    await("the vote", () -> cluster.node(1).term() == 3);
+    await("the vote", () -> cluster.leadership(1).term() == 3);
     network.heal();
 
     RatisNode leader = cluster.node(2);
     await("its first entry", () -> leader.group().hasReplicated(cluster.id(0), index + 1));
-    assertEquals(index - 1, leader.commitIndex());
+    assertEquals(index - 1, leader.entries().commitIndex());
 
     dropEntries((local, remote) -> false);
     await("its removal", () -> cluster.stateMachine(2).applied().index() == index + 1);
-    assertFalse(leader.isLeader());
+    assertFalse(leader.leadership().isLeader());
   }
 
   private static void dropEntries(BiPredicate<String, String> links) {

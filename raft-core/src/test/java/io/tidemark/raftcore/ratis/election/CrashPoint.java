@@ -1,7 +1,7 @@
 package io.tidemark.raftcore.ratis.election;
 
 import io.tidemark.common.failpoint.Failpoint;
-import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.LogLayout;
 import io.tidemark.raftcore.snapshot.SnapshotFiles;
 import io.tidemark.raftcore.testing.ToyCluster;
 import io.tidemark.raftcore.testing.ToyNetwork;
@@ -36,7 +36,7 @@ final class CrashPoint {
     this.network = network;
     this.node = node;
     this.directory = cluster.directoryOf(node);
-    this.log = RatisNode.groupDirectory(directory, cluster.clusterId()).resolve("current");
+    this.log = LogLayout.groupDirectory(directory, cluster.clusterId()).resolve("current");
     copyAt(failpoint, directory, () -> reached = true);
   }
 

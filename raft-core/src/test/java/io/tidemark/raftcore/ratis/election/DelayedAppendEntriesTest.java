@@ -104,7 +104,7 @@ final class DelayedAppendEntriesTest {
       cluster.start(0);
       cluster.start(1);
       leader = cluster.awaitLatestLeader();
-      term = cluster.node(leader).term();
+      term = cluster.leadership(leader).term();
       last = cluster.node(leader).group().lastIndex();
       old = new FakeRaftPeer(cluster, 1 - leader, term + 1, leader);
       next = new FakeRaftPeer(cluster, 2, term + 2, leader);
@@ -125,7 +125,7 @@ final class DelayedAppendEntriesTest {
       CompletableFuture<AppendEntriesReplyProto> late = old.append(term, last + 1, last + 1);
       ToyCluster.await(
           "the member to follow",
-          () -> cluster.peerId(1 - leader).equals(cluster.node(leader).leader()));
+          () -> cluster.peerId(1 - leader).equals(cluster.leadership(leader).leader()));
       assertFalse(late.isDone());
       return late;
     }

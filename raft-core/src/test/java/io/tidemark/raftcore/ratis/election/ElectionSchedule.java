@@ -10,10 +10,10 @@ import com.google.errorprone.annotations.FormatMethod;
 import com.google.protobuf.ByteString;
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.raftcore.ConfState;
+import io.tidemark.raftcore.Leadership;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.fixtures.FakeRaftPeer;
 import io.tidemark.raftcore.peer.SubmitResult;
-import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.ratis.workaround.RatisInternals;
 import io.tidemark.raftcore.testing.ToyCluster;
 import io.tidemark.raftcore.testing.ToyNetwork;
@@ -232,15 +232,15 @@ final class ElectionSchedule {
     await(
         "the leader to apply its log",
         () ->
-            !cluster.node(leader).isLeader()
+            !cluster.leadership(leader).isLeader()
                 || cluster.stateMachine(leader).applied().index()
                     == cluster.node(leader).group().lastIndex());
     CrashPoint crash = new CrashPoint(cluster, network, leader, Failpoint.BEFORE_APPLY_ENTRY);
     long index = cluster.beginChange(leader, newVoters, learners).orElse(Long.MAX_VALUE);
-    long term = cluster.node(leader).term();
-    await("the commit", () -> crash.isReached() || !cluster.node(leader).isLeader());
-    boolean committed = cluster.node(leader).commitIndex() >= index;
-    committed &= cluster.node(leader).term() == term;
+    long term = cluster.leadership(leader).term();
+    await("the commit", () -> crash.isReached() || !cluster.leadership(leader).isLeader());
+    boolean committed = cluster.log(leader).entries().commitIndex() >= index;
+    committed &= cluster.leadership(leader).term() == term;
     crash.finish();
     step("CRASH %s", leader);
     return committed;
@@ -272,7 +272,7 @@ final class ElectionSchedule {
     }
     cluster.start(victim);
     // Another leader may still have the entries.
-    long purged = cluster.node(leader).commitIndex();
+    long purged = cluster.log(leader).entries().commitIndex();
     await(
         "the snapshot",
         () -> {
@@ -296,7 +296,7 @@ final class ElectionSchedule {
   /** Returns the delivery of a leader's message with one entry, which the network has delayed. */
   private Runnable holdBackEntry(int leader, long index, int recipient) {
     RaftLog log = RatisInternals.division(cluster.node(leader)).getRaftLog();
-    long term = cluster.node(leader).readyLeaderTerm();
+    long term = cluster.leadership(leader).readyLeaderTerm();
     try {
       TermIndex previous = log.getTermIndex(index - 1);
       LogEntryProto entry = log.get(index);
@@ -435,7 +435,7 @@ final class ElectionSchedule {
       await("a pre-vote of " + voter, candidate::grantsPreVote);
       for (int i = 0; i < 3; i++) {
         assertTrue(
-            candidate.grantsPreVote() || cluster.node(voter).isLeader(),
+            candidate.grantsPreVote() || cluster.leadership(voter).isLeader(),
             "a pre-vote counted as leader contact");
       }
     }
@@ -489,7 +489,7 @@ final class ElectionSchedule {
               nodes.stream()
                   .anyMatch(node ->
                       cluster.stateMachine(node).lines().contains(line)
-                          || (cluster.node(node).isLeader()
+                          || (cluster.leadership(node).isLeader()
                               && propose(node, line).join() == SubmitResult.APPLIED)));
       acknowledged.add(line);
     }
@@ -504,8 +504,8 @@ final class ElectionSchedule {
 
   private long highestTerm() {
     return cluster.runningNodes().stream()
-        .map(cluster::node)
-        .mapToLong(RatisNode::term)
+        .map(cluster::leadership)
+        .mapToLong(Leadership::term)
         .max()
         .orElseThrow();
   }

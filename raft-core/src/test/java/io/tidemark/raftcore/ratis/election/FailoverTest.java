@@ -28,7 +28,7 @@ final class FailoverTest {
     try (ToyCluster cluster = new ToyCluster(directory, size, ELECTION_TIMEOUT).startAll()) {
       for (int alive = size; alive > size / 2 + 1; alive--) {
         int leader = cluster.awaitLeader(-1);
-        long term = cluster.node(leader).term();
+        long term = cluster.leadership(leader).term();
         // Streams that the leader abandoned during an outage stay open on its followers.
         for (int follower : cluster.runningNodes()) {
           if (follower != leader) {
@@ -45,7 +45,7 @@ final class FailoverTest {
         assertEquals(lines + 1, cluster.append(next, "after " + alive));
         Duration took = Duration.ofNanos(System.nanoTime() - startNanos);
         assertTrue(took.compareTo(ELECTION_TIMEOUT) < 0, took::toString);
-        assertEquals(term + 1, cluster.node(next).term());
+        assertEquals(term + 1, cluster.leadership(next).term());
         ToyCluster.await(
             "all members to follow the new leader",
             () ->

@@ -39,7 +39,7 @@ final class InitialConfigurationTest {
         cluster.configure(voters, Set.of());
       }
       cluster.appendUntilPurged(0, cluster.committedIndex(0));
-      long term = cluster.node(0).term();
+      long term = cluster.leadership(0).term();
       long last = cluster.committedIndex(0);
       cluster.runningNodes().forEach(cluster::stop);
 
@@ -56,7 +56,7 @@ final class InitialConfigurationTest {
         assertEquals(last + 1, leader.append(term, last + 1, last + 1).join().getMatchIndex());
         assertEquals(three, cluster.node(0).confState());
         assertTrue(leader.timeoutNow(last + 1));
-        assertFalse(cluster.node(0).isLeader());
+        assertFalse(cluster.leadership(0).isLeader());
       }
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
     }

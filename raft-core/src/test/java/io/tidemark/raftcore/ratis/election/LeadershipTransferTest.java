@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.failpoint.Failpoint;
+import io.tidemark.raftcore.LeadershipTransferResult;
 import io.tidemark.raftcore.fixtures.FakeRaftPeer;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.testing.ToyCluster;
@@ -58,7 +59,7 @@ final class LeadershipTransferTest {
       int to = (from + 1) % 3;
       assertEquals(LeadershipTransferResult.DONE, transfer(from, to).join());
       assertEquals(from + 1, cluster.append(to, "through " + to));
-      assertEquals(from + 3, cluster.node(to).readyLeaderTerm());
+      assertEquals(from + 3, cluster.leadership(to).readyLeaderTerm());
       cluster.runningNodes().forEach(cluster::committedIndex);
     }
   }
@@ -92,7 +93,7 @@ final class LeadershipTransferTest {
     leaveBehind(1);
     if (snapshot) {
       network.abandonConnections(0); // or the entries in flight would still arrive
-      cluster.appendUntilPurged(0, cluster.node(0).commitIndex() + 1);
+      cluster.appendUntilPurged(0, cluster.log(0).entries().commitIndex() + 1);
       await("a snapshot of the whole log", this::trySnapshotAtLastEntry);
       if (entryFollows) {
         cluster.append(0, "after the snapshot");
@@ -124,7 +125,7 @@ final class LeadershipTransferTest {
 
     assertEquals(LeadershipTransferResult.DONE, first.join());
     assertEquals(LeadershipTransferResult.DONE, repeated.join());
-    assertEquals(3, cluster.node(1).term());
+    assertEquals(3, cluster.leadership(1).term());
   }
 
   @Test
@@ -155,8 +156,7 @@ final class LeadershipTransferTest {
   @Test
   void removedTransfereeDoesNotTakeOver() {
     leaveBehind(1);
-    var transfer =
-        cluster.node(0).leadershipTransfers().transferLeadership(cluster.peerId(1), SHORT_TIMEOUT);
+    var transfer = cluster.leadership(0).transferTo(cluster.id(1), SHORT_TIMEOUT);
 
     cluster.configure(Set.of(0, 2), Set.of());
     network.heal();
@@ -175,7 +175,7 @@ final class LeadershipTransferTest {
     cluster.node(0).snapshotter().triggerAtNextEntry();
     cluster.append(0, "last");
     LockSupport.parkNanos(Duration.ofMillis(200).toNanos());
-    return cluster.gauge(0, "tidemark_snapshot_index") == cluster.node(0).commitIndex();
+    return cluster.gauge(0, "tidemark_snapshot_index") == cluster.log(0).entries().commitIndex();
   }
 
   private void awaitRejectedProposal() {
@@ -184,22 +184,15 @@ final class LeadershipTransferTest {
 
   private void assertStillLeads() {
     assertEquals(SubmitResult.APPLIED, cluster.propose(0, 0, "afterwards"));
-    assertEquals(2, cluster.node(0).readyLeaderTerm());
+    assertEquals(2, cluster.leadership(0).readyLeaderTerm());
   }
 
   private CompletableFuture<LeadershipTransferResult> transfer(int from, int to) {
-    return cluster
-        .node(from)
-        .leadershipTransfers()
-        .transferLeadership(cluster.peerId(to), LONG_TIMEOUT);
+    return cluster.leadership(from).transferTo(cluster.id(to), LONG_TIMEOUT);
   }
 
   private LeadershipTransferResult briefTransferTo(int to) {
-    return cluster
-        .node(0)
-        .leadershipTransfers()
-        .transferLeadership(cluster.peerId(to), Duration.ofMillis(100))
-        .join();
+    return cluster.leadership(0).transferTo(cluster.id(to), Duration.ofMillis(100)).join();
   }
 
   private boolean timeoutNow(int from, int to, long term, long lastIndex) {

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
+import io.tidemark.raftcore.LogLayout;
 import io.tidemark.raftcore.config.PeerInfo;
-import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.testing.ToyCluster;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -51,7 +51,7 @@ class OneWayPartitionElectionTest {
     try (ToyCluster cluster = new ToyCluster(directory, 3).startAll()) {
       int oldLeader = cluster.awaitLeader(-1);
       cluster.append(oldLeader, "v");
-      long term = cluster.node(oldLeader).term();
+      long term = cluster.leadership(oldLeader).term();
       PeerInfo old = cluster.initialMembers().get(oldLeader);
       // Keep the others from electing a leader until the port no longer refuses connections.
       cluster.partition((oldLeader + 1) % 3, (oldLeader + 2) % 3);
@@ -127,7 +127,7 @@ class OneWayPartitionElectionTest {
     }
 
     private RequestVoteRequestProto request(PeerInfo voter) {
-      RaftGroupId group = RaftGroupId.valueOf(RatisNode.group(cluster.clusterId()));
+      RaftGroupId group = RaftGroupId.valueOf(LogLayout.groupId(cluster.clusterId()));
       return RequestVoteRequestProto.newBuilder()
           .setServerRequest(
               RaftRpcRequestProto.newBuilder()

@@ -53,14 +53,14 @@ final class RaftTimingTest {
   void followerDeniesPreVotesForOneElectionTimeout() throws Exception {
     int leader = cluster.awaitLeader(-1);
     int follower = (leader + 1) % 3;
-    long term = cluster.node(leader).term();
+    long term = cluster.leadership(leader).term();
     try (FakeRaftPeer candidate = new FakeRaftPeer(cluster, (leader + 2) % 3, term, follower)) {
       long beforeLastContact = System.nanoTime();
       cluster.append(follower, "v");
       cluster.isolate(leader);
       ToyCluster.await(
           "a pre-vote or a new term",
-          () -> candidate.grantsPreVote() || cluster.node(follower).term() > term);
+          () -> candidate.grantsPreVote() || cluster.leadership(follower).term() > term);
       Duration waited = Duration.ofNanos(System.nanoTime() - beforeLastContact);
       assertTrue(waited.compareTo(ELECTION_TIMEOUT) >= 0, waited::toString);
       int next = cluster.awaitLeader(leader);

@@ -36,7 +36,7 @@ final class ScenarioSteps {
       await(
           "a campaign",
           () ->
-              cluster.node(node).term() > lastTerm
+              cluster.leadership(node).term() > lastTerm
                   || (leader.hasEntry(last) && leader.timeoutNow(last)));
     }
   }
@@ -64,7 +64,7 @@ final class ScenarioSteps {
     cluster.runningNodes().forEach(node -> writeLog(cluster, node, 1));
     campaign(cluster, 0, 1);
     cluster.runningNodes().forEach(cluster::committedIndex);
-    assertEquals(2, cluster.node(0).readyLeaderTerm());
+    assertEquals(2, cluster.leadership(0).readyLeaderTerm());
   }
 
   /** Raises a member's term, as a candidate with an empty log does. */

@@ -33,7 +33,7 @@ final class SlowElectionTest {
     try (ToyCluster cluster = new ToyCluster(directory, voters, SHORT_TIMEOUT)) {
       ToyNetwork network = cluster.useNetwork();
       int leader = cluster.startAll().awaitLatestLeader();
-      long term = cluster.node(leader).term();
+      long term = cluster.leadership(leader).term();
       for (int i = 0; i < slowDisks; i++) {
         cluster.delayFsyncs((leader + failed + i) % voters, percent(fsyncDelay));
       }
@@ -46,7 +46,7 @@ final class SlowElectionTest {
       int survivor = (leader + failed) % voters;
       await(
           "an entry of a new leader", () -> cluster.stateMachine(survivor).applied().term() > term);
-      long elections = cluster.node(survivor).term() - term;
+      long elections = cluster.leadership(survivor).term() - term;
       assertTrue(elections <= MAX_ELECTIONS, () -> elections + " elections");
       assertEquals(1, cluster.append(survivor, "v"));
       assertEquals(List.of(), List.copyOf(cluster.fatalErrors));

@@ -30,7 +30,7 @@ final class UnfinishedPromotionTest {
       int successor = (leader + 1) % 3;
       int lagging = (leader + 2) % 3;
       cluster.awaitLines(learner, cluster.append(leader, "v"));
-      long term = cluster.node(leader).term();
+      long term = cluster.leadership(leader).term();
       long index = cluster.node(leader).group().lastIndex() + 1;
 
       cluster.abort(successor);
@@ -39,7 +39,7 @@ final class UnfinishedPromotionTest {
       // A real successor has a majority in its term, so the old leader cannot commit its entry.
       try (FakeRaftPeer next = new FakeRaftPeer(cluster, successor, term + 1, lagging)) {
         var unused = next.append(term, index, index - 1).join();
-        await("the new term", () -> cluster.node(lagging).term() == term + 1);
+        await("the new term", () -> cluster.leadership(lagging).term() == term + 1);
       }
       try (FakeRaftPeer next = new FakeRaftPeer(cluster, successor, term + 1, learner)) {
         await("the entry", () -> next.append(term, index, index).join().getMatchIndex() == index);
@@ -49,8 +49,8 @@ final class UnfinishedPromotionTest {
       await(
           "a voter to lead",
           () ->
-              cluster.node(leader).readyLeaderTerm() > term + 1
-                  || cluster.node(lagging).readyLeaderTerm() > term + 1);
+              cluster.leadership(leader).readyLeaderTerm() > term + 1
+                  || cluster.leadership(lagging).readyLeaderTerm() > term + 1);
       cluster.awaitLines(learner, cluster.append(cluster.awaitLatestLeader(), "after"));
       assertEquals(
           cluster.confState(Set.of(0, 1, 2), Set.of(learner)), cluster.node(leader).confState());

@@ -64,7 +64,7 @@ final class VoteDurabilityTest {
       cluster.start(0);
       assertEquals(1, old.append(0, 0, 1).get().getMatchIndex());
       // A member denies votes while it still has a leader.
-      ToyCluster.await("the old leader to time out", () -> cluster.node(0).leader() == null);
+      ToyCluster.await("the old leader to time out", () -> cluster.leadership(0).leader() == null);
       recording.enable(FSYNC_EVENT).withThreshold(Duration.ZERO);
       recording.enable(ResponseEvent.class);
       recording.start();

@@ -60,11 +60,11 @@ final class VoteRulesTest {
       if (role == Role.RESTARTED_LEARNER) {
         restart(cluster, voter);
       } else if (role == Role.READ_REPLICA) {
-        cluster.node(voter).setReadReplicas(Set.of(cluster.id(voter)));
+        cluster.log(voter).group().setReadReplicas(Set.of(cluster.id(voter)));
       }
       long logTerm = cluster.stateMachine(voter).applied().term();
       Candidate candidate = new Candidate(cluster, unknown, voter);
-      long start = cluster.node(voter).term();
+      long start = cluster.leadership(voter).term();
       await("the leader to time out", () -> candidate.preVote(start, logTerm, LONG_LOG));
       long last = cluster.node(voter).group().lastIndex();
 
@@ -76,9 +76,9 @@ final class VoteRulesTest {
           assertFalse(candidate.vote(term - 1, logTerm + termAhead, last + indexAhead));
           assertEquals(
               upToDate, candidate.preVote(term + 9, logTerm + termAhead, last + indexAhead));
-          assertEquals(term, cluster.node(voter).term());
+          assertEquals(term, cluster.leadership(voter).term());
           assertEquals(upToDate, candidate.vote(++term, logTerm + termAhead, last + indexAhead));
-          assertEquals(term, cluster.node(voter).term());
+          assertEquals(term, cluster.leadership(voter).term());
         }
       }
 
@@ -99,7 +99,7 @@ final class VoteRulesTest {
       assertFalse(new Candidate(cluster, 0, voter).vote(2, 1, 0));
       restart(cluster, voter);
 
-      assertEquals(2, cluster.node(voter).term());
+      assertEquals(2, cluster.leadership(voter).term());
       assertTrue(new Candidate(cluster, 1, voter).vote(2, 1, 1));
     }
   }
@@ -111,14 +111,14 @@ final class VoteRulesTest {
       int follower = (leader + 1) % 3;
       int removed = (leader + 2) % 3;
       cluster.configure(Set.of(leader, follower), Set.of());
-      long term = cluster.node(leader).term();
+      long term = cluster.leadership(leader).term();
 
       for (int voter : List.of(leader, follower)) {
         Candidate candidate = new Candidate(cluster, removed, voter);
         assertFalse(candidate.preVote(term + 1, term, LONG_LOG));
         assertFalse(candidate.vote(term + 1, term, LONG_LOG));
-        assertEquals(term, cluster.node(voter).term());
-        assertEquals(cluster.peerId(leader), cluster.node(voter).leader());
+        assertEquals(term, cluster.leadership(voter).term());
+        assertEquals(cluster.peerId(leader), cluster.leadership(voter).leader());
       }
     }
   }
@@ -138,9 +138,9 @@ final class VoteRulesTest {
             assertEquals(2, deposed.commit(0).getTerm());
             assertEquals(2, deposed.sendChunk().join().getTerm());
             assertTrue(candidate.grantsPreVote());
-            return cluster.node(0).isCandidate();
+            return cluster.leadership(0).isCandidate();
           });
-      assertEquals(2, cluster.node(0).term());
+      assertEquals(2, cluster.leadership(0).term());
     }
   }
 
@@ -151,7 +151,7 @@ final class VoteRulesTest {
             .startAll()) {
       int leader = cluster.awaitLatestLeader();
       int voter = (leader + 1) % 3;
-      long term = cluster.node(leader).term();
+      long term = cluster.leadership(leader).term();
       cluster.awaitLines(voter, cluster.append(leader, "acknowledged"));
       long acknowledged = cluster.committedIndex(voter);
       cluster.abort(voter);

@@ -2,8 +2,8 @@ package io.tidemark.raftcore.ratis.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.raftcore.LogLayout;
 import io.tidemark.raftcore.fixtures.FakeRaftPeer;
-import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.testing.ToyCluster;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -103,7 +103,7 @@ final class LogDurabilityTest {
         .map(event -> Path.of(String.valueOf(event.getString("path"))).normalize())
         .filter(path -> path.startsWith(cluster.directoryOf(0)))
         .map(path -> String.valueOf(path.getFileName()))
-        .map(name -> name.replace(RatisNode.group(cluster.clusterId()).toString(), "group"))
+        .map(name -> name.replace(LogLayout.groupId(cluster.clusterId()).toString(), "group"))
         .map(name -> name.replaceFirst("^(snapshot|checkpoint)-.*", "$1"))
         .filter(name -> name.matches(pattern))
         .toList();

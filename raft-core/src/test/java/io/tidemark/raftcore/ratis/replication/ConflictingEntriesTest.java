@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.raftcore.LogLayout;
 import io.tidemark.raftcore.fixtures.FakeRaftPeer;
 import io.tidemark.raftcore.ratis.RatisNode;
 import io.tidemark.raftcore.ratis.workaround.LogWorkerDrain;
@@ -46,13 +47,13 @@ final class ConflictingEntriesTest {
 
       assertEquals(1, disk.next.resend(4).getMatchIndex());
       assertEquals(1, disk.next.commit(4).getMatchIndex());
-      assertEquals(1, follower.commitIndex());
+      assertEquals(1, follower.entries().commitIndex());
 
       disk.resume();
       assertEquals(4, first.get().getMatchIndex());
       assertEquals(4, disk.next.resend(4).getMatchIndex());
       assertEquals(4, disk.next.commit(4).getMatchIndex());
-      assertEquals(4, follower.commitIndex());
+      assertEquals(4, follower.entries().commitIndex());
     }
   }
 
@@ -95,7 +96,7 @@ final class ConflictingEntriesTest {
       ToyCluster.await(
           "the next heartbeat response", () -> cluster.timerCount(0, heartbeatTimer) > before);
 
-      assertEquals(FakeRaftPeer.NO_INDEX, cluster.node(0).commitIndex());
+      assertEquals(FakeRaftPeer.NO_INDEX, cluster.log(0).entries().commitIndex());
 
       disk.resume();
       assertEquals(1, cluster.append(0, "v"));
@@ -114,7 +115,7 @@ final class ConflictingEntriesTest {
       int third = (old + 2) % 3;
       cluster.append(stale, "early");
       long shared = cluster.committedIndex(stale);
-      long term = cluster.node(stale).term();
+      long term = cluster.leadership(stale).term();
       List.of(third, old).forEach(cluster::abort);
       try (FakeRaftPeer leader = new FakeRaftPeer(cluster, old, term, stale)) {
         assertEquals(
@@ -196,7 +197,7 @@ final class ConflictingEntriesTest {
 
     long durableIndex() throws IOException {
       Path file =
-          RatisNode.groupDirectory(cluster.directoryOf(0), cluster.clusterId())
+          LogLayout.groupDirectory(cluster.directoryOf(0), cluster.clusterId())
               .resolve("current/durable-index");
       return ByteBuffer.wrap(Files.readAllBytes(file)).getLong(1);
     }

@@ -34,14 +34,14 @@ final class DivergenceDetectorTest {
       }
       cluster.append(witness, "acknowledged");
       long last = cluster.committedIndex(witness);
-      long term = cluster.node(witness).term();
+      long term = cluster.leadership(witness).term();
       cluster.runningNodes().forEach(cluster::stop);
       for (int node : others) {
         SnapshotFiles.delete(cluster.directoryOf(node));
         Files.move(directory.resolve("copy" + node), cluster.directoryOf(node));
         cluster.start(node);
       }
-      while (cluster.node(cluster.awaitLatestLeader()).term() < term) {
+      while (cluster.leadership(cluster.awaitLatestLeader()).term() < term) {
         int leader = cluster.awaitLatestLeader();
         cluster.stop(leader);
         cluster.start(leader);

@@ -88,13 +88,13 @@ final class MinimalQuorumTest {
       cluster.stop((leader + 1) % 3);
       cluster.append(leader, "1");
       follower = cluster.peerId((leader + 2) % 3);
-      long term = cluster.node(leader).term();
+      long term = cluster.leadership(leader).term();
       injectFailure.run();
 
       SubmitResult once = cluster.propose(leader, leader, "2");
 
       assertTrue(failed.get());
-      assertEquals(term, cluster.node(leader).term(), "no election took place");
+      assertEquals(term, cluster.leadership(leader).term(), "no election took place");
       assertEquals(SubmitResult.APPLIED, once);
       assertEquals(2, cluster.stateMachine(leader).appliedProposals());
       assertEquals(List.of("1", "2"), cluster.read((leader + 2) % 3));

@@ -32,7 +32,7 @@ final class PeerPortTest {
       ExecutionException rejected =
           assertThrows(ExecutionException.class, () -> misdirected.append(0, 0, 1).get());
       assertEquals(Status.Code.FAILED_PRECONDITION, Status.fromThrowable(rejected).getCode());
-      assertEquals(0, cluster.node(0).term());
+      assertEquals(0, cluster.leadership(0).term());
     }
   }
 

@@ -24,7 +24,7 @@ import io.tidemark.member.membership.ClusterAdmin;
 import io.tidemark.member.monitor.RaftStatus;
 import io.tidemark.member.monitor.StatusReporter;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.raftcore.ratis.election.LeadershipTransferResult;
+import io.tidemark.raftcore.LeadershipTransferResult;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.MethodRegistry;

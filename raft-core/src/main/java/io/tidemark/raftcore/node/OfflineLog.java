@@ -1,10 +1,13 @@
-package io.tidemark.raftcore.ratis;
+package io.tidemark.raftcore.node;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.common.io.DurableFiles;
+import io.tidemark.raftcore.LogLayout;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.ratis.configuration.ConfigurationEntries;
 import io.tidemark.raftcore.ratis.log.TornWriteRepair;
+import io.tidemark.raftcore.ratis.replication.AppliedPositionFile;
+import io.tidemark.raftcore.ratis.replication.LeaderHistory;
 import io.tidemark.raftcore.ratis.workaround.HardStateWriter;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,6 +28,7 @@ import org.apache.ratis.util.SizeInBytes;
  * Holds the same storage lock as a running member. Not thread-safe; blocks on disk I/O.
  */
 public final class OfflineLog implements AutoCloseable {
+  private final Path directory;
   private final RaftStorageImpl storage;
 
   /** Receives the entries of the log in order. */
@@ -33,10 +37,11 @@ public final class OfflineLog implements AutoCloseable {
     void onCommandEntry(long term, long index, ByteString entry);
 
     /** Called for an entry without commands, such as a leader's first one. */
-    void onRatisEntry(long term, long index);
+    void onEmptyEntry(long term, long index);
   }
 
-  private OfflineLog(RaftStorageImpl storage) {
+  private OfflineLog(Path directory, RaftStorageImpl storage) {
+    this.directory = directory;
     this.storage = storage;
   }
 
@@ -47,7 +52,7 @@ public final class OfflineLog implements AutoCloseable {
    * @throws IOException if the member is running or the directory is unusable
    */
   public static OfflineLog open(Path directory, long clusterId) throws IOException {
-    Path groupDir = RatisNode.groupDirectory(directory, clusterId);
+    Path groupDir = LogLayout.groupDirectory(directory, clusterId);
     Path current = groupDir.resolve(RaftStorageDirectory.CURRENT_DIR_NAME);
     if (Files.isSymbolicLink(current) && !Files.exists(current.resolve("raft-meta"))) {
       // Fail here, because Ratis would take the missing log for a new one and initialize empty
@@ -63,7 +68,7 @@ public final class OfflineLog implements AutoCloseable {
             RaftStorage.StartupOption.RECOVER,
             CorruptionPolicy.EXCEPTION);
     storage.initialize();
-    return new OfflineLog(storage);
+    return new OfflineLog(directory, storage);
   }
 
   /**
@@ -94,8 +99,14 @@ public final class OfflineLog implements AutoCloseable {
     if (!bytes.isEmpty()) {
       visitor.onCommandEntry(entry.getTerm(), entry.getIndex(), bytes);
     } else {
-      visitor.onRatisEntry(entry.getTerm(), entry.getIndex());
+      visitor.onEmptyEntry(entry.getTerm(), entry.getIndex());
     }
+  }
+
+  /** Forgets which member led each term and what was applied, for a timeline that reuses terms. */
+  public void deleteHistory() throws IOException {
+    Files.deleteIfExists(directory.resolve(LeaderHistory.FILE_NAME));
+    Files.deleteIfExists(directory.resolve(AppliedPositionFile.FILE_NAME));
   }
 
   /**

@@ -1,8 +1,8 @@
-package io.tidemark.raftcore.ratis.rpc;
+package io.tidemark.raftcore;
 
 import java.util.regex.Pattern;
 
-/** Converts between a member ID and its Ratis peer ID, which is the member ID in hexadecimal. */
+/** Converts between a member ID and its peer ID, which is the member ID in hexadecimal. */
 public final class PeerIds {
   private static final Pattern WELL_FORMED = Pattern.compile("[0-9a-f]{1,16}");
 

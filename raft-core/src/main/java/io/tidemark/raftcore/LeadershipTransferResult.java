@@ -1,4 +1,4 @@
-package io.tidemark.raftcore.ratis.election;
+package io.tidemark.raftcore;
 
 /** The result of a leadership transfer. */
 public enum LeadershipTransferResult {
