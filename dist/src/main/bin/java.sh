@@ -12,15 +12,18 @@ release=$(cat "${jdk%/bin/java}/release" 2>/dev/null) || true # absent if java i
 if [[ $release =~ JAVA_VERSION=\"([0-9]+) ]]; then feature=${BASH_REMATCH[1]}; else feature=25; fi
 ((feature >= 25)) || die "$java is too old; set JAVA_HOME or TIDEMARK_JAVA_HOME to Java 25 or newer"
 
+# Saves a tenth of a member's live heap. The client needs it too, because it shares the AOT cache.
+headers=-XX:+UseCompactObjectHeaders
+
 # JDK 25 may use an AOT cache that was made from other jars, so the name is a checksum of the JDK's
-# version and our jars. The manifest of tidemark.jar names the other jars with their versions.
-sum=$({ printf %s "$release" && cat "$home"/lib/tidemark{-*,}.jar; } | cksum)
+# version, the object layout and our jars. The manifest of tidemark.jar names the other jars with their versions.
+sum=$({ printf %s "$release" "$headers" && cat "$home"/lib/tidemark{-*,}.jar; } | cksum)
 cache=$home/cache/${sum%% *}
 
 # The AOT cache remains valid if entries are appended to this class path.
 classpath=$home/lib/tidemark.jar
 flags=("-Djava.library.path=$home/lib/native:$home/lib/native/META-INF/native"
-  --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow -XX:-UsePerfData
+  --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow -XX:-UsePerfData "$headers"
   -Xlog:disable -Xlog:all=error:stderr) # by default the JVM logs to standard output
 if [ -d /sys/kernel/mm/transparent_hugepage ]; then flags+=(-XX:+UseTransparentHugePages); fi
 # A member replaces final fields of Ratis (docs/internals/ratis.md). JDK 26 warns of that (JEP 500); JDK 25 rejects the flag.
@@ -31,8 +34,11 @@ c1_only=-XX:TieredStopAtLevel=1
 # shellcheck disable=SC2034 # used by the launchers
 less_inlining=(-XX:FreqInlineSize=60 -XX:MaxInlineLevel=6 -XX:InlineSmallCode=500)
 
+# use_cache USER_FLAGS: adds the AOT cache, unless those flags select another object layout. The JVM
+# would then log errors about the cache at each start.
 use_cache() {
   local file
+  if [[ $1 =~ -XX:(-UseCompactObjectHeaders|-UseCompressedOops|\+UseZGC) ]]; then return; fi
   for file in "$cache"{-without-profiles,}.aot; do
     if [ -r "$file" ]; then flags+=("-XX:AOTCache=$file"); fi
   done

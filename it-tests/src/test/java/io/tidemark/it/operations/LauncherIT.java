@@ -187,6 +187,20 @@ class LauncherIT {
     assertTrue(loaded.out().contains("io.tidemark.server.Main source: shared objects file"));
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"", "-XX:-UseCompactObjectHeaders", "-XX:-UseCompressedOops", "-XX:+UseZGC"})
+  void startsWithoutErrorsInAnyObjectLayout(String flag) {
+    for (String launcher : List.of("tidemark", "tidemarkctl")) {
+      Result help =
+          ExternalCommand.of(Product.script(launcher).toString(), "--help")
+              .env(Map.of("TIDEMARK_JVM_FLAGS", flag, "TIDEMARKCTL_JVM_FLAGS", flag))
+              .run(TIMEOUT);
+      assertEquals(0, help.exitCode(), help::describe);
+      assertEquals("", help.err(), launcher);
+    }
+  }
+
   @Test
   void javaComesFromTidemarkJavaHomeThenJavaHomeThenPath() throws IOException {
     Map<String, String> unset = Map.of("TIDEMARK_JAVA_HOME", "", "JAVA_HOME", "");
@@ -212,6 +226,7 @@ class LauncherIT {
   void extraFlagsOverrideJvmOptions() {
     Map<String, String> small = jvmFlags(tidemark(), "-XX:ActiveProcessorCount=1");
     assertEquals("true", small.get("UseG1GC"));
+    assertEquals("true", small.get("UseCompactObjectHeaders"));
     assertEquals("true", small.get("ExitOnOutOfMemoryError"));
     Map<String, String> changed =
         jvmFlags(tidemark(), "-Xmx3g  -XX:+UseSerialGC -XX:MaxTenuringThreshold=5");
