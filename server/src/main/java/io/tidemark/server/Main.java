@@ -72,7 +72,7 @@ public final class Main {
     ProcessExit.handleSignals();
     Runtime.getRuntime().addShutdownHook(new Thread(LoggingConfigurator::flush, "tidemark-flush"));
     DaemonThreads.create("tidemark-preload", Main::preload).start();
-    ProcessExit.exit(launch(MemberConfigReader.read(args, System.getenv())));
+    ProcessExit.exit(Launcher.launch(MemberConfigReader.read(args, System.getenv())));
   }
 
   /**
@@ -148,52 +148,55 @@ public final class Main {
 
   /**
    * Maps the result of configuration parsing to an exit status. For a valid configuration, runs the
-   * member and blocks until it terminates.
+   * member and blocks until it terminates. Only this class may write to the standard streams
+   * directly, which it does before logging is configured.
    */
-  private static int launch(ConfigResult result) {
-    return switch (result) {
-      case ConfigResult.Valid(MemberConfig config, List<String> warnings) ->
-          configureAndRun(config, warnings);
-      case ConfigResult.Invalid(List<String> errors, _) -> {
-        errors.forEach(error -> System.err.println("tidemark: " + error));
-        System.err.println("tidemark: see --help");
-        yield EXIT_BAD_CONFIG;
-      }
-      case ConfigResult.Help(String text) -> {
-        System.out.println(text);
-        yield 0;
-      }
-      case ConfigResult.Version _ -> {
-        System.out.print(TidemarkVersion.reported(System.getenv("ETCD_COMPAT_VERSION")).text());
-        System.out.flush();
-        yield 0;
-      }
-    };
-  }
-
-  private static int configureAndRun(MemberConfig config, List<String> warnings) {
-    try {
-      LoggingConfigurator.configure(config.logging());
-    } catch (IOException e) {
-      System.err.println("tidemark: error verifying flags, " + e.getMessage());
-      // A supervisor does not try a bad configuration again.
-      return RecoveryAdvice.isDiskFull(e) ? EXIT_FAILURE : EXIT_BAD_CONFIG;
+  private static final class Launcher {
+    static int launch(ConfigResult result) {
+      return switch (result) {
+        case ConfigResult.Valid(MemberConfig config, List<String> warnings) ->
+            configureAndRun(config, warnings);
+        case ConfigResult.Invalid(List<String> errors, _) -> {
+          errors.forEach(error -> System.err.println("tidemark: " + error));
+          System.err.println("tidemark: see --help");
+          yield EXIT_BAD_CONFIG;
+        }
+        case ConfigResult.Help(String text) -> {
+          System.out.println(text);
+          yield 0;
+        }
+        case ConfigResult.Version _ -> {
+          System.out.print(TidemarkVersion.reported(System.getenv("ETCD_COMPAT_VERSION")).text());
+          System.out.flush();
+          yield 0;
+        }
+      };
     }
-    Logger log = LoggerFactory.getLogger(Main.class);
-    LoggingConfigurator.onOutOfMemory(Main::haltOnOutOfMemory);
-    Thread.setDefaultUncaughtExceptionHandler(UncaughtExceptionLogger.INSTANCE);
-    warnings.forEach(log::warn);
-    MemberLimits configured = config.limits();
-    MemberLimits limits =
-        configured.withMaxRequestBytes(
-            MemoryValidator.limitRequestBytes(
-                configured.maxRequestBytes(),
-                MemoryBudget.Heap.current().bytes(),
-                MemoryBudget.maxDirectBytes(),
-                log::warn));
-    // Only warn, because a member with a light load stays far below its limits.
-    MemoryValidator.validate(RaftConfigMapper.memoryBudget(limits)).ifPresent(log::warn);
-    return run(config.withLimits(limits), log);
+
+    private static int configureAndRun(MemberConfig config, List<String> warnings) {
+      try {
+        LoggingConfigurator.configure(config.logging());
+      } catch (IOException e) {
+        System.err.println("tidemark: error verifying flags, " + e.getMessage());
+        // A supervisor does not try a bad configuration again.
+        return RecoveryAdvice.isDiskFull(e) ? EXIT_FAILURE : EXIT_BAD_CONFIG;
+      }
+      Logger log = LoggerFactory.getLogger(Main.class);
+      LoggingConfigurator.onOutOfMemory(Main::haltOnOutOfMemory);
+      Thread.setDefaultUncaughtExceptionHandler(UncaughtExceptionLogger.INSTANCE);
+      warnings.forEach(log::warn);
+      MemberLimits configured = config.limits();
+      MemberLimits limits =
+          configured.withMaxRequestBytes(
+              MemoryValidator.limitRequestBytes(
+                  configured.maxRequestBytes(),
+                  MemoryBudget.Heap.current().bytes(),
+                  MemoryBudget.maxDirectBytes(),
+                  log::warn));
+      // Only warn, because a member with a light load stays far below its limits.
+      MemoryValidator.validate(RaftConfigMapper.memoryBudget(limits)).ifPresent(log::warn);
+      return run(config.withLimits(limits), log);
+    }
   }
 
   /** Does nothing unless a test has added a controller to the class path. */
