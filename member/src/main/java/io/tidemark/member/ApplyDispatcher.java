@@ -8,7 +8,7 @@ import io.tidemark.member.context.MemberContext;
 import io.tidemark.member.lease.LeaseManager;
 import io.tidemark.member.maintenance.BackgroundTasks;
 import io.tidemark.member.membership.MembershipManager;
-import io.tidemark.member.propose.Proposer;
+import io.tidemark.member.propose.ProposerDriver;
 import io.tidemark.statemachine.AppliedEntry;
 
 /**
@@ -19,7 +19,7 @@ record ApplyDispatcher(
     MemberContext context,
     MembershipManager membership,
     LeaseManager leases,
-    Proposer proposer,
+    ProposerDriver proposer,
     BackgroundTasks backgroundTasks,
     ApplyLatencyRecorder applyLatency,
     CompactionMetrics compactionMetrics)

@@ -4,7 +4,7 @@ import io.tidemark.api.peerpb.ChangeMembersRequest;
 import io.tidemark.api.peerpb.ChangeMembersResponse;
 import io.tidemark.member.lease.Lessor;
 import io.tidemark.member.maintenance.BackgroundTasks;
-import io.tidemark.member.membership.MemberChangeProposer;
+import io.tidemark.member.membership.MemberChangeHandler;
 import io.tidemark.member.membership.MembershipManager;
 import io.tidemark.member.monitor.StatusReporter;
 import io.tidemark.member.peer.DiscoveryRpc;
@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 record PeerRpcHandler(
     Lessor lessor,
     MembershipManager membership,
-    MemberChangeProposer memberChanges,
+    MemberChangeHandler memberChanges,
     BackgroundTasks backgroundTasks,
     StatusReporter statusReporter,
     DescribeClusterHandler describer) {

@@ -21,7 +21,8 @@ import io.tidemark.member.datadir.StorageOpener;
 import io.tidemark.member.lease.LeaseManager;
 import io.tidemark.member.maintenance.BackgroundTasks;
 import io.tidemark.member.membership.ClusterAdmin;
-import io.tidemark.member.membership.MemberChangeProposer;
+import io.tidemark.member.membership.MemberChangeHandler;
+import io.tidemark.member.membership.MemberChangeTransport;
 import io.tidemark.member.membership.MembershipManager;
 import io.tidemark.member.monitor.ArchiveMemory;
 import io.tidemark.member.monitor.LeaderContactMonitor;
@@ -31,7 +32,7 @@ import io.tidemark.member.peer.MemberRpc;
 import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.member.propose.ProposalTransport;
 import io.tidemark.member.propose.Proposals;
-import io.tidemark.member.propose.Proposer;
+import io.tidemark.member.propose.ProposerDriver;
 import io.tidemark.member.propose.ProposerStats;
 import io.tidemark.member.propose.WriteMetrics;
 import io.tidemark.member.read.ReadIndexBatcher;
@@ -39,7 +40,6 @@ import io.tidemark.member.store.LocalReplica;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.raftcore.LogReader;
 import io.tidemark.raftcore.RaftEventListener;
-import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.config.RaftNodeConfig;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
 import io.tidemark.raftcore.node.ReplicatedLog;
@@ -103,10 +103,10 @@ public final class RaftMember implements AutoCloseable {
   private final MemberRpc rpc;
   private final MemberContext context;
   private final LeaseManager leases;
-  private final Proposer proposer;
   private final ReadIndexBatcher readIndexBatcher;
   private final MembershipManager membership;
-  private final MemberChangeProposer memberChanges;
+  private final MemberChangeHandler memberChanges;
+  private final Proposers proposers;
   private final TimelineMonitor timelineMonitor;
   private final PeerProber prober;
   private final StatusReporter statusReporter;
@@ -186,23 +186,6 @@ public final class RaftMember implements AutoCloseable {
                 replica,
                 new LeaseManager.Dependencies(
                     log, appliedIndex, rpc, executors, requestTimer::arm, registry)));
-    this.proposer =
-        new Proposer(
-            new Proposer.Config(
-                config.name(),
-                incarnationId,
-                config.limits(),
-                RaftLimits.MAX_ENTRY_BYTES,
-                config.requestTimeout()),
-            new Proposer.Dependencies(
-                () -> replica.clusterVersion().level(),
-                () -> replica.store().compactionPressure(),
-                ProposalTransport.of(log, appliedIndex),
-                requestTimer::arm,
-                executors.completion,
-                writeMetrics,
-                fatal("proposing")));
-    resources.add("proposer", proposer::stop);
     this.readIndexBatcher =
         new ReadIndexBatcher(
             () -> log.readIndex(config.requestTimeout().toNanos()),
@@ -216,7 +199,20 @@ public final class RaftMember implements AutoCloseable {
     this.membership =
         new MembershipManager(
             config, replica, log, rpc, executors, storage.metadata(), this::terminateAfterRemoval);
-    this.memberChanges = new MemberChangeProposer(context, proposer, membership);
+    this.memberChanges = new MemberChangeHandler(context, membership);
+    this.proposers =
+        new Proposers(
+            context,
+            incarnationId,
+            ProposalTransport.of(log),
+            new MemberChangeTransport(context, membership, memberChanges),
+            new ProposerDriver.Dependencies(
+                executors.proposer,
+                executors.completion,
+                requestTimer::arm,
+                writeMetrics,
+                fatal("proposing")));
+    resources.add("proposers", () -> proposers.forEach(ProposerDriver::stop));
     this.timelineMonitor =
         new TimelineMonitor(
             config,
@@ -238,7 +234,7 @@ public final class RaftMember implements AutoCloseable {
             new BackgroundTasks(
                 context,
                 membership,
-                memberChanges,
+                proposers,
                 statusReporter,
                 prober,
                 fatal("hashing the store")));
@@ -291,11 +287,11 @@ public final class RaftMember implements AutoCloseable {
   }
 
   public Proposals proposals() {
-    return memberChanges;
+    return proposers;
   }
 
   public ProposerStats proposerStats() {
-    return proposer.stats();
+    return proposers.writes.stats();
   }
 
   public ReadIndexBatcher reads() {
@@ -383,7 +379,7 @@ public final class RaftMember implements AutoCloseable {
       return;
     }
     log.expectStop();
-    proposer.close();
+    proposers.forEach(ProposerDriver::close);
     log.leadership()
         .transferBeforeShutdown(
             timeout.compareTo(STOP_TIMEOUT) < 0 ? timeout : STOP_TIMEOUT.dividedBy(2),
@@ -406,7 +402,7 @@ public final class RaftMember implements AutoCloseable {
       return;
     }
     log.expectStop();
-    proposer.close();
+    proposers.forEach(ProposerDriver::close);
     storage.skipFlush();
     resources.closeAll();
   }
@@ -427,7 +423,7 @@ public final class RaftMember implements AutoCloseable {
             .addAllClientURLs(config.clientUrls())
             .build();
     Command command = Command.of(m -> m.setPublishMember(member));
-    Futures.logFailure(proposer.propose(command).thenAccept(this::onPublished));
+    Futures.logFailure(proposers.propose(command).thenAccept(this::onPublished));
   }
 
   private void onPublished(ProposalResult result) {
@@ -462,7 +458,6 @@ public final class RaftMember implements AutoCloseable {
       timelineMonitor.check(Map.of(), true, false); // it needs no agreement, and campaigns at once
     }
     watchableStore.start();
-    proposer.start();
     resources.add("Raft server", this::stopLog);
     StorageOpener.openLog(config, storage.metadata(), this::startLog);
     executors.schedulePeriodic(
@@ -489,7 +484,7 @@ public final class RaftMember implements AutoCloseable {
             context,
             membership,
             leases,
-            proposer,
+            proposers.writes,
             backgroundTasks,
             applyLatency,
             compactionMetrics);
@@ -573,7 +568,7 @@ public final class RaftMember implements AutoCloseable {
       return;
     }
     log.expectStop();
-    proposer.close();
+    proposers.forEach(ProposerDriver::close);
     readIndexBatcher.close();
     leases.close();
     // Use a dedicated thread: the handler may exit the process, and shutdown must not wait for the
@@ -595,7 +590,7 @@ public final class RaftMember implements AutoCloseable {
   /** Times out and retries requests. Each component arms the timer again while it has any. */
   private void tickRequests() {
     log.peers().tick();
-    proposer.tick();
+    proposers.forEach(ProposerDriver::tick);
     readIndexBatcher.tick();
     leases.tickRequests();
   }
@@ -622,7 +617,7 @@ public final class RaftMember implements AutoCloseable {
 
   private void onLeaderEvent() {
     log.onLeadershipChanged();
-    proposer.onLeaderEvent();
+    proposers.forEach(ProposerDriver::onLeaderEvent);
     readIndexBatcher.onLeaderEvent();
     leases.onLeaderEvent();
     backgroundTasks.onLeaderEvent();

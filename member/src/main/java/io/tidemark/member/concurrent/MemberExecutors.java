@@ -23,10 +23,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>{@code completion} completes callers' futures in order; its queue holds at most one task per
  * waiting caller or awaited entry. {@code timer} runs timed tasks and handles leadership events;
- * its tasks must not block. {@code lease} runs the {@code Lessor}; its queue holds one task per
- * request and per applied entry that changes leases. {@code background} runs long tasks one at a
- * time. {@code hash} hashes the store in slices; its queue holds one task. {@code prober} probes
- * the peers, and may fsync the timeline that they agree on.
+ * its tasks must not block. {@code proposer} sends the entries that had to wait. {@code lease} runs
+ * the {@code Lessor}; its queue holds one task per request and per applied entry that changes
+ * leases. {@code background} runs long tasks one at a time. {@code hash} hashes the store in
+ * slices; its queue holds one task. {@code prober} probes the peers, and may fsync the timeline
+ * that they agree on.
  *
  * <p>An {@link Error} thrown by a task is passed to the error handler, because it would otherwise
  * go unnoticed and silently cancel a periodic task. Any other exception is logged as an error.
@@ -42,6 +43,7 @@ public final class MemberExecutors implements AutoCloseable {
   public final ExecutorService completion;
   public final ScheduledThreadPoolExecutor timer;
   public final ExecutorService background;
+  public final ScheduledThreadPoolExecutor proposer;
   public final ScheduledThreadPoolExecutor lease;
   public final ScheduledThreadPoolExecutor hash;
   public final ScheduledThreadPoolExecutor prober;
@@ -58,6 +60,9 @@ public final class MemberExecutors implements AutoCloseable {
     this.completion = newSingleThreadExecutor(threadFactory(member, "complete"));
     this.timer = newScheduledExecutor(threadFactory(member, "timer"));
     this.timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    this.proposer = newScheduledExecutor(threadFactory(member, "propose"));
+    this.proposer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    this.proposer.setRemoveOnCancelPolicy(true);
     this.lease = newScheduledExecutor(threadFactory(member, "lease"));
     this.lease.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     this.hash = newScheduledExecutor(threadFactory(member, "hash"));
@@ -109,6 +114,7 @@ public final class MemberExecutors implements AutoCloseable {
   @Override
   public void close() {
     timer.shutdownNow();
+    proposer.shutdown();
     lease.shutdownNow();
     prober.shutdownNow();
     hash.shutdown(); // the queued task must still run to close its view

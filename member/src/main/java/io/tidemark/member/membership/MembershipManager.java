@@ -205,7 +205,7 @@ public final class MembershipManager implements ClusterAdmin {
             ? table
             : new ClusterMembers(config.initialCluster().initialMembers(), Set.of(), Set.of());
     for (ByteString entry : changes) {
-      Command change = MemberChangeProposer.decode(entry);
+      Command change = MemberChangeHandler.decode(entry);
       // No election needs a new learner, which must not join because of an entry that may be lost.
       boolean premature =
           change.toMessage().getMemberAdd().getMember().getIsLearner()

@@ -13,8 +13,6 @@ import java.util.WeakHashMap;
  * so its estimate is per client and pessimistic: it follows a slower scan at once, and a faster one
  * gradually. If it is still too low, the state machine's {@code ApplyBudget} ends the entry's
  * scans.
- *
- * <p>Guarded by the proposer's lock.
  */
 final class ApplyTimeEstimator {
   /** Slow entries cannot limit a batch to fewer than 512 operations, which share its fixed cost. */

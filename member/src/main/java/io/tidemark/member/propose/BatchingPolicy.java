@@ -14,7 +14,7 @@ import java.util.function.BooleanSupplier;
  * flight have been reached. The waits for the state machine keep a backlog in the fair queue: once
  * it is in the log, a quiet client's write can no longer overtake it.
  *
- * <p>Guarded by the proposer's lock. Compare {@code linger.ms} of Kafka's producer.
+ * <p>Compare {@code linger.ms} of Kafka's producer.
  *
  * @param maxInFlightBytes the maximum size of the entries in flight; a larger entry is sent alone
  * @param hasApplyBacklog whether committed entries wait to be applied on this member
@@ -41,20 +41,19 @@ record BatchingPolicy(
    * #BLOCKED}.
    *
    * @param sequence the sequence number of that batch
-   * @param nowNanos the current {@link System#nanoTime}
    */
   long nanosUntilNextBatch(long sequence, long nowNanos) {
     PendingProposal head = queue.peek();
     if (head == null) {
       return BLOCKED;
     }
-    long throttledNanos = head.bypassesThrottle ? 0 : throttle.nanosUntilNextBatch();
+    long throttledNanos = head.bypassesThrottle ? 0 : throttle.nanosUntilNextBatch(nowNanos);
     ProposalBatch oldest = inFlight.oldest();
     if (throttledNanos > 0 || oldest == null) {
       return throttledNanos;
     }
     // The state machine must still recognize a retry of the oldest batch.
-    if (sequence - oldest.sequence >= ProposalDeduplicator.WINDOW_SIZE
+    if (sequence - oldest.id.sequence() >= ProposalDeduplicator.WINDOW_SIZE
         || inFlight.bytes() + head.size > maxInFlightBytes) {
       return BLOCKED;
     }

@@ -5,18 +5,18 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The batches in flight, by sequence number. Guarded by the proposer's lock. */
+/** The batches in flight, by sequence number. */
 final class InFlightBatches {
   private final Map<Long, ProposalBatch> bySequence = new LinkedHashMap<>();
   private long bytes;
 
   void add(ProposalBatch batch) {
-    bySequence.put(batch.sequence, batch);
+    bySequence.put(batch.id.sequence(), batch);
     bytes += batch.bytes;
   }
 
   void remove(ProposalBatch batch) {
-    if (bySequence.remove(batch.sequence, batch)) {
+    if (bySequence.remove(batch.id.sequence(), batch)) {
       bytes -= batch.bytes;
     }
   }

@@ -1,23 +1,26 @@
 package io.tidemark.member.propose;
 
 import com.google.protobuf.ByteString;
+import io.tidemark.api.logpb.InternalRaftRequest.KindCase;
 import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.flow.FairQueue;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.statemachine.command.ApplyWork;
 import io.tidemark.statemachine.command.Command;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A proposed command that awaits its result. All fields except the future are guarded by the
- * proposer's lock.
+ * A proposed command that awaits its result. It belongs to the {@link Proposer} until an action
+ * hands it back.
  */
 final class PendingProposal {
   final CompletableFuture<ProposalResult> future = new CompletableFuture<>();
-  final long startNanos = System.nanoTime();
+  final KindCase kind;
+  long startNanos;
   long deadlineNanos;
   final int size;
   final ApplyWork work;
@@ -41,7 +44,12 @@ final class PendingProposal {
   FairQueue.@Nullable Entry<PendingProposal> position;
 
   @Nullable ProposalBatch batch;
-  boolean done;
+
+  /** Null while the caller waits. */
+  @Nullable ProposalResult result;
+
+  /** Whether the {@link WriteThrottle} was delaying commands of this kind when it arrived. */
+  boolean throttled;
 
   /** Whether the command was queued ahead of the writes that the {@link WriteThrottle} delays. */
   boolean bypassesThrottle;
@@ -60,6 +68,7 @@ final class PendingProposal {
       Executor callbackExecutor,
       CallScope scope) {
     this.command = scope.hold(command);
+    this.kind = command.kind();
     this.size = size;
     this.work = work;
     this.flow = flow;
@@ -67,10 +76,30 @@ final class PendingProposal {
     this.scope = scope;
   }
 
-  /** Sets {@link #encoded} and {@link #bypassesThrottle}, before the proposal is queued. */
-  void onAccepted(ByteString encodedCommand, boolean bypassing) {
-    encoded = encodedCommand;
-    bypassesThrottle = bypassing;
+  /** Creates a proposal, and encodes its command on the caller's thread. */
+  static PendingProposal of(
+      Command command, Flow flow, Executor callbackExecutor, CallScope scope) {
+    ByteString encoded = command.encode();
+    PendingProposal proposal =
+        new PendingProposal(
+            command, encoded.size(), ApplyWork.of(command), flow, callbackExecutor, scope);
+    proposal.encoded = encoded;
+    return proposal;
+  }
+
+  /**
+   * Prepares the proposal for the queue.
+   *
+   * @param inBacklog whether to encode the command again later, so that it takes no second copy
+   */
+  void onAccepted(boolean throttleActive, boolean inBacklog) {
+    boolean writesKeys =
+        kind == KindCase.PUT || kind == KindCase.DELETE_RANGE || kind == KindCase.TXN;
+    throttled = throttleActive && writesKeys;
+    bypassesThrottle = throttleActive && !writesKeys;
+    if (inBacklog) {
+      encoded = ByteString.EMPTY;
+    }
   }
 
   /** Sets {@link #encoded}. Returns false instead if the caller has stopped waiting. */
@@ -87,9 +116,15 @@ final class PendingProposal {
     return true;
   }
 
-  /** Marks the proposal as done, and takes its command out of the scope. */
-  void finish() {
-    done = true;
-    var unused = command.get();
+  /** Records the result, and takes the command out of the scope. */
+  void finish(ProposalResult outcome) {
+    result = outcome;
+    batch = null; // so that a caller that is slow to respond does not retain the entry
+    var _ = command.get();
+  }
+
+  /** Completes the future, which runs the caller's callbacks. */
+  void deliverResult() {
+    future.complete(Objects.requireNonNull(result));
   }
 }

@@ -1,25 +1,26 @@
 package io.tidemark.member.propose;
 
+import com.google.common.base.Suppliers;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.raftcore.peer.SubmitResult;
+import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.command.EntryCodec;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A batch of proposals that is submitted as one Raft entry. Guarded by the proposer's lock. */
+/** A batch of proposals that is submitted as one Raft entry. Belongs to the {@link Proposer}. */
 final class ProposalBatch {
-  /** The submission state of a batch. */
   private enum State {
     /** Waiting for a leader to accept it. */
     WAITING_FOR_LEADER,
     /** Sent to {@link #target}; the response is pending. */
     SENDING,
     /** Applied on the leader; the local apply is pending. */
-    APPLIED_ON_LEADER,
-    /** Applied locally, or no caller waits for it any longer. */
-    FINISHED
+    APPLIED_ON_LEADER
   }
 
   /**
@@ -28,53 +29,51 @@ final class ProposalBatch {
    */
   static final CommandResult OVER_BUDGET = new CommandResult.Rejected(EtcdError.TOO_MANY_REQUESTS);
 
-  final long sequence;
+  final BatchId id;
 
-  /**
-   * The commands of the entry. Those that time out are removed, but only until the entry is encoded
-   * ({@link #sealed}).
-   */
+  /** The commands of the entry. One that is given up leaves only until the first attempt. */
   final List<PendingProposal> proposals;
-
-  /**
-   * Whether the commands have been taken for encoding into an entry, after which none may be
-   * removed.
-   */
-  private boolean sealed;
 
   final long bytes;
 
   /** The estimated time to apply the entry. */
-  long applyNanos;
+  final long applyNanos;
+
+  /** The number of commands whose callers are still waiting. */
+  int waiters;
+
+  /** The time of the first attempt. */
+  long sentNanos;
 
   private State state = State.WAITING_FOR_LEADER;
 
   /** Whether an earlier attempt may have appended the entry to a log. */
   private boolean maybeAppended;
 
-  /** The number of commands whose callers are still waiting. */
-  int waiters;
-
-  /** Identifies the current attempt, so that responses to earlier attempts can be ignored. */
-  private int attempt;
-
-  /** The {@link System#nanoTime} of the first submission, or 0 before it. */
-  long sentNanos;
-
+  private int attempts;
   private @Nullable String target;
-  @Nullable ByteString entry;
 
-  ProposalBatch(long sequence, List<PendingProposal> proposals, long bytes) {
-    this.sequence = sequence;
+  /** Null until the first attempt. */
+  private @Nullable Supplier<ByteString> entry;
+
+  /** Creates a batch, and makes the proposals refer to it. */
+  ProposalBatch(BatchId id, List<PendingProposal> proposals, long bytes, long applyNanos) {
+    this.id = id;
     this.proposals = new ArrayList<>(proposals);
     this.bytes = bytes;
+    this.applyNanos = applyNanos;
     this.waiters = proposals.size();
+    proposals.forEach(proposal -> proposal.batch = this);
   }
 
-  /** Makes the proposals refer to this batch, whose apply time is estimated as given. */
-  void onFormed(long estimatedApplyNanos) {
-    applyNanos = estimatedApplyNanos;
-    proposals.forEach(proposal -> proposal.batch = this);
+  /** Returns whether a proposal has neither been given up, nor been queued again. */
+  boolean isAwaitedBy(PendingProposal proposal) {
+    return proposal.batch == this;
+  }
+
+  /** Returns the proposals that await this batch. */
+  List<PendingProposal> waiting() {
+    return proposals.stream().filter(this::isAwaitedBy).toList();
   }
 
   /** Returns whether the batch waits to be sent to a leader, for the first time or again. */
@@ -82,52 +81,46 @@ final class ProposalBatch {
     return state == State.WAITING_FOR_LEADER;
   }
 
-  /** Returns the time until the last deadline of the proposals, or 0 if all have passed. */
-  long remainingNanos(long nowNanos) {
-    long nanos = 0;
-    for (PendingProposal proposal : proposals) {
-      nanos = Math.max(nanos, proposal.deadlineNanos - nowNanos);
-    }
-    return nanos;
-  }
-
-  /** Records an attempt to send the entry, and returns its number for {@link #onSubmitResult}. */
-  int startAttempt(String leader, ByteString encodedEntry, long nowNanos) {
-    if (sentNanos == 0) {
+  /** Starts an attempt. The first one fixes the entry's content and its time. */
+  Attempt startAttempt(String leader, long timeMillis, long nowNanos) {
+    if (entry == null) {
       sentNanos = nowNanos;
+      List<ByteString> commands = takeEncoded();
+      entry = Suppliers.memoize(() -> EntryCodec.encode(id, timeMillis, commands));
     }
     state = State.SENDING;
     target = leader;
-    entry = encodedEntry;
-    return ++attempt;
-  }
-
-  /**
-   * Gives up an attempt that went to another leader, which may never respond. Returns whether there
-   * was one.
-   */
-  boolean abandonAttemptUnlessSentTo(String leader) {
-    if (state != State.SENDING || leader.equals(target)) {
-      return false;
+    long timeoutNanos = 0;
+    for (PendingProposal proposal : proposals) {
+      timeoutNanos = Math.max(timeoutNanos, proposal.deadlineNanos - nowNanos);
     }
-    markMaybeAppended();
-    return true;
+    return new Attempt(id, ++attempts, leader, entry, maybeAppended, timeoutNanos);
   }
 
-  void finish() {
-    state = State.FINISHED;
-    entry = null;
-  }
-
-  /** Fixes the batch's content and moves the encoded commands out of the proposals. */
-  List<ByteString> seal() {
-    sealed = true;
+  private List<ByteString> takeEncoded() {
     List<ByteString> encoded = new ArrayList<>(proposals.size());
     for (PendingProposal proposal : proposals) {
       encoded.add(proposal.encoded);
       proposal.encoded = ByteString.EMPTY;
     }
     return encoded;
+  }
+
+  boolean awaitsResponseTo(int attempt) {
+    return state == State.SENDING && attempts == attempt;
+  }
+
+  /** Records the response to the latest attempt. */
+  void onSubmitResult(SubmitResult result) {
+    maybeAppended |= result != SubmitResult.REJECTED;
+    state = result == SubmitResult.APPLIED ? State.APPLIED_ON_LEADER : State.WAITING_FOR_LEADER;
+  }
+
+  /** Gives up an attempt that went to another leader, which may never respond. */
+  void abandonAttemptUnlessSentTo(String leader) {
+    if (state == State.SENDING && !leader.equals(target)) {
+      onSubmitResult(SubmitResult.UNKNOWN);
+    }
   }
 
   /**
@@ -140,13 +133,13 @@ final class ProposalBatch {
    * @return the removed proposals in order
    */
   List<PendingProposal> takeOverBudget(List<CommandResult> results) {
-    if (entry == null || !results.contains(OVER_BUDGET)) {
+    if (!results.contains(OVER_BUDGET)) {
       return List.of();
     }
     List<PendingProposal> overBudget = new ArrayList<>();
     for (int i = 0; i < proposals.size(); i++) {
       PendingProposal proposal = proposals.get(i);
-      if (!proposal.done && results.get(i).equals(OVER_BUDGET)) {
+      if (isAwaitedBy(proposal) && results.get(i).equals(OVER_BUDGET)) {
         proposal.batch = null;
         overBudget.add(proposal);
       }
@@ -155,34 +148,18 @@ final class ProposalBatch {
     return overBudget;
   }
 
-  /** Handles the response to a submission attempt. Responses to earlier attempts are ignored. */
-  void onSubmitResult(int resultAttempt, SubmitResult result) {
-    if (state != State.SENDING || attempt != resultAttempt) {
-      return;
-    }
-    switch (result) {
-      case APPLIED -> state = State.APPLIED_ON_LEADER;
-      case REJECTED -> state = State.WAITING_FOR_LEADER;
-      case UNKNOWN -> markMaybeAppended();
-    }
+  /** Returns whether giving up one proposal would keep its command out of every log. */
+  boolean canWithdraw() {
+    return entry == null || (isWaitingForLeader() && !maybeAppended && waiters == 1);
   }
 
-  /** Records that the outcome of the last attempt is unknown and that the batch must be resent. */
-  private void markMaybeAppended() {
-    maybeAppended = true;
-    state = State.WAITING_FOR_LEADER;
-  }
-
-  /**
-   * Records that a proposal's caller stops waiting, as on a timeout. Returns {@code NotStarted} if
-   * the command can never be applied, otherwise {@code Unknown}.
-   */
+  /** Records that a caller stops waiting, as on a timeout, and returns the result for it. */
   ProposalResult abandon(PendingProposal proposal, EtcdError error) {
-    boolean neverAppended = !sealed || (isWaitingForLeader() && !maybeAppended && waiters == 1);
-    if (!sealed) {
-      proposals.remove(proposal); // not sent yet, so it never will be
+    boolean withdrawn = canWithdraw();
+    if (entry == null) {
+      proposals.remove(proposal);
     }
     waiters--;
-    return neverAppended ? new ProposalResult.NotStarted(error) : new ProposalResult.Unknown(error);
+    return withdrawn ? new ProposalResult.NotStarted(error) : new ProposalResult.Unknown(error);
   }
 }

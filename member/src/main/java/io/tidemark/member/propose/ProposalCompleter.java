@@ -1,10 +1,7 @@
 package io.tidemark.member.propose;
 
-import io.tidemark.api.errors.EtcdError;
-import io.tidemark.statemachine.command.CommandResult;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -20,71 +17,48 @@ final class ProposalCompleter {
     this.metrics = metrics;
   }
 
+  /** Completes a proposal whose future has not been handed out yet. */
+  void reject(PendingProposal proposal) {
+    metrics.recordFailedProposals(1);
+    proposal.deliverResult();
+  }
+
   /** Completes proposals that were given up, in one task on the completion executor. */
-  void fail(Map<PendingProposal, ProposalResult> results) {
-    if (!results.isEmpty()) {
-      completionExecutor.execute(
-          () -> results.forEach((proposal, result) -> proposal.future.complete(result)));
-    }
+  void fail(List<PendingProposal> proposals) {
+    metrics.recordFailedProposals(proposals.size());
+    completionExecutor.execute(() -> proposals.forEach(PendingProposal::deliverResult));
   }
 
   /**
-   * Completes the proposals of a batch whose entry has been applied.
+   * Completes the proposals of an applied entry. Those of one executor complete in a single task,
+   * so that their responses share one network write.
    *
-   * @param results one per command, or empty if the results are unknown
-   * @param onCompleted runs after the callbacks of all proposals
+   * @param onCompleted runs after the callbacks of all proposals, if there are any
    */
   void complete(
-      ProposalBatch batch,
-      List<CommandResult> results,
-      ProposalTimestamps timestamps,
-      Runnable onCompleted) {
-
+      List<PendingProposal> proposals, ProposalTimestamps timestamps, Runnable onCompleted) {
     metrics.recordCommitted(timestamps.applyStartNanos() - timestamps.sentNanos());
     Set<Executor> executors = new HashSet<>();
-    batch.proposals.forEach(proposal -> executors.add(proposal.callbackExecutor));
+    proposals.forEach(proposal -> executors.add(proposal.callbackExecutor));
     AtomicInteger remaining = new AtomicInteger(executors.size());
     for (Executor executor : executors) {
       Runnable task =
           () -> {
-            try {
-              completeOn(executor, batch.proposals, results, timestamps);
-            } finally {
-              if (remaining.decrementAndGet() == 0) {
-                onCompleted.run();
+            for (PendingProposal proposal : proposals) {
+              if (proposal.callbackExecutor.equals(executor)) {
+                proposal.deliverResult();
               }
+            }
+            metrics.recordReplied(System.nanoTime() - timestamps.applyEndNanos());
+            if (remaining.decrementAndGet() == 0) {
+              onCompleted.run();
             }
           };
       try {
         executor.execute(task);
-      } catch (RejectedExecutionException stopped) {
+      } catch (RejectedExecutionException _) {
         completionExecutor.execute(task);
       }
     }
-  }
-
-  /**
-   * Completes all proposals of one executor in a single task, so that their responses share one
-   * network write.
-   */
-  private void completeOn(
-      Executor callbackExecutor,
-      List<PendingProposal> proposals,
-      List<CommandResult> results,
-      ProposalTimestamps timestamps) {
-    for (int i = 0; i < proposals.size(); i++) {
-      PendingProposal proposal = proposals.get(i);
-      boolean known = results.size() == proposals.size();
-      // Skip a command that exceeded the entry's ApplyBudget: it will be proposed again, or has
-      // already timed out.
-      if (proposal.callbackExecutor.equals(callbackExecutor)
-          && !(known && results.get(i).equals(ProposalBatch.OVER_BUDGET))) {
-        proposal.future.complete(
-            known
-                ? new ProposalResult.Applied(results.get(i), timestamps)
-                : new ProposalResult.Unknown(EtcdError.TIMEOUT));
-      }
-    }
-    metrics.recordReplied(System.nanoTime() - timestamps.applyEndNanos());
   }
 }

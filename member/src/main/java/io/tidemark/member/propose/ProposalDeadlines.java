@@ -7,23 +7,25 @@ import java.util.Set;
 
 /**
  * Tracks the deadlines of proposals. The timeout of a queued proposal restarts whenever its queue
- * advances, so that only a stall fails it. Guarded by the proposer's lock. The timeout is etcd's
- * {@code ReqTimeout}.
+ * advances, so that only a stall fails it. The timeout is etcd's {@code ReqTimeout}.
  */
 final class ProposalDeadlines {
   private final long timeoutNanos;
   private final Set<PendingProposal> proposals = new LinkedHashSet<>();
-  private long lastAppliedNanos = System.nanoTime();
+  private long lastAppliedNanos;
 
   /** The same without the commands that overtake throttled writes, which do not advance those. */
-  private long lastAppliedInTurnNanos = lastAppliedNanos;
+  private long lastAppliedInTurnNanos;
 
-  ProposalDeadlines(Duration timeout) {
+  ProposalDeadlines(Duration timeout, long nowNanos) {
+    this.lastAppliedNanos = nowNanos;
+    this.lastAppliedInTurnNanos = nowNanos;
     this.timeoutNanos = timeout.toNanos();
   }
 
-  void register(PendingProposal proposal) {
-    proposal.deadlineNanos = proposal.startNanos + timeoutNanos;
+  void register(PendingProposal proposal, long nowNanos) {
+    proposal.startNanos = nowNanos;
+    proposal.deadlineNanos = nowNanos + timeoutNanos;
     proposals.add(proposal);
   }
 
@@ -42,22 +44,17 @@ final class ProposalDeadlines {
     }
   }
 
-  /** Marks a proposal as done and stops tracking it, so that its response is not retained. */
-  void finish(PendingProposal proposal) {
-    proposal.finish();
+  void remove(PendingProposal proposal) {
     proposals.remove(proposal);
   }
 
-  /**
-   * Returns the timed-out proposals, and the queued ones whose callers have stopped waiting.
-   *
-   * @param nowNanos the current {@link System#nanoTime}
-   */
+  /** Returns the timed-out proposals, and the cancelled ones that can still be withdrawn. */
   List<PendingProposal> expired(long nowNanos) {
     proposals.forEach(this::extend);
     return proposals.stream()
         .filter(next ->
-            next.deadlineNanos - nowNanos <= 0 || (next.batch == null && next.scope.isClosed()))
+            next.deadlineNanos - nowNanos <= 0
+                || (next.scope.isClosed() && (next.batch == null || next.batch.canWithdraw())))
         .toList();
   }
 

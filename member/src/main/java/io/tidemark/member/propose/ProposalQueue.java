@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The proposals that are not yet in a batch, in a fair order by their size and their estimated
- * apply time, at a byte per nanosecond. Guarded by the proposer's lock.
+ * apply time, at a byte per nanosecond.
  */
 final class ProposalQueue {
   private final FairQueue<PendingProposal> fair = new FairQueue<>();
@@ -48,17 +48,22 @@ final class ProposalQueue {
     }
   }
 
-  /** Records the responses of an entry; {@code results} has one for each proposal, or is empty. */
-  void onResults(List<PendingProposal> proposals, List<CommandResult> results) {
-    for (int i = 0; i < results.size(); i++) {
-      if (results.get(i) instanceof CommandResult.Success success) {
+  /**
+   * Records the cost of an entry, and charges the flows whose scans took too long.
+   *
+   * @param results one for each proposal, or empty
+   */
+  void onApplied(List<PendingProposal> proposals, List<CommandResult> results, long entryNanos) {
+    List<PendingProposal> applied = new ArrayList<>(proposals.size());
+    for (int i = 0; i < proposals.size(); i++) {
+      CommandResult result = results.isEmpty() ? null : results.get(i);
+      if (result instanceof CommandResult.Success success) {
         estimator.recordResponse(proposals.get(i).flow.client(), success.response().size());
       }
+      if (!ProposalBatch.OVER_BUDGET.equals(result)) {
+        applied.add(proposals.get(i));
+      }
     }
-  }
-
-  /** Records how long an entry took to apply, and charges the flows whose scans took too long. */
-  void onApplied(List<PendingProposal> applied, long entryNanos) {
     long scanNanos = estimator.record(applied, entryNanos);
     for (PendingProposal proposal : applied) {
       long excessNanos = proposal.work.scans() * scanNanos - proposal.chargedNanos;

@@ -1,32 +1,21 @@
 package io.tidemark.member.propose;
 
-import com.google.protobuf.ByteString;
 import io.tidemark.raftcore.node.ReplicatedLog;
-import io.tidemark.raftcore.peer.SubmitResult;
-import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Sends proposals to the leader. No method blocks. */
+/** Sends entries to the leader. No method blocks. */
 public interface ProposalTransport {
   /**
    * Returns the peer ID of the current leader, which may be this member, or null if there is none.
    */
   @Nullable String leader();
 
-  /**
-   * Makes one attempt to append an entry to the log of {@code leader}.
-   *
-   * @param timeoutNanos how long to wait for the response
-   * @return a future that never completes exceptionally
-   */
-  CompletableFuture<SubmitResult> send(String leader, ByteString entry, long timeoutNanos);
-
-  /** Returns whether committed entries wait on this member behind the one that it is applying. */
-  boolean hasApplyBacklog();
+  /** Makes one attempt to append an entry. The future never completes exceptionally. */
+  CompletableFuture<Attempt.Result> send(Attempt attempt);
 
   /** Returns the transport that proposes to a replicated log. */
-  static ProposalTransport of(ReplicatedLog log, AppliedIndexTracker appliedIndex) {
+  static ProposalTransport of(ReplicatedLog log) {
     return new ProposalTransport() {
       @Override
       public @Nullable String leader() {
@@ -34,14 +23,9 @@ public interface ProposalTransport {
       }
 
       @Override
-      public CompletableFuture<SubmitResult> send(
-          String leader, ByteString entry, long timeoutNanos) {
-        return log.propose(leader, entry, timeoutNanos);
-      }
-
-      @Override
-      public boolean hasApplyBacklog() {
-        return log.entries().commitIndex() - appliedIndex.get() > 1;
+      public CompletableFuture<Attempt.Result> send(Attempt attempt) {
+        return log.propose(attempt.leader(), attempt.entry().get(), attempt.timeoutNanos())
+            .thenApply(Attempt.Submitted::new);
       }
     };
   }

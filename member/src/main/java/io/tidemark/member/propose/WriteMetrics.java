@@ -77,9 +77,9 @@ public final class WriteMetrics {
     reply.observe(nanos / NANOS_PER_SECOND);
   }
 
-  /** Counts a proposal that ended without being applied locally. */
-  void recordFailedProposal() {
-    failed.inc();
+  /** Counts proposals that ended without being applied locally. */
+  void recordFailedProposals(int count) {
+    failed.inc(count);
   }
 
   /** Counts a write that arrived while RocksDB's compactions were behind. */

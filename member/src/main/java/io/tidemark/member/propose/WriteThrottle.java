@@ -7,8 +7,6 @@ package io.tidemark.member.propose;
  * <p>Only this member's store counts. All members apply the same writes, so on similar disks they
  * fall behind together and each throttles its own clients; a single slow follower does not slow the
  * cluster down.
- *
- * <p>Guarded by the proposer's lock.
  */
 final class WriteThrottle {
   // The rate falls exponentially between these values as the pressure rises from 0 to 1.
@@ -19,7 +17,11 @@ final class WriteThrottle {
   private static final long STOPPED_NANOS = 100_000_000;
 
   private double pressure;
-  private long nextBatchNanos = System.nanoTime();
+  private long nextBatchNanos;
+
+  WriteThrottle(long nowNanos) {
+    nextBatchNanos = nowNanos;
+  }
 
   void setPressure(double pressure) {
     this.pressure = pressure;
@@ -29,17 +31,17 @@ final class WriteThrottle {
     return pressure > 0;
   }
 
-  void onBatchFormed(long bytes) {
+  void onBatchFormed(long bytes, long nowNanos) {
     if (isActive()) {
-      nextBatchNanos = System.nanoTime() + nanosFor(bytes);
+      nextBatchNanos = nowNanos + nanosFor(bytes);
     }
   }
 
-  long nanosUntilNextBatch() {
+  long nanosUntilNextBatch(long nowNanos) {
     if (pressure >= 1) {
       return STOPPED_NANOS;
     }
-    return isActive() ? Math.max(0, nextBatchNanos - System.nanoTime()) : 0;
+    return isActive() ? Math.max(0, nextBatchNanos - nowNanos) : 0;
   }
 
   private long nanosFor(long bytes) {

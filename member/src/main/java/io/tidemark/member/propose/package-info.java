@@ -2,8 +2,8 @@
  * The write path from a command to a Raft entry: batching, submitting or forwarding, retries,
  * deadlines and results.
  *
- * <p>Independent of how the log is replicated. The proposer thread forms and sends batches; callers
- * only enqueue, and the completion thread only completes futures.
+ * <p>{@code Proposer} decides, and {@link io.tidemark.member.propose.ProposerDriver} acts. The
+ * other mutable classes belong to the proposer, and are not thread-safe.
  */
 @NullMarked
 package io.tidemark.member.propose;

@@ -4,13 +4,13 @@ import static io.tidemark.member.propose.BatchingPolicy.BLOCKED;
 import static io.tidemark.member.propose.BatchingPolicy.LINGER_NANOS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.statemachine.ProposalDeduplicator;
 import io.tidemark.statemachine.command.ApplyWork;
+import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -23,7 +23,7 @@ class BatchingPolicyTest {
   private final InFlightBatches inFlight = new InFlightBatches();
   private boolean applyBacklog;
   private final BatchingPolicy policy =
-      new BatchingPolicy(MAX_BYTES, queue, inFlight, new WriteThrottle(), () -> applyBacklog);
+      new BatchingPolicy(MAX_BYTES, queue, inFlight, new WriteThrottle(0), () -> applyBacklog);
   private long sequence = 1;
   private long now = 1;
 
@@ -80,7 +80,7 @@ class BatchingPolicyTest {
   @Test
   void gathersCommandsWhileNoLeaderAcceptsThePreviousEntry() {
     queueCommand();
-    send(1, 0).onSubmitResult(1, SubmitResult.REJECTED);
+    send(1, 0).onSubmitResult(SubmitResult.REJECTED);
     assertEquals(BLOCKED, untilNext());
   }
 
@@ -96,9 +96,9 @@ class BatchingPolicyTest {
   }
 
   private ProposalBatch send(long bytes, long applyNanos) {
-    ProposalBatch batch = new ProposalBatch(sequence++, List.of(), bytes);
-    batch.onFormed(applyNanos);
-    batch.startAttempt("leader", ByteString.EMPTY, now);
+    ProposalBatch batch =
+        new ProposalBatch(new BatchId(1, 1, sequence++), List.of(), bytes, applyNanos);
+    batch.startAttempt("leader", 0, now);
     inFlight.add(batch);
     return batch;
   }

@@ -62,7 +62,7 @@ class ProposalQueueTest {
 
   private List<PendingProposal> applyNext() {
     List<PendingProposal> batch = take();
-    queue.onApplied(batch, batch.stream().mapToLong(applyNanos::get).sum());
+    queue.onApplied(batch, List.of(), batch.stream().mapToLong(applyNanos::get).sum());
     return batch;
   }
 

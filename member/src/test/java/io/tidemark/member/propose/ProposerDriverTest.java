@@ -16,7 +16,6 @@ import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Priority;
-import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.statemachine.AppliedEntry;
 import io.tidemark.statemachine.ProposalDeduplicator;
@@ -39,6 +38,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -46,18 +48,22 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests batching, rejections, unknown outcomes and deadlines against a fake leader. */
-class ProposerTest {
+class ProposerDriverTest {
   private static final int ENTRY_BYTES = 20_000;
 
   private final FakeLeader fakeLeader = new FakeLeader();
   private final BlockingQueue<Throwable> errors = new LinkedBlockingQueue<>();
-  private @Nullable Proposer proposer;
+  private @Nullable ProposerDriver proposer;
   private FeatureLevel level = FeatureLevel.BASELINE;
   private volatile double compactionPressure;
   private final AtomicBoolean tickRequested = new AtomicBoolean();
 
+  private final ScheduledExecutorService sender =
+      new ScheduledThreadPoolExecutor(1, new ThreadPoolExecutor.DiscardPolicy());
+
   @AfterEach
   void stop() {
+    sender.shutdownNow();
     if (proposer != null) {
       proposer.stop();
     }
@@ -65,7 +71,7 @@ class ProposerTest {
 
   @Test
   void rejectsCommandKindsOfALaterFeatureLevel() throws Exception {
-    Proposer proposer = start(Duration.ofSeconds(30));
+    ProposerDriver proposer = start(Duration.ofSeconds(30));
     Command put = Command.put(PutRequest.getDefaultInstance());
     Command authenticated = put.withUser(new AuthInfo("user", 1));
     ProposalResult rejected = new ProposalResult.NotStarted(EtcdError.NOT_CAPABLE);
@@ -83,7 +89,7 @@ class ProposerTest {
 
   @Test
   void sendsWithoutWaitingForEarlierEntries() throws Exception {
-    Proposer proposer = start(Duration.ofSeconds(30));
+    ProposerDriver proposer = start(Duration.ofSeconds(30));
     List<CompletableFuture<ProposalResult>> results = new ArrayList<>();
     List<SentEntry> inFlight = new ArrayList<>();
     for (int n = 0; n < 100; n++) {
@@ -99,7 +105,7 @@ class ProposerTest {
 
   @Test
   void batchesCommandsWhileCommittedEntriesWaitToBeApplied() throws Exception {
-    Proposer proposer = start(Duration.ofSeconds(30));
+    ProposerDriver proposer = start(Duration.ofSeconds(30));
     fakeLeader.applyBacklog = true;
     List<CompletableFuture<ProposalResult>> results = new ArrayList<>();
     results.add(proposer.propose(put("first")));
@@ -120,7 +126,7 @@ class ProposerTest {
 
   @Test
   void quietClientIsNeitherRejectedNorQueuedBehindABacklog() throws Exception {
-    Proposer proposer = start(Duration.ofSeconds(30));
+    ProposerDriver proposer = start(Duration.ofSeconds(30));
     Flow busy = new Flow(new ClientAccount("busy"), Priority.NORMAL);
     Command large = put("k".repeat(191));
     fakeLeader.applyBacklog = true;
@@ -144,7 +150,7 @@ class ProposerTest {
 
   @Test
   void dropsQueuedCommandsWhoseCallersHaveCancelled() throws Exception {
-    Proposer proposer = start(Duration.ofSeconds(30));
+    ProposerDriver proposer = start(Duration.ofSeconds(30));
     var unused = proposer.propose(put("first"));
     SentEntry first = fakeLeader.next();
     unused = proposer.propose(put("second"));
@@ -165,7 +171,7 @@ class ProposerTest {
 
   @Test
   void droppedCommandDoesNotExpireASecondTime() throws Exception {
-    Proposer proposer = start(Duration.ofSeconds(30));
+    ProposerDriver proposer = start(Duration.ofSeconds(30));
     compactionPressure = 0.5;
     CallScope cancelled = new CallScope();
     cancelled.close();
@@ -181,7 +187,7 @@ class ProposerTest {
 
   @Test
   void compactionPressureDelaysAndThenStopsOnlyKeyWrites() throws Exception {
-    Proposer proposer = start(Duration.ofMinutes(2), 100 << 20);
+    ProposerDriver proposer = start(Duration.ofMinutes(2), 100 << 20);
     // At about 1 MiB/s, this put delays the next for half a minute.
     Command large = putOfSize(35 << 20);
     compactionPressure = 0.999;
@@ -213,7 +219,7 @@ class ProposerTest {
 
   @Test
   void busyExecutorOfOneCallerDelaysNoOther() throws Exception {
-    Proposer proposer = start(Duration.ofSeconds(30));
+    ProposerDriver proposer = start(Duration.ofSeconds(30));
     List<Runnable> busy = new ArrayList<>();
     var unused = proposer.propose(put("first"), Flow.INTERNAL, busy::add, new CallScope());
     CompletableFuture<ProposalResult> other = proposer.propose(put("other"));
@@ -231,7 +237,7 @@ class ProposerTest {
 
   @Test
   void completesProposalsOfOneExecutorInOneTask() throws Exception {
-    Proposer proposer = start(Duration.ofSeconds(30));
+    ProposerDriver proposer = start(Duration.ofSeconds(30));
     Executor stopped =
         task -> {
           throw new RejectedExecutionException();
@@ -264,7 +270,7 @@ class ProposerTest {
 
   @Test
   void sendsNothingWhileLargeResponsesWaitForTheirExecutor() throws Exception {
-    Proposer proposer = start(Duration.ofSeconds(30));
+    ProposerDriver proposer = start(Duration.ofSeconds(30));
     List<Runnable> tasks = new ArrayList<>();
     var unused =
         proposer.propose(
@@ -298,7 +304,7 @@ class ProposerTest {
 
   @Test
   void responseIsNotRetainedBehindAnOlderProposal() throws Exception {
-    Proposer proposer = start(Duration.ofHours(1));
+    ProposerDriver proposer = start(Duration.ofHours(1));
     var unused = proposer.propose(put("older"));
     fakeLeader.next();
     WeakReference<?> result = new WeakReference<>(proposer.propose(put("newer")));
@@ -313,7 +319,7 @@ class ProposerTest {
 
   @Test
   void anEntryIsSentAgainUntilItIsApplied() throws Exception {
-    Proposer proposer = start(Duration.ofSeconds(30));
+    ProposerDriver proposer = start(Duration.ofSeconds(30));
     CompletableFuture<ProposalResult> rejected = proposer.propose(put("rejected"));
     fakeLeader.next().result.complete(SubmitResult.REJECTED);
     SentEntry again = fakeLeader.nextAfterLeaderEvent(proposer);
@@ -330,7 +336,7 @@ class ProposerTest {
 
   @Test
   void timeoutDistinguishesNotStartedFromUnknown() throws Exception {
-    Proposer proposer = start(Duration.ofMillis(1));
+    ProposerDriver proposer = start(Duration.ofMillis(1));
     fakeLeader.present = false;
     CompletableFuture<ProposalResult> nowhere = proposer.propose(put("nowhere"));
     awaitDone(proposer, nowhere);
@@ -344,7 +350,7 @@ class ProposerTest {
 
   @Test
   void possiblyAppendedProposalEndsAsUnknown() throws Exception {
-    Proposer proposer = start(Duration.ofMillis(200));
+    ProposerDriver proposer = start(Duration.ofMillis(200));
     CompletableFuture<ProposalResult> maybeAppended = proposer.propose(put("doubtful"));
     fakeLeader.next().result.complete(SubmitResult.UNKNOWN);
     fakeLeader.nextAfterLeaderEvent(proposer).result.complete(SubmitResult.REJECTED);
@@ -355,7 +361,7 @@ class ProposerTest {
 
   @Test
   void doesNotSendCommandThatTimedOutWhileQueued() throws Exception {
-    Proposer proposer = start(Duration.ofMillis(500));
+    ProposerDriver proposer = start(Duration.ofMillis(500));
     fakeLeader.present = false;
     CompletableFuture<ProposalResult> early = proposer.propose(put("early"));
     awaitDone(proposer, early);
@@ -370,7 +376,7 @@ class ProposerTest {
 
   @Test
   void completesProposalsContainedInRestoredSnapshot() throws Exception {
-    Proposer proposer = start(Duration.ofSeconds(30));
+    ProposerDriver proposer = start(Duration.ofSeconds(30));
     CompletableFuture<ProposalResult> held = proposer.propose(put("held"));
     SentEntry first = fakeLeader.next();
     CompletableFuture<ProposalResult> other = proposer.propose(put("other"));
@@ -388,7 +394,7 @@ class ProposerTest {
 
   @Test
   void sequenceStaysWithinDeduplicationWindow() throws Exception {
-    Proposer proposer = start(Duration.ofSeconds(30));
+    ProposerDriver proposer = start(Duration.ofSeconds(30));
     var oldest = proposer.propose(put("oldest"));
     SentEntry stuck = fakeLeader.next();
     for (int n = 1; n < ProposalDeduplicator.WINDOW_SIZE; n++) {
@@ -410,7 +416,7 @@ class ProposerTest {
   /** The leader commits immediately, but this member falls behind in applying. */
   @Test
   void appliesBackpressureWhileApplyLags() throws Exception {
-    Proposer proposer = start(Duration.ofSeconds(30));
+    ProposerDriver proposer = start(Duration.ofSeconds(30));
     Command command = put("k".repeat(990));
     List<CompletableFuture<ProposalResult>> accepted = new ArrayList<>();
     List<SentEntry> unapplied = new ArrayList<>();
@@ -440,7 +446,7 @@ class ProposerTest {
 
   @Test
   void rejectsWhenClosed() throws Exception {
-    Proposer proposer = start(Duration.ofSeconds(30));
+    ProposerDriver proposer = start(Duration.ofSeconds(30));
     proposer.close();
     assertEquals(
         new ProposalResult.NotStarted(EtcdError.STOPPED), proposer.propose(put("k")).get());
@@ -449,7 +455,7 @@ class ProposerTest {
   /** Such an entry would make the Ratis leader step down. */
   @Test
   void rejectsCommandLargerThanMaxEntry() throws Exception {
-    Proposer proposer = start(Duration.ofSeconds(30), ENTRY_BYTES);
+    ProposerDriver proposer = start(Duration.ofSeconds(30), ENTRY_BYTES);
     int largest = ENTRY_BYTES - EntryCodec.overheadBytes();
     assertEquals(
         new ProposalResult.NotStarted(EtcdError.REQUEST_TOO_LARGE),
@@ -464,7 +470,7 @@ class ProposerTest {
   /** Sending can fail, for example, when direct memory is exhausted. */
   @Test
   void sendFailureAffectsOnlyThatEntry() throws Exception {
-    Proposer proposer = start(Duration.ofSeconds(30));
+    ProposerDriver proposer = start(Duration.ofSeconds(30));
     fakeLeader.failure = new OutOfMemoryError("on purpose");
     CompletableFuture<ProposalResult> first = proposer.propose(put("first"));
     SentEntry again = fakeLeader.nextAfterLeaderEvent(proposer);
@@ -478,32 +484,30 @@ class ProposerTest {
 
   @Test
   void reportsThreadDeathAsFatalError() throws Exception {
-    Proposer proposer = start(Duration.ofSeconds(30));
+    ProposerDriver proposer = start(Duration.ofSeconds(30));
     Error failure = new OutOfMemoryError("on purpose");
     fakeLeader.leaderLookupFailure = failure;
     var unused = proposer.propose(put("lost"));
     assertEquals(failure, errors.poll(5, TimeUnit.SECONDS));
   }
 
-  private Proposer start(Duration timeout) {
+  private ProposerDriver start(Duration timeout) {
     return start(timeout, ENTRY_BYTES);
   }
 
-  private Proposer start(Duration timeout, long entryBytes) {
-    RaftLimits limits = new RaftLimits(1, 1, 1, 1, 1, 0, 0, 1000, 100_000);
-    Proposer created =
-        new Proposer(
-            new Proposer.Config("p", new BatchId(1, 2, 0), limits, entryBytes, timeout),
-            new Proposer.Dependencies(
-                () -> level,
-                () -> compactionPressure,
-                fakeLeader,
-                () -> tickRequested.set(true),
+  private ProposerDriver start(Duration timeout, long entryBytes) {
+    ProposerDriver created =
+        new ProposerDriver(
+            new ProposerConfig(new BatchId(1, 2, 0), 1000, 100_000, entryBytes, timeout),
+            new ApplyState(() -> level, () -> fakeLeader.applyBacklog, () -> compactionPressure),
+            fakeLeader,
+            new ProposerDriver.Dependencies(
+                sender,
                 Runnable::run,
+                () -> tickRequested.set(true),
                 new WriteMetrics(new MetricRegistry()),
                 errors::add));
     proposer = created;
-    created.start();
     return created;
   }
 
@@ -513,7 +517,7 @@ class ProposerTest {
     assertEquals(SentEntry.DONE, applied.commandResult());
   }
 
-  private void awaitDone(Proposer proposer, CompletableFuture<?> result) {
+  private void awaitDone(ProposerDriver proposer, CompletableFuture<?> result) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(5);
     while (!result.isDone() && System.nanoTime() - deadline < 0) {
       if (tickRequested.getAndSet(false)) {
@@ -546,12 +550,12 @@ class ProposerTest {
       return new AppliedEntry(commandBatch.id(), outcomes, List.of(), 0, LeaseChanges.NONE, false);
     }
 
-    void apply(Proposer proposer) {
+    void apply(ProposerDriver proposer) {
       long now = System.nanoTime();
       proposer.onApplied(applied(), now, now);
     }
 
-    void applyAndRespond(Proposer proposer) {
+    void applyAndRespond(ProposerDriver proposer) {
       result.complete(SubmitResult.APPLIED);
       apply(proposer);
     }
@@ -580,27 +584,22 @@ class ProposerTest {
     }
 
     @Override
-    public CompletableFuture<SubmitResult> send(String to, ByteString entry, long timeoutNanos) {
+    public CompletableFuture<Attempt.Result> send(Attempt attempt) {
       Error thrown = failure;
       if (thrown != null) {
         failure = null;
         throw thrown;
       }
       CompletableFuture<SubmitResult> result = new CompletableFuture<>();
-      sent.add(new SentEntry(EntryCodec.decode(entry), result));
-      return result;
-    }
-
-    @Override
-    public boolean hasApplyBacklog() {
-      return applyBacklog;
+      sent.add(new SentEntry(EntryCodec.decode(attempt.entry().get()), result));
+      return result.thenApply(Attempt.Submitted::new);
     }
 
     /**
      * Repeats the leader event until an entry is sent, because an event may arrive before the last
      * response has been processed.
      */
-    SentEntry nextAfterLeaderEvent(Proposer proposer) throws InterruptedException {
+    SentEntry nextAfterLeaderEvent(ProposerDriver proposer) throws InterruptedException {
       for (int attempt = 0; attempt < 500; attempt++) {
         proposer.onLeaderEvent();
         SentEntry next = sent.poll(10, TimeUnit.MILLISECONDS);
