@@ -26,6 +26,7 @@ import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.request.UserClassifier;
 import io.tidemark.server.request.WriteHandler;
+import io.tidemark.server.request.WritePipeline;
 import io.tidemark.server.rpc.CallInterceptors;
 import io.tidemark.server.rpc.CallTracer;
 import io.tidemark.server.rpc.GrpcServerMetrics;
@@ -84,19 +85,19 @@ record ServiceWiring(
             readExecutors.oversizeReads(),
             raftConfig.memory().heap(),
             metrics);
+    AdmissionValidator validator =
+        new AdmissionValidator(new RequestLimits(limits.maxTxnOps(), limits.maxRequestBytes()));
     return new ServiceContext(
         store,
         quota,
         authorizer,
-        quota,
-        new AdmissionValidator(new RequestLimits(limits.maxTxnOps(), limits.maxRequestBytes())),
+        validator,
         readExecutors,
         readHandler,
         new WriteHandler(
-            quota,
+            new WritePipeline(quota, validator, authorizer, quota),
             raft.admin(),
             store,
-            authorizer,
             readHandler,
             readExecutors.shortReads(),
             headers),

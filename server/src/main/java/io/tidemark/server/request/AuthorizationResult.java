@@ -3,7 +3,6 @@ package io.tidemark.server.request;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.auth.AuthState;
-import io.tidemark.statemachine.command.Command;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,13 +13,4 @@ import org.jspecify.annotations.Nullable;
  * @param rejection the reason to reject the call, or null if it is allowed
  */
 public record AuthorizationResult(
-    AuthState state, AuthInfo authInfo, @Nullable EtcdError rejection) {
-
-  /**
-   * Attaches the user to a command, so that the state machine checks the permissions again on
-   * apply.
-   */
-  public Command withAuthInfo(Command command) {
-    return authInfo.isAnonymous() ? command : command.withUser(authInfo);
-  }
-}
+    AuthState state, AuthInfo authInfo, @Nullable EtcdError rejection) {}

@@ -3,6 +3,7 @@ package io.tidemark.server.request;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.member.read.LinearizableReads;
 import io.tidemark.member.read.ReadBarrierResult;
 import io.tidemark.server.rpc.Responder;
@@ -11,6 +12,7 @@ import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.statemachine.auth.LeaseKeyLookup;
 import io.tidemark.statemachine.auth.PermissionChecker;
+import io.tidemark.statemachine.command.CommandResult;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -101,8 +103,9 @@ public final class Authorizer {
    * anonymous before applying AuthEnable. The command had no effect, so it can be authorized and
    * proposed again.
    */
-  public boolean usedStaleAuthState(AuthorizationResult authorization, EtcdError rejection) {
-    return rejection == EtcdError.USER_EMPTY
+  boolean usedStaleAuthState(AuthorizationResult authorization, ProposalResult result) {
+    return result instanceof ProposalResult.Applied(CommandResult.Rejected(EtcdError error), _)
+        && error == EtcdError.USER_EMPTY
         && !authorization.state().isEnabled()
         && authStore.state().isEnabled();
   }
@@ -111,9 +114,9 @@ public final class Authorizer {
   public void authorizeThen(
       Responder responder, RequiredPermission required, Consumer<AuthorizationResult> next) {
     if (needsReadBarrier(responder.headers())) {
-      afterReadBarrier(responder, () -> authorizeOrFail(responder, required, next));
+      afterReadBarrier(responder, () -> authorizeNow(responder, required, next, responder::fail));
     } else {
-      authorizeOrFail(responder, required, next);
+      authorizeNow(responder, required, next, responder::fail);
     }
   }
 
@@ -122,20 +125,30 @@ public final class Authorizer {
    * was granted through another member, so it rejects a call only after a read barrier.
    */
   public void authorizeWriteThen(
-      Responder responder, RequiredPermission required, Consumer<AuthorizationResult> next) {
+      Responder responder,
+      RequiredPermission required,
+      Consumer<AuthorizationResult> next,
+      Consumer<EtcdError> onRejected) {
     AuthorizationResult authorization = authorize(responder, required);
     if (authorization.rejection() == null) {
       next.accept(authorization);
     } else {
-      afterReadBarrier(responder, () -> authorizeOrFail(responder, required, next));
+      responder.after(
+          readBarrier(),
+          failure ->
+              failure.ifPresentOrElse(
+                  onRejected, () -> authorizeNow(responder, required, next, onRejected)));
     }
   }
 
-  private void authorizeOrFail(
-      Responder responder, RequiredPermission required, Consumer<AuthorizationResult> next) {
+  private void authorizeNow(
+      Responder responder,
+      RequiredPermission required,
+      Consumer<AuthorizationResult> next,
+      Consumer<EtcdError> onRejected) {
     AuthorizationResult authorization = authorize(responder, required);
     if (authorization.rejection() != null) {
-      responder.fail(authorization.rejection());
+      onRejected.accept(authorization.rejection());
     } else {
       next.accept(authorization);
     }

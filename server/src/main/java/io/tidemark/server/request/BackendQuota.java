@@ -51,7 +51,7 @@ public final class BackendQuota implements Proposals {
   private static final Logger LOG = LoggerFactory.getLogger(BackendQuota.class);
 
   /** The estimated cost of a lease, in bytes. */
-  public static final long LEASE_COST = 64;
+  private static final long LEASE_COST = 64;
 
   private static final long KV_OVERHEAD_BYTES = 256;
   private static final List<StoredState> KINDS = List.of(StoredState.values());
@@ -97,13 +97,13 @@ public final class BackendQuota implements Proposals {
   }
 
   /**
-   * Returns whether a request fits within the quota.
+   * Returns whether a command fits within the quota. One that adds no data always does.
    *
-   * @param cost the estimated size in bytes; a cost of 0 always fits
    * @param onRejected called with NO_SPACE if the request does not fit; if this request raises the
    *     alarm, called after that proposal completes
    */
-  public boolean checkAvailable(long cost, Consumer<EtcdError> onRejected) {
+  boolean checkAvailable(Command command, Consumer<EtcdError> onRejected) {
+    long cost = cost(command.toMessage());
     if (cost == 0 || quotaBytes < 0 || store.logicalBytes() + cost < quotaBytes) {
       return true;
     }
@@ -223,7 +223,16 @@ public final class BackendQuota implements Proposals {
     }
   }
 
-  public static long cost(PutRequest request) {
+  private static long cost(InternalRaftRequest command) {
+    return switch (command.getKindCase()) {
+      case PUT -> cost(command.getPut());
+      case TXN -> cost(command.getTxn());
+      case LEASE_GRANT -> LEASE_COST;
+      default -> 0;
+    };
+  }
+
+  private static long cost(PutRequest request) {
     return KV_OVERHEAD_BYTES + request.getKey().size() + request.getValue().size();
   }
 
@@ -231,7 +240,7 @@ public final class BackendQuota implements Proposals {
    * Estimates the bytes that a transaction adds to the store: the puts of its success or its
    * failure branch, whichever are larger.
    */
-  public static long cost(TxnRequest request) {
+  private static long cost(TxnRequest request) {
     return Math.max(cost(request.getSuccessList()), cost(request.getFailureList()));
   }
 

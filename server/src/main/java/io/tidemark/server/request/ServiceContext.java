@@ -15,7 +15,6 @@ public record ServiceContext(
     LocalStore store,
     Proposals proposals,
     Authorizer authorizer,
-    BackendQuota quota,
     AdmissionValidator validator,
     ReadExecutors readExecutors,
     ReadHandler readHandler,

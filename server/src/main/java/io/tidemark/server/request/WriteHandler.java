@@ -6,7 +6,6 @@ import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.member.membership.ClusterAdmin;
 import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.member.propose.ProposalTimestamps;
-import io.tidemark.member.propose.Proposals;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.mvcc.CompactionHold;
 import io.tidemark.mvcc.PinnedView;
@@ -15,6 +14,7 @@ import io.tidemark.server.flow.Charge;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallStage;
 import io.tidemark.server.rpc.Responder;
+import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.kv.WriteResponse;
@@ -25,21 +25,16 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Proposes commands to Raft and sends their results to the client. Cancellation or an expired
- * deadline drops a command that is still queued; afterwards it only discards the response. Compare
- * etcd's {@code processInternalRaftRequestOnce}.
- */
+/** Passes the writes of clients to the {@link WritePipeline}, and sends their responses. */
 public record WriteHandler(
-    Proposals proposals,
+    WritePipeline pipeline,
     ClusterAdmin admin,
     LocalStore store,
-    Authorizer authorizer,
     ReadHandler readHandler,
     Executor readExecutor,
     ResponseHeaders responseHeaders) {
 
-  /** Authorizes and proposes a command, and sends its response. Does not block. */
+  /** Checks and proposes a command, and sends its response. Does not block. */
   public void propose(Command command, Responder responder) {
     if (!WriteResponse.hasKeyValues(command)) {
       propose(command, responder, UnaryOperator.identity());
@@ -47,7 +42,7 @@ public record WriteHandler(
     }
     CompactionHold hold = store.holdCompaction();
     responder.onResponded(hold::close);
-    authorizeAndPropose(command, responder, result -> send(command, result, hold, responder));
+    write(command, responder, result -> send(command, result, hold, responder));
   }
 
   /**
@@ -55,18 +50,12 @@ public record WriteHandler(
    * mapResponse} before sending it.
    */
   public void propose(Command command, Responder responder, UnaryOperator<ByteString> mapResponse) {
-    authorizeAndPropose(
-        command,
-        responder,
-        result ->
-            responder.sendAndClose(
-                responseHeaders.withHeader(mapResponse.apply(result.response()))));
+    write(command, responder, sender(responder, mapResponse));
   }
 
   /** Like {@link #propose(Command, Responder)}, but leaves the sending to {@code send}. */
   public void proposeThen(Command command, Responder responder, Consumer<ByteString> send) {
-    authorizeAndPropose(
-        command, responder, result -> send.accept(responseHeaders.withHeader(result.response())));
+    write(command, responder, result -> send.accept(responseHeaders.withHeader(result.response())));
   }
 
   /**
@@ -175,7 +164,7 @@ public record WriteHandler(
    * history has been removed from this member's disk.
    */
   public void compact(CompactionRequest request, Responder responder) {
-    authorizeAndPropose(
+    write(
         Command.of(m -> m.setCompact(request)),
         responder,
         result ->
@@ -187,27 +176,13 @@ public record WriteHandler(
                 done -> responder.sendAndClose(responseHeaders.withHeader(result.response()))));
   }
 
-  private void authorizeAndPropose(
+  private void write(
       Command command, Responder responder, Consumer<CommandResult.Success> onSuccess) {
-    authorizer.authorizeWriteThen(
-        responder,
-        RequiredPermission.forCommand(command),
-        authorization ->
-            submit(
-                authorization.withAuthInfo(command),
-                responder,
-                onSuccess,
-                rejection -> {
-                  if (authorizer.usedStaleAuthState(authorization, rejection)) {
-                    authorizeAndPropose(command, responder, onSuccess);
-                  } else {
-                    responder.fail(rejection);
-                  }
-                }));
+    pipeline.write(command, responder, new Responding(responder, onSuccess, responder::fail));
   }
 
   /**
-   * Proposes a command that requires no permission, and sends its response.
+   * Proposes the command of a login, and sends its response.
    *
    * @param mapResponse converts the response before it is sent
    * @param onRejected called if the state machine rejects the command
@@ -217,42 +192,40 @@ public record WriteHandler(
       Responder responder,
       UnaryOperator<ByteString> mapResponse,
       Consumer<EtcdError> onRejected) {
-    submit(
-        command,
-        responder,
-        result ->
-            responder.sendAndClose(
-                responseHeaders.withHeader(mapResponse.apply(result.response()))),
-        onRejected);
+    pipeline.writeUnchecked(
+        command, responder, new Responding(responder, sender(responder, mapResponse), onRejected));
   }
 
-  private void submit(
-      Command command,
+  private Consumer<CommandResult.Success> sender(
+      Responder responder, UnaryOperator<ByteString> mapResponse) {
+    return result ->
+        responder.sendAndClose(responseHeaders.withHeader(mapResponse.apply(result.response())));
+  }
+
+  private record Responding(
       Responder responder,
       Consumer<CommandResult.Success> onSuccess,
-      Consumer<EtcdError> onRejected) {
-    if (responder.isDone()) {
-      return;
+      Consumer<EtcdError> onRejected)
+      implements WritePipeline.Listener {
+    @Override
+    public Consumer<ProposalResult> onProposing(AuthInfo user) {
+      responder.enterStage(CallStage.LOG);
+      return _ -> {};
     }
-    responder.enterStage(CallStage.LOG);
-    responder.after(
-        proposals.propose(
-            command,
-            responder.flow(),
-            CallAttributes.eventLoop(responder.attributes()),
-            responder.scope()),
-        result -> {
-          switch (result) {
-            case ProposalResult.Applied(CommandResult outcome, ProposalTimestamps timestamps) -> {
-              responder.recordWriteStages(timestamps);
-              switch (outcome) {
-                case CommandResult.Success success -> onSuccess.accept(success);
-                case CommandResult.Rejected(EtcdError error) -> onRejected.accept(error);
-              }
-            }
-            case ProposalResult.NotStarted(EtcdError error) -> responder.fail(error);
-            case ProposalResult.Unknown(EtcdError error) -> responder.fail(error);
+
+    @Override
+    public void onResult(ProposalResult result) {
+      switch (result) {
+        case ProposalResult.Applied(CommandResult outcome, ProposalTimestamps timestamps) -> {
+          responder.recordWriteStages(timestamps);
+          switch (outcome) {
+            case CommandResult.Success success -> onSuccess.accept(success);
+            case CommandResult.Rejected(EtcdError error) -> onRejected.accept(error);
           }
-        });
+        }
+        case ProposalResult.NotStarted(EtcdError error) -> responder.fail(error);
+        case ProposalResult.Unknown(EtcdError error) -> responder.fail(error);
+      }
+    }
   }
 }

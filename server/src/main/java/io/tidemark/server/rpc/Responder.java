@@ -389,9 +389,18 @@ public final class Responder extends CallStageTimer {
    * #failInternal} if either fails, so that the call does not hang.
    */
   public <T> void after(CompletionStage<T> stage, Consumer<T> next) {
+    after(stage, next, _ -> {});
+  }
+
+  /**
+   * Like {@link #after(CompletionStage, Consumer)}, for a result that needs cleaning up.
+   *
+   * @param ifDone receives the result if {@code next} does not; must not refer to the call
+   */
+  public <T> void after(CompletionStage<T> stage, Consumer<T> next, Consumer<T> ifDone) {
     var unused =
         scope
-            .bind(stage)
+            .bind(stage, ifDone)
             .thenAccept(next)
             .exceptionally(failure -> {
               failInternal(Futures.unwrap(failure));

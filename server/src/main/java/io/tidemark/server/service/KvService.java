@@ -2,13 +2,11 @@ package io.tidemark.server.service;
 
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.api.etcdserverpb.DeleteRangeRequest;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
-import io.tidemark.server.request.BackendQuota;
 import io.tidemark.server.request.KvRead;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ServiceContext;
@@ -20,8 +18,8 @@ import io.tidemark.statemachine.kv.KvResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@code etcdserverpb.KV}. Each call passes the quota check, if it can add data, and
- * then request validation, and is then either read from the store or proposed to Raft.
+ * Implements {@code etcdserverpb.KV}. A read is validated here and served from the store; a write
+ * goes to the {@code WritePipeline}.
  *
  * @param streamChunkBytes the target size of a RangeStream chunk
  */
@@ -33,7 +31,8 @@ public record KvService(ServiceContext context, int streamChunkBytes) {
         .add(KVGrpc.getPutMethod(), this::put)
         .add(KVGrpc.getDeleteRangeMethod(), this::deleteRange)
         .add(KVGrpc.getTxnMethod(), this::txn)
-        .add(KVGrpc.getCompactMethod(), context.asRoot(this::compact));
+        // The root role is checked before the request is validated.
+        .add(KVGrpc.getCompactMethod(), context.asRoot(context.writeHandler()::compact));
   }
 
   private void range(RangeRequest request, Responder responder) {
@@ -73,25 +72,19 @@ public record KvService(ServiceContext context, int streamChunkBytes) {
   }
 
   private void put(PutRequest request, Responder responder) {
-    if (context.quota().checkAvailable(BackendQuota.cost(request), responder::fail)
-        && !failIfError(responder, context.validator().validatePut(request))) {
-      context.writeHandler().propose(Command.put(request), responder);
-    }
+    context.writeHandler().propose(Command.put(request), responder);
   }
 
   private void deleteRange(DeleteRangeRequest request, Responder responder) {
-    if (!failIfError(responder, context.validator().validateDeleteRange(request))) {
-      context.writeHandler().propose(Command.deleteRange(request), responder);
-    }
+    context.writeHandler().propose(Command.deleteRange(request), responder);
   }
 
   private void txn(TxnRequest request, Responder responder) {
-    if (!context.quota().checkAvailable(BackendQuota.cost(request), responder::fail)
-        || failIfError(responder, context.validator().validateTxn(request))) {
-      return;
-    }
     if (!context.validator().isReadOnly(request)) {
       context.writeHandler().propose(Command.txn(request), responder);
+      return;
+    }
+    if (failIfError(responder, context.validator().validateTxn(request))) {
       return;
     }
     responder.markReadOnlyTxn();
@@ -105,13 +98,6 @@ public record KvService(ServiceContext context, int streamChunkBytes) {
         permissionChecker -> permissionChecker.checkTxn(request),
         responder,
         reader);
-  }
-
-  /** Compact requires the root role, which is checked before the request is validated. */
-  private void compact(CompactionRequest request, Responder responder) {
-    if (!failIfError(responder, context.validator().validateCompact(request))) {
-      context.writeHandler().compact(request, responder);
-    }
   }
 
   private static boolean failIfError(Responder responder, @Nullable EtcdError rejection) {

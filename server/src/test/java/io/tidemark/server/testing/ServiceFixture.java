@@ -20,6 +20,7 @@ import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.request.WriteHandler;
+import io.tidemark.server.request.WritePipeline;
 import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.server.rpc.CallFilter;
 import io.tidemark.server.rpc.CallInterceptors;
@@ -141,15 +142,13 @@ public final class ServiceFixture implements AutoCloseable {
         store,
         proposals,
         authorizer,
-        backendQuota,
         validator,
         readExecutors,
         readHandler,
         new WriteHandler(
-            proposals,
+            new WritePipeline(backendQuota, validator, authorizer, proposals),
             raft.admin(),
             store,
-            authorizer,
             readHandler,
             readExecutors.shortReads(),
             responseHeaders),

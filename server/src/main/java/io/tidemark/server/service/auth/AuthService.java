@@ -149,7 +149,8 @@ public record AuthService(ServiceContext context, AuthenticationManager authMana
                 ReadCall.submit(
                     authManager.passwordHasher().executor(),
                     responder,
-                    () -> hashAndPropose(password, responder, change)));
+                    () -> hashAndPropose(password, responder, change)),
+            responder::fail);
   }
 
   /** Hashes the password and proposes the change. Runs on a password hashing thread. */

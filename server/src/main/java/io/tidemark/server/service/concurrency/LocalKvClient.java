@@ -21,12 +21,11 @@ import io.tidemark.mvcc.CompactionHold;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.RevisionException;
 import io.tidemark.server.flow.MessageCursor;
-import io.tidemark.server.request.AuthorizationResult;
-import io.tidemark.server.request.BackendQuota;
 import io.tidemark.server.request.RepeatableRead;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.request.StreamAuthorizer;
+import io.tidemark.server.request.WritePipeline;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.service.lease.LeaseGrantFactory;
@@ -139,8 +138,7 @@ final class LocalKvClient {
     }
     Command grant =
         grants.create(LeaseGrantRequest.newBuilder().setTTL(DEFAULT_SESSION_TTL_SECONDS).build());
-    return execute(grant, BackendQuota.LEASE_COST, null)
-        .thenApply(granted -> grant.toMessage().getLeaseGrant().getID());
+    return write(grant).thenApply(granted -> grant.toMessage().getLeaseGrant().getID());
   }
 
   /**
@@ -185,7 +183,7 @@ final class LocalKvClient {
     Command command = Command.txn(request);
     CompactionHold hold = context.store().holdCompaction();
     call.onResponded(hold::close);
-    return execute(command, BackendQuota.cost(request), context.validator().validateTxn(request))
+    return write(command)
         .thenCompose(result -> {
           onApplied.accept(result);
           return result.complete()
@@ -218,9 +216,7 @@ final class LocalKvClient {
    */
   CompletableFuture<Long> delete(ByteString key) {
     DeleteRangeRequest request = DeleteRangeRequest.newBuilder().setKey(key).build();
-    return execute(
-            Command.deleteRange(request), 0, context.validator().validateDeleteRange(request))
-        .thenApply(CommandResult.Success::revision);
+    return write(Command.deleteRange(request)).thenApply(CommandResult.Success::revision);
   }
 
   /**
@@ -341,65 +337,28 @@ final class LocalKvClient {
     return stream;
   }
 
-  /**
-   * Proposes a command after the same quota, validation and permission checks as a client request.
-   *
-   * @param cost the estimated quota cost in bytes
-   * @param validationError the error from request validation, or null
-   */
-  private CompletableFuture<CommandResult.Success> execute(
-      Command command, long cost, @Nullable EtcdError validationError) {
-    CompletableFuture<CommandResult.Success> overQuota = new CompletableFuture<>();
-    if (!context
-        .quota()
-        .checkAvailable(
-            cost, error -> overQuota.completeExceptionally(new CallRejectedException(error)))) {
-      return overQuota;
-    }
-    return validationError != null
-        ? CompletableFuture.failedFuture(new CallRejectedException(validationError))
-        : authorizeAndPropose(command);
-  }
+  /** Proposes a command after the same checks as a client's own request. */
+  private CompletableFuture<CommandResult.Success> write(Command command) {
+    CompletableFuture<CommandResult.Success> written = new CompletableFuture<>();
+    WritePipeline.Listener listener =
+        new WritePipeline.Listener() {
+          @Override
+          public Consumer<ProposalResult> onProposing(AuthInfo user) {
+            lastAuthInfo = user;
+            return cleaner().deleteIfCreated(enqueuedKey);
+          }
 
-  /**
-   * Rejects a command only after a read barrier, because this member may not have applied a
-   * recently granted permission.
-   */
-  private CompletableFuture<CommandResult.Success> authorizeAndPropose(Command command) {
-    RequiredPermission required = RequiredPermission.forCommand(command);
-    AuthorizationResult authorization = context.authorizer().authorize(call, required);
-    if (authorization.rejection() == null) {
-      return propose(command, authorization);
-    }
-    return readBarrier()
-        .thenCompose(passed -> propose(command, context.authorizer().authorize(call, required)));
-  }
-
-  private CompletableFuture<CommandResult.Success> propose(
-      Command command, AuthorizationResult authorization) {
-    if (authorization.rejection() != null) {
-      return CompletableFuture.failedFuture(new CallRejectedException(authorization.rejection()));
-    }
-    lastAuthInfo = authorization.authInfo();
-    CompletableFuture<ProposalResult> proposal =
-        context
-            .proposals()
-            .propose(authorization.withAuthInfo(command), call.flow(), eventLoop(), call.scope());
-    return call.scope()
-        .bind(proposal, cleaner().deleteIfCreated(enqueuedKey))
-        .thenCompose(result -> onResult(command, authorization, result));
-  }
-
-  private CompletableFuture<CommandResult.Success> onResult(
-      Command command, AuthorizationResult authorization, ProposalResult result) {
-    if (result instanceof ProposalResult.Applied applied
-        && applied.commandResult() instanceof CommandResult.Success success) {
-      return CompletableFuture.completedFuture(success);
-    }
-    EtcdError error = result.failure().orElseThrow();
-    return result instanceof ProposalResult.Applied
-            && context.authorizer().usedStaleAuthState(authorization, error)
-        ? authorizeAndPropose(command)
-        : CompletableFuture.failedFuture(new CallRejectedException(error));
+          @Override
+          public void onResult(ProposalResult result) {
+            if (result instanceof ProposalResult.Applied(CommandResult.Success success, _)) {
+              written.complete(success);
+            } else {
+              written.completeExceptionally(
+                  new CallRejectedException(result.failure().orElseThrow()));
+            }
+          }
+        };
+    context.writeHandler().pipeline().write(command, call, listener);
+    return written;
   }
 }

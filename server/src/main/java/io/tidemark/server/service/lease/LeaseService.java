@@ -17,7 +17,6 @@ import io.tidemark.member.lease.LeaseManager;
 import io.tidemark.member.lease.LeaseResult;
 import io.tidemark.member.lease.Lessor;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.server.request.BackendQuota;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.RepeatableRead;
 import io.tidemark.server.request.RequiredPermission;
@@ -90,15 +89,12 @@ public final class LeaseService implements AutoCloseable {
    * apply, so that an active alarm is reported first.
    */
   private void grant(LeaseGrantRequest request, Responder responder) {
-    if (context.quota().checkAvailable(BackendQuota.LEASE_COST, responder::fail)) {
-      Command grant = grantFactory.create(request);
-      long id = grant.toMessage().getLeaseGrant().getID();
-      long startNanos = System.nanoTime();
-      context
-          .writeHandler()
-          .proposeThen(
-              grant, responder, response -> sendGrant(id, startNanos, response, responder));
-    }
+    Command grant = grantFactory.create(request);
+    long id = grant.toMessage().getLeaseGrant().getID();
+    long startNanos = System.nanoTime();
+    context
+        .writeHandler()
+        .proposeThen(grant, responder, response -> sendGrant(id, startNanos, response, responder));
   }
 
   /**
