@@ -88,6 +88,7 @@
     <coverage.agent />
 
     <archunit.version>1.5.1</archunit.version>
+    <awaitility.version>4.4.0</awaitility.version>
     <aws-sdk.version>2.61.10</aws-sdk.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <error-prone.version>2.54.0</error-prone.version>
@@ -100,9 +101,7 @@
     <!-- Later versions print an unrelated notice into the output of every test run. -->
     <jqwik.version>1.9.3</jqwik.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <testcontainers-bom.version>2.0.5</testcontainers-bom.version>
-    <!-- Only for devtools/checks, which names the JUnit module by its artifact ID of Testcontainers 1. -->
-    <testcontainers.version>1.21.4</testcontainers.version>
+    <testcontainers.version>2.0.5</testcontainers.version>
     <junit.version>6.1.3</junit.version>
     <java-diff-utils.version>4.18</java-diff-utils.version>
     <!-- The source of the names of Kubernetes' fields. -->
@@ -171,7 +170,7 @@
       <dependency>
         <groupId>org.testcontainers</groupId>
         <artifactId>testcontainers-bom</artifactId>
-        <version>${testcontainers-bom.version}</version>
+        <version>${testcontainers.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -309,11 +308,6 @@
       <dependency>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot</artifactId>
-        <version>${spring-boot.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.springframework.boot</groupId>
-        <artifactId>spring-boot-actuator</artifactId>
         <version>${spring-boot.version}</version>
       </dependency>
       <dependency>

@@ -40,6 +40,6 @@ record DifferentialRequest(DifferentialRpc rpc, Message message) {
 
   @Override
   public String toString() {
-    return rpc + " {" + TextFormat.printer().shortDebugString(message) + "}";
+    return rpc + " {" + TextFormat.printer().emittingSingleLine(true).printToString(message) + "}";
   }
 }

@@ -42,7 +42,7 @@ record RawResponse(Status.Code code, String description, List<ByteString> messag
   private static String formatMessage(DifferentialRpc rpc, ByteString raw) {
     try {
       Message message = (Message) rpc.responsePrototype().getParserForType().parseFrom(raw);
-      return TextFormat.printer().shortDebugString(message);
+      return TextFormat.printer().emittingSingleLine(true).printToString(message);
     } catch (InvalidProtocolBufferException e) {
       return "unreadable " + TextFormat.escapeBytes(raw);
     }

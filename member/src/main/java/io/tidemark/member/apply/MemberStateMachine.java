@@ -87,7 +87,7 @@ public final class MemberStateMachine implements ReplicatedStateMachine {
   public void restore(Path checkpoint, long index) {
     // Copying and loading a store takes any time, but uses the processor unless the disk stalls.
     ThreadMXBean threads = ManagementFactory.getThreadMXBean();
-    long thread = Thread.currentThread().getId();
+    long thread = Thread.currentThread().threadId();
     store
         .watchdog()
         .run(() -> threads.getThreadCpuTime(thread), () -> store.restore(checkpoint, index));
