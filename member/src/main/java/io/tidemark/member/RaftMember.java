@@ -407,14 +407,6 @@ public final class RaftMember implements AutoCloseable {
     resources.closeAll();
   }
 
-  /**
-   * Cancels the store's background work so that it does not delay the exit of a process in which
-   * this member has not been closed. The store accepts no writes afterwards.
-   */
-  public void cancelBackgroundWork() {
-    replica.store().cancelBackgroundWork();
-  }
-
   private void publish() {
     Member member =
         Member.newBuilder()

@@ -546,14 +546,6 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
-  /**
-   * Cancels RocksDB's background work, for a process that exits without closing the store. The exit
-   * would otherwise wait for running compactions, which can be large. Writes may fail afterwards.
-   */
-  public void cancelBackgroundWork() {
-    backend.cancelBackgroundWork();
-  }
-
   private void close(boolean flush) {
     synchronized (lifecycleLock) {
       if (closed) {

@@ -124,18 +124,6 @@ class MvccLifecycleTest {
     }
   }
 
-  /** The process exit waits for RocksDB's background threads, even if the store is not closed. */
-  @Test
-  @Timeout(30)
-  void cancelBackgroundWorkEndsASlowFlush() throws Exception {
-    MvccStore store = storeWithASlowFlush();
-    CompletableFuture<Void> flush = CompletableFuture.runAsync(store::flush);
-    store.cancelBackgroundWork();
-    flush.handle((done, failure) -> done).get();
-    store.closeWithoutFlush();
-    store.cancelBackgroundWork();
-  }
-
   /**
    * RocksDB stalls writes when six memtables are waiting for a flush, and the configured rate limit
    * would make that flush very slow. A stalled write cannot be interrupted, so the timeout uses a

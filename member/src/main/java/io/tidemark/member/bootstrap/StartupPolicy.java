@@ -1,7 +1,6 @@
 package io.tidemark.member.bootstrap;
 
 import io.tidemark.api.peerpb.DescribeClusterResponse;
-import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.clusterconfig.types.PeerUrlMatcher;
 import io.tidemark.member.config.AutopilotConfig;
 import io.tidemark.member.config.DirectoryIdentity;
@@ -13,7 +12,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -98,12 +96,6 @@ record StartupPolicy(
     }
     if (metadata.hasMember()) {
       return force ? forceNewCluster(metadata, peers) : restartWithAutopilot(metadata, peers);
-    }
-    for (Map.Entry<PeerInfo, DescribeClusterResponse> peer : peers.responses().entrySet()) {
-      if (!peer.getValue().hasDirectory()) {
-        return StartupDecision.refuse(
-            TidemarkVersion.earlierRelease("the peer at " + peer.getKey().peerUrls().get(0)));
-      }
     }
     if (hasAutopilot()) {
       return startWithAutopilot(metadata.directory(), peers);

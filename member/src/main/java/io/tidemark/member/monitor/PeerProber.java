@@ -3,7 +3,6 @@ package io.tidemark.member.monitor;
 import io.tidemark.api.peerpb.ArchiveMark;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
-import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.member.bootstrap.TimelineMonitor;
 import io.tidemark.member.config.RaftMemberConfig;
@@ -273,8 +272,6 @@ public final class PeerProber {
       reportResponses();
       if (response == null) {
         onFailure(RecoveryAdvice.rootCauseMessage(Objects.requireNonNull(failure)));
-      } else if (!response.hasDirectory()) {
-        onFailure(TidemarkVersion.earlierRelease("the peer"));
       } else if (response.getClusterId() != config.clusterId()) {
         onFailure(
             "cluster ID mismatch: the peer URL leads to cluster "

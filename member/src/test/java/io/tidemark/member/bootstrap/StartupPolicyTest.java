@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.peerpb.DescribeClusterResponse;
-import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.member.bootstrap.StartupDecision.Action;
 import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.member.config.RaftMemberConfig;
@@ -59,9 +58,9 @@ final class StartupPolicyTest {
 
   @ParameterizedTest
   @CsvSource({"STATIC, false", "JOIN, false", "STATIC, true", "JOIN, true"})
-  void emptyMemberRefusesAPeerOfAnUnsupportedRelease(StartupMode mode, boolean autopilot) {
+  void emptyMemberTreatsAPeerWithoutADirectoryAsAbsent(StartupMode mode, boolean autopilot) {
     assertEquals(
-        StartupDecision.refuse(TidemarkVersion.earlierRelease("the peer at http://m1:2380")),
+        policy(mode, autopilot, false).decide(EMPTY, round(1, Map.of()), null),
         policy(mode, autopilot, false)
             .decide(EMPTY, round(1, Map.of(PEERS.get(1), UNSUPPORTED)), null));
   }

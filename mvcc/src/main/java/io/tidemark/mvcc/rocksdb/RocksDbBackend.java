@@ -277,18 +277,6 @@ public final class RocksDbBackend {
     }
   }
 
-  /**
-   * Cancels background flushes and compactions; writes may fail afterwards. Does nothing if the
-   * database is closed.
-   */
-  public void cancelBackgroundWork() {
-    if (retain()) {
-      options.disableRateLimit();
-      db.cancelAllBackgroundWork(false);
-      release();
-    }
-  }
-
   public CompletableFuture<Void> released() {
     return released;
   }
