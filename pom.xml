@@ -80,6 +80,8 @@
          for timeouts and fsync raises test.forks. -->
     <test.forks>1</test.forks>
     <it.forks>2</it.forks>
+    <!-- Keeps apart the files of Maven runs that test one build at the same time. -->
+    <it.lane>failsafe</it.lane>
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- A module opts in to the profile "pit" by clearing pit.skip. It fails below pit.threshold percent. -->
     <pit.skip>true</pit.skip>
@@ -665,9 +667,11 @@
         <version>3.7.0</version>
         <configuration>
           <!-- Without server_name, the TLS servers of tests can be dialed by a name with an underscore. -->
-          <argLine>${test.jvm.args} @{coverage.agent} -Dit.fork=${surefire.forkNumber} -Djdk.tls.server.disableExtensions=server_name</argLine>
+          <argLine>${test.jvm.args} @{coverage.agent} -Djdk.tls.server.disableExtensions=server_name</argLine>
           <forkCount>${it.forks}</forkCount>
           <runOrder>alphabetical</runOrder>
+          <summaryFile>${project.build.directory}/failsafe-reports/${it.lane}-summary.xml</summaryFile>
+          <tempDir>${it.lane}</tempDir>
           <trimStackTrace>false</trimStackTrace>
         </configuration>
         <executions>
@@ -780,6 +784,9 @@
       <properties>
         <enforcer.skip>true</enforcer.skip>
         <protobuf.skip>true</protobuf.skip>
+        <exec.skip>true</exec.skip>
+        <mdep.skip>true</mdep.skip>
+        <maven.antrun.skip>true</maven.antrun.skip>
         <maven.resources.skip>true</maven.resources.skip>
         <maven.main.skip>true</maven.main.skip>
       </properties>

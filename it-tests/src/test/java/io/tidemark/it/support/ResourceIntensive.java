@@ -11,6 +11,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -18,10 +19,11 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 /**
  * Marks a test class that saturates the CPU or the disk. At most one such class runs at a time,
  * however the classes are distributed over the test JVMs. Waiting does not count against a test's
- * timeout.
+ * timeout. {@code scripts/test} gives these classes a JVM of their own, so that none has to wait.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
+@Tag("intensive")
 @ExtendWith(ResourceIntensive.LockExtension.class)
 public @interface ResourceIntensive {
   /** Holds a file lock, because JUnit's {@code ResourceLock} works only within one JVM. */
