@@ -9,13 +9,18 @@ import io.etcd.jetcd.Client;
 import io.etcd.jetcd.options.PutOption;
 import io.etcd.jetcd.options.WatchOption;
 import io.etcd.jetcd.watch.WatchEvent;
+import io.grpc.Status;
+import io.netty.handler.ssl.SslContextBuilder;
+import java.io.File;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -96,19 +101,31 @@ class TidemarkClusterTest {
             .withAdditionalArgs("--client-cert-auth")
             .start()) {
       TestCertificates files = cluster.certificates().orElseThrow();
-      try (Client client =
-          Client.builder()
-              .endpoints(cluster.clientEndpoints())
-              .authority("localhost")
-              .sslContext(tls ->
-                  tls.trustManager(files.caFile().toFile())
-                      .keyManager(files.clientCertFile().toFile(), files.clientKeyFile().toFile()))
-              .build()) {
-        client
-            .getKVClient()
-            .put(StringKvClient.bytes("k"), StringKvClient.bytes("v"))
-            .get(30, TimeUnit.SECONDS);
-      }
+      putOverTls(
+          cluster,
+          tls -> tls.keyManager(files.clientCertFile().toFile(), files.clientKeyFile().toFile()));
+
+      ExecutionException refused =
+          assertThrows(ExecutionException.class, () -> putOverTls(cluster, _ -> {}));
+      assertEquals(Status.Code.UNAVAILABLE, Status.fromThrowable(refused).getCode());
+    }
+  }
+
+  private static void putOverTls(TidemarkCluster cluster, Consumer<SslContextBuilder> identity)
+      throws Exception {
+    File authority = cluster.certificates().orElseThrow().caFile().toFile();
+    try (Client client =
+        Client.builder()
+            .endpoints(cluster.clientEndpoints())
+            .authority("localhost")
+            .sslContext(tls -> identity.accept(tls.trustManager(authority)))
+            .waitForReady(false)
+            .retryMaxAttempts(0)
+            .build()) {
+      client
+          .getKVClient()
+          .put(StringKvClient.bytes("k"), StringKvClient.bytes("v"))
+          .get(30, TimeUnit.SECONDS);
     }
   }
 
