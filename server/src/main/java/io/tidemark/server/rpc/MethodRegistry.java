@@ -398,11 +398,7 @@ public final class MethodRegistry {
       }
       try {
         ReqT message = parser.parse(received, prototype);
-        responder.startAudit(message);
-        responder.setFlow(flow, received.bytes().size(), heapBytes);
-        if (timed) {
-          responder.onRequest(message);
-        }
+        responder.onRequest(message, flow, received.bytes().size(), heapBytes, timed);
         handler.handle(message, responder);
       } catch (InvalidMessageException e) {
         responder.fail(e.status());

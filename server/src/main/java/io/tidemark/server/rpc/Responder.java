@@ -6,16 +6,17 @@ import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.concurrent.Futures;
-import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.FairExecutor;
 import io.tidemark.common.flow.Flow;
 import io.tidemark.common.flow.Limit;
 import io.tidemark.common.flow.Priority;
+import io.tidemark.member.propose.ProposalTimestamps;
 import io.tidemark.server.flow.Charge;
 import io.tidemark.server.flow.ConnectionMemory;
 import io.tidemark.server.flow.MessageCursor;
@@ -32,13 +33,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the responses and the final status of a call.
+ * Sends the responses and the final status of a call. Its {@link CallState} decides what may still
+ * be sent, and its {@link CallObserver} is told what happens.
  *
  * <p>Thread-safe. The first completion wins and later ones are ignored, so a response may safely
  * race with the deadline or a cancellation.
  */
-public final class Responder extends CallStageTimer {
-
+public final class Responder {
   /** The size of a response that the flat charge of its call covers. */
   private static final int INCLUDED_RESPONSE_BYTES = 256;
 
@@ -51,75 +52,44 @@ public final class Responder extends CallStageTimer {
   private final Metadata headers;
   private final ConnectionMemory memory;
   private final Charge unsent;
-  private final CallInterceptors interceptors;
-  private final @Nullable CallAuditor auditor;
+  private final CallObserver observer;
   private final Semaphore operationBytes;
   private final CallScope scope = new CallScope();
-  private final Object lock = new Object();
+  private final CompletableFuture<Boolean> doneCallbacks = new CompletableFuture<>();
 
-  @GuardedBy("lock")
-  private boolean headersSent;
-
-  @GuardedBy("lock")
-  private boolean closed;
-
-  /**
-   * The request, kept for the slow request log until a unary call completes; otherwise null. This
-   * costs no memory, because the handlers keep it just as long, to be able to retry.
-   */
-  @GuardedBy("lock")
-  private @Nullable MessageLite request;
-
-  /** The request, until its outcome has been reported to the auditor; null without an auditor. */
-  @GuardedBy("lock")
-  private @Nullable Message auditedRequest;
-
-  @GuardedBy("lock")
-  private @Nullable String auditedUser;
-
-  @GuardedBy("lock")
-  private long sentBytes;
-
-  // Set on the event loop before the request is handled. Until then, the flow is that of the
-  // connection.
-  private Flow flow;
-  private long requestHeapBytes;
-
-  @GuardedBy("lock")
+  @GuardedBy("this")
   private final List<Runnable> respondedCallbacks = new ArrayList<>(0);
 
-  @GuardedBy("lock")
-  private boolean applied;
+  /** Written under the lock. gRPC may end the call in the middle of a method that sends. */
+  private volatile CallState state = CallState.WAITING;
 
-  private volatile boolean done;
+  /** Sends the message while the state is in parts; otherwise null. */
+  @GuardedBy("this")
+  private @Nullable MessageCursor cursor;
 
-  /** The message that is being sent in parts, or null. Written under the lock. */
-  private volatile @Nullable MessageCursor cursor;
-
-  private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+  // Set on the event loop before the request is handled.
+  private Flow flow;
+  private long requestHeapBytes;
 
   Responder(
       ServerCall<RawRequest, ByteString> call,
       Metadata headers,
       CallInterceptors interceptors,
       Semaphore operationBytes) {
-    this.operationBytes = operationBytes;
-    this.interceptors = interceptors;
-    this.auditor = interceptors.auditor();
     this.call = call;
     this.headers = headers;
-
-    this.flow = connectionFlow(call);
+    this.operationBytes = operationBytes;
     this.memory = CallAttributes.memory(call.getAttributes());
     this.unsent = memory.newBufferCharge();
+    this.observer = new CallObserver(this, interceptors);
+    useConnectionFlow();
   }
 
-  /** Assigns the call to its flow, and counts its request. */
-  void setFlow(Flow flow, int requestBytes, long heapBytes) {
+  /** Assigns the call to its flow, and reports its request. */
+  void onRequest(Message request, Flow flow, int requestBytes, long heapBytes, boolean timed) {
     this.flow = flow;
     requestHeapBytes = heapBytes;
-    flow.client().add(Usage.REQUESTS, 1);
-    flow.client().add(Usage.RECEIVED_BYTES, requestBytes);
+    observer.onRequest(request, requestBytes, timed);
   }
 
   /**
@@ -127,20 +97,7 @@ public final class Responder extends CallStageTimer {
    * one connection's attempts must not delay those of others.
    */
   public void useConnectionFlow() {
-    flow = connectionFlow(call);
-  }
-
-  private static Flow connectionFlow(ServerCall<?, ?> call) {
-    return new Flow(CallAttributes.connectionAccount(call.getAttributes()), Priority.NORMAL);
-  }
-
-  /** Keeps the request for the auditor, if there is one. */
-  void startAudit(Message message) {
-    if (auditor != null) {
-      synchronized (lock) {
-        auditedRequest = message;
-      }
-    }
+    flow = new Flow(CallAttributes.connectionAccount(attributes()), Priority.NORMAL);
   }
 
   /**
@@ -148,13 +105,27 @@ public final class Responder extends CallStageTimer {
    * ends, for example after a password change.
    */
   public void recordUser(String user) {
-    if (auditor != null) {
-      synchronized (lock) {
-        if (auditedUser == null || !user.isEmpty()) {
-          auditedUser = user;
-        }
-      }
-    }
+    observer.onAuthorized(user);
+  }
+
+  /** Has the latency of a read-only Txn recorded apart from that of other transactions. */
+  public void markReadOnlyTxn() {
+    observer.onReadOnlyTxn();
+  }
+
+  /** Ends the current stage and starts {@code next}. */
+  public void enterStage(CallStage next) {
+    observer.onStage(next, System.nanoTime());
+  }
+
+  /** Splits the {@link CallStage#LOG} time of an applied command into queue, commit and apply. */
+  public void recordWriteStages(ProposalTimestamps timestamps) {
+    observer.onWriteStages(timestamps);
+  }
+
+  /** Reports the duration of a store read, and the size of its response, to the slow log. */
+  public synchronized void recordRead(long nanos, long bytes) {
+    observer.onRead(nanos, bytes);
   }
 
   /** Returns the heap that the parsed request takes. */
@@ -198,16 +169,14 @@ public final class Responder extends CallStageTimer {
    * Runs an action once the call has its status, starts a large message or ends, none of which
    * waits for the client. The action runs under the lock, and must not block.
    */
-  public void onResponded(Runnable action) {
-    synchronized (lock) {
-      respondedCallbacks.add(action);
-      if (closed || done) {
-        runRespondedCallbacks();
-      }
+  public synchronized void onResponded(Runnable action) {
+    respondedCallbacks.add(action);
+    if (!state.isOpen()) {
+      runRespondedCallbacks();
     }
   }
 
-  @GuardedBy("lock")
+  @GuardedBy("this")
   private void runRespondedCallbacks() {
     respondedCallbacks.forEach(Runnable::run);
     respondedCallbacks.clear();
@@ -219,43 +188,18 @@ public final class Responder extends CallStageTimer {
    *
    * @param outline the response, which may lack its key-values
    */
-  public void onApplied(ByteString outline) {
-    synchronized (lock) {
-      applied = true;
-      audit(Status.OK, outline);
-    }
-  }
-
-  @Override
-  void onQueued(long nanos) {
-    flow.client().add(Usage.QUEUE_NANOS, nanos);
-  }
-
-  /** Starts timing a unary call. */
-  void onRequest(MessageLite message) {
-    startTiming(interceptors.tracer().start(call.getMethodDescriptor(), headers));
-    synchronized (lock) {
-      request = message;
-    }
-  }
-
-  /**
-   * Reports a store read to the slow request log.
-   *
-   * @param nanos the duration of the read
-   * @param bytes the size of the response
-   */
-  public void recordRead(long nanos, long bytes) {
-    synchronized (lock) {
-      if (request != null) {
-        interceptors.slowCallLogger().onRead(nanos, request, bytes);
-      }
-    }
+  public synchronized void onApplied(ByteString outline) {
+    state = state.afterApply();
+    observer.onOutcome(Status.OK, outline);
   }
 
   /** Returns the call's request metadata. */
   public Metadata headers() {
     return headers;
+  }
+
+  MethodDescriptor<?, ?> method() {
+    return call.getMethodDescriptor();
   }
 
   public Attributes attributes() {
@@ -272,14 +216,14 @@ public final class Responder extends CallStageTimer {
       sendInParts(message, message.size(), null, this::complete);
       return;
     }
-    synchronized (lock) {
-      if (!isOpen() || cursor != null) {
+    synchronized (this) {
+      if (!isOpen() || state.isInParts()) {
         return;
       }
       if (message.size() > INCLUDED_RESPONSE_BYTES) {
         unsent.add(message.size());
         if (memory.isClosed()) {
-          audit(Status.OK, message);
+          observer.onOutcome(Status.OK, message);
           return;
         }
       }
@@ -289,11 +233,9 @@ public final class Responder extends CallStageTimer {
   }
 
   /** Sends a message of a server stream whose messages are so few and small that none waits. */
-  public void sendMessage(MessageLite message) {
-    synchronized (lock) {
-      if (isOpen()) {
-        writeMessage(message.toByteString());
-      }
+  public synchronized void sendMessage(MessageLite message) {
+    if (isOpen()) {
+      writeMessage(message.toByteString());
     }
   }
 
@@ -315,33 +257,29 @@ public final class Responder extends CallStageTimer {
   public void sendInParts(
       ByteString first, long size, MessageCursor.@Nullable Source source, Runnable onSent) {
     ResponseWriter writer = CallAttributes.newResponseWriter(attributes(), headers);
-    MessageCursor next =
-        new MessageCursor(
-            writer,
-            memory,
-            source,
-            () -> {
-              synchronized (lock) {
-                cursor = null;
-              }
-              onSent.run();
-            });
-    synchronized (lock) {
-      if (!isOpen() || cursor != null) {
+    MessageCursor next = new MessageCursor(writer, memory, source, () -> onLastPart(onSent));
+    synchronized (this) {
+      if (!isOpen() || state.isInParts()) {
         next.close();
         return;
       }
       sendHeadersOnce(first);
-      interceptors
-          .grpcMetrics()
-          .onMessagesWritten(call.getMethodDescriptor().getFullMethodName(), 1, size);
-      countSent(size);
+      observer.onMessage(size, /* inParts= */ true);
       // The member has done its work. The rest takes as long as the client wants.
       runRespondedCallbacks();
-      recordCompletion(Status.OK);
+      observer.onCompleted(Status.OK);
+      state = state.afterFirstPart();
       cursor = next;
       next.start(first, size);
     }
+  }
+
+  private void onLastPart(Runnable onSent) {
+    synchronized (this) {
+      state = state.afterLastPart();
+      cursor = null;
+    }
+    onSent.run();
   }
 
   /** Closes the call with OK. */
@@ -363,22 +301,20 @@ public final class Responder extends CallStageTimer {
   }
 
   /** Fails the call, and records a rejection at the limit if there is one. */
-  public void reject(@Nullable Limit limit, Status status) {
-    synchronized (lock) {
-      if (isOpen()) {
-        if (limit != null) {
-          flow.client().recordRejection(limit);
-        }
-        boolean misleading = applied && !status.isOk() && limit != Limit.RESPONSE_SIZE;
-        close(misleading ? RpcStatus.of(EtcdError.TIMEOUT) : status);
+  public synchronized void reject(@Nullable Limit limit, Status status) {
+    if (isOpen()) {
+      if (limit != null) {
+        observer.onRejected(limit);
       }
+      boolean misleading = state.isApplied() && !status.isOk() && limit != Limit.RESPONSE_SIZE;
+      close(misleading ? RpcStatus.of(EtcdError.TIMEOUT) : status);
     }
   }
 
   /** Logs an internal server error and fails the call with UNKNOWN. */
   public void failInternal(Throwable cause) {
     LOG.atError()
-        .addKeyValue("method", call.getMethodDescriptor().getFullMethodName())
+        .addKeyValue("method", method().getFullMethodName())
         .setCause(cause)
         .log("request failed with an internal error");
     fail(Status.UNKNOWN.withDescription("etcdserver: internal error: " + cause.getMessage()));
@@ -410,12 +346,12 @@ public final class Responder extends CallStageTimer {
 
   /** Returns whether the call has completed, been cancelled or exceeded its deadline. */
   public boolean isDone() {
-    return done || call.isCancelled();
+    return state == CallState.ENDED || call.isCancelled();
   }
 
   /** Returns whether the socket has taken the last message that was sent in parts. */
   public boolean isReady() {
-    return cursor == null;
+    return !state.isInParts();
   }
 
   /**
@@ -423,46 +359,44 @@ public final class Responder extends CallStageTimer {
    * action runs on the event loop, or immediately if the call has already ended.
    */
   public void onDone(Runnable action) {
-    Futures.logFailure(ended.thenRun(action));
+    Futures.logFailure(doneCallbacks.thenRun(action));
   }
 
   void notifyDone() {
-    done = true;
-    scope.close();
-    synchronized (lock) {
+    synchronized (this) {
+      state = CallState.ENDED;
+      scope.close();
       closeCursor();
       unsent.release();
       runRespondedCallbacks();
-      audit(Status.CANCELLED, null);
-      recordCompletion(Status.CANCELLED);
+      observer.onOutcome(Status.CANCELLED, null);
+      observer.onCompleted(Status.CANCELLED);
     }
-    ended.complete(true);
+    doneCallbacks.complete(true);
   }
 
-  @GuardedBy("lock")
+  @GuardedBy("this")
   private void closeCursor() {
-    MessageCursor open = cursor;
-    cursor = null;
-    if (open != null) {
-      open.close();
+    if (cursor != null) {
+      cursor.close();
+      cursor = null;
     }
   }
 
-  @GuardedBy("lock")
   private boolean isOpen() {
-    return !closed && !done && !call.isCancelled();
+    return state.isOpen() && !call.isCancelled();
   }
 
-  @GuardedBy("lock")
+  @GuardedBy("this")
   private void sendHeadersOnce(ByteString firstMessage) {
-    if (!headersSent) {
-      audit(Status.OK, firstMessage);
-      headersSent = true;
+    if (state == CallState.WAITING || state == CallState.APPLIED_WAITING) {
+      observer.onOutcome(Status.OK, firstMessage);
+      state = state.afterHeaders();
       call.sendHeaders(new Metadata());
     }
   }
 
-  @GuardedBy("lock")
+  @GuardedBy("this")
   private void writeMessage(ByteString message) {
     sendHeadersOnce(message);
     try {
@@ -472,57 +406,22 @@ public final class Responder extends CallStageTimer {
       memory.disconnect();
       throw noBuffer;
     }
-    countSent(message.size());
+    observer.onMessage(message.size(), /* inParts= */ false);
   }
 
-  @GuardedBy("lock")
-  private void countSent(long bytes) {
-    sentBytes += bytes;
-    flow.client().add(Usage.SENT_BYTES, bytes);
-  }
-
-  @GuardedBy("lock")
+  @GuardedBy("this")
   private void close(Status status) {
-    closed = true;
-    MessageCursor unfinished = cursor;
+    // A client repeats a refused call, so an applied write is never refused.
+    MessageCursor refused = state == CallState.IN_PARTS ? cursor : null;
+    state = state.afterStatus();
     closeCursor();
     runRespondedCallbacks();
-    audit(status, null);
-    if (unfinished == null || applied) {
+    observer.onOutcome(status, null);
+    if (refused == null) {
       call.close(status, new Metadata());
     } else {
-      unfinished.refuse(() -> call.close(status, new Metadata()));
+      refused.refuse(() -> call.close(status, new Metadata()));
     }
-    recordCompletion(status);
-  }
-
-  @GuardedBy("lock")
-  private void audit(Status status, @Nullable ByteString response) {
-    Message message = auditedRequest;
-    if (auditor != null && message != null) {
-      auditedRequest = null;
-      String method = call.getMethodDescriptor().getFullMethodName();
-      auditor.onOutcome(
-          new CallAuditor.Call(method, message, headers, attributes(), auditedUser),
-          status,
-          response);
-    }
-  }
-
-  @GuardedBy("lock")
-  private void recordCompletion(Status status) {
-    MessageLite timedRequest = request;
-    if (timedRequest != null) {
-      request = null;
-      endTrace(status);
-      interceptors
-          .slowCallLogger()
-          .onCallCompleted(
-              this,
-              call.getMethodDescriptor().getFullMethodName(),
-              timedRequest,
-              status,
-              sentBytes);
-    }
+    observer.onCompleted(status);
   }
 }

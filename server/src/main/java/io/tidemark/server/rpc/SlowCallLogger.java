@@ -59,20 +59,25 @@ public final class SlowCallLogger {
 
   /** Records a completed call and logs it if it was slow. */
   void onCallCompleted(
-      Responder responder, String method, MessageLite request, Status status, long responseBytes) {
-    long now = System.nanoTime();
-    long elapsedNanos = responder.elapsedNanos(now);
-    requestMetrics.record(method, responder.isReadOnlyTxn(), status, elapsedNanos);
+      Responder call,
+      MessageLite request,
+      boolean readOnlyTxn,
+      Status status,
+      long responseBytes,
+      long elapsedNanos,
+      CallStage longestStage,
+      long longestStageNanos) {
+    String method = call.method().getFullMethodName();
+    requestMetrics.record(method, readOnlyTxn, status, elapsedNanos);
     if (elapsedNanos <= callThresholdNanos) {
       return;
     }
     warning(request)
         .addKeyValue("time spent", GoDuration.formatMillis(elapsedNanos))
         .addKeyValue("expected-duration", GoDuration.formatMillis(callThresholdNanos))
-        .addKeyValue("longest stage", responder.longestStage(now))
-        .addKeyValue(
-            "time of that stage", GoDuration.formatMillis(responder.longestStageNanos(now)))
-        .addKeyValue("remote", responder.attributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR))
+        .addKeyValue("longest stage", longestStage)
+        .addKeyValue("time of that stage", GoDuration.formatMillis(longestStageNanos))
+        .addKeyValue("remote", call.attributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR))
         .addKeyValue("response type", "/" + method)
         .addKeyValue("response size", responseBytes)
         .addKeyValue("status", status.getCode())
