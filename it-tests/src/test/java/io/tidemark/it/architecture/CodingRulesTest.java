@@ -1,10 +1,14 @@
 package io.tidemark.it.architecture;
 
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.origin;
 import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.properties.CanBeAnnotated.Predicates.annotatedWith;
+import static com.tngtech.archunit.core.domain.properties.HasName.AndFullName.Predicates.fullNameMatching;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
@@ -19,7 +23,6 @@ import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
-import com.tngtech.archunit.library.GeneralCodingRules;
 import io.netty.handler.ssl.SslContextBuilder;
 import java.net.InetSocketAddress;
 import java.util.concurrent.LinkedBlockingDeque;
@@ -38,6 +41,8 @@ final class CodingRulesTest {
   private static final String PEER_TRANSPORT = "io.tidemark.raftcore.ratis.transport";
   private static final String WORKAROUND = "io.tidemark.raftcore.ratis.workaround";
   private static final String TOOLS = "io.tidemark.tools..";
+  private static final String BEFORE_LOGGING =
+      "io[.]tidemark[.]server[.]Main[.](launch|configureAndRun)[(].*";
   private static final String LISTED = "docs/internals/library-internals.md must list each use";
 
   @ArchTest
@@ -108,14 +113,23 @@ final class CodingRulesTest {
           .callConstructor(InetSocketAddress.class, String.class, int.class)
           .because("a DNS lookup must not block the timer, an event loop or the apply thread");
 
+  /** Two methods of {@code Main} print the help and the errors that precede the logging setup. */
   @ArchTest
   static final ArchRule STANDARD_STREAMS_ARE_WRITTEN_THROUGH_A_QUEUE =
       noClasses()
           .that()
           .resideInAnyPackage("io.tidemark.[mvcc|watch|statemachine|raftcore|member|server]..")
           .and()
-          .haveNameNotMatching(".*[.](Main[$]Launcher|LoggingConfigurator|AuditLogFile)")
-          .should(GeneralCodingRules.ACCESS_STANDARD_STREAMS)
+          .haveNameNotMatching(".*[.](LoggingConfigurator|AuditLogFile)")
+          .should()
+          .accessFieldWhere(
+              target(nameMatching("out|err"))
+                  .and(target(owner(equivalentTo(System.class))))
+                  .and(not(origin(fullNameMatching(BEFORE_LOGGING)))))
+          .orShould()
+          .callMethodWhere(
+              target(fullNameMatching(".*[.]printStackTrace[(][)]"))
+                  .and(target(owner(assignableTo(Throwable.class)))))
           .because("they block on a stalled disk or a full pipe");
 
   @ArchTest
