@@ -90,7 +90,8 @@ public final class BackgroundTasks implements AutoCloseable {
             config.memberId(),
             config.backgroundTasks().autopilot(),
             log.group(),
-            new JoinContext(prober));
+            new JoinContext(prober),
+            task -> Thread.ofVirtual().name("tidemark-" + config.name() + "-join").start(task));
     this.levelMonitor =
         new FeatureLevelMonitor(
             SupportedLevels.OF_PROCESS,

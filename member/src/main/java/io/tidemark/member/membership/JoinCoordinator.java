@@ -14,9 +14,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,7 +30,8 @@ import org.slf4j.LoggerFactory;
  * leader continues where the last one stopped. Changes are ordinary proposals: they need a quorum
  * and pass the strict reconfiguration check.
  *
- * <p>Thread-safe; does not block. A request that arrives during a change is not queued.
+ * <p>Thread-safe. Each request waits for other members on a thread of its own. A request that
+ * arrives during a change is not queued.
  */
 public final class JoinCoordinator {
   private static final Logger LOG = LoggerFactory.getLogger(JoinCoordinator.class);
@@ -47,6 +48,7 @@ public final class JoinCoordinator {
   private final @Nullable AutopilotConfig autopilot;
   private final ReplicationGroup group;
   private final Cluster cluster;
+  private final Executor executor;
   private final AtomicBoolean changing = new AtomicBoolean();
   private final Semaphore permits = new Semaphore(MAX_PENDING_REQUESTS);
 
@@ -76,9 +78,15 @@ public final class JoinCoordinator {
    * Creates the coordinator.
    *
    * @param autopilot null to add no members
+   * @param executor runs the requests, which block
    */
   public JoinCoordinator(
-      long self, @Nullable AutopilotConfig autopilot, ReplicationGroup group, Cluster cluster) {
+      long self,
+      @Nullable AutopilotConfig autopilot,
+      ReplicationGroup group,
+      Cluster cluster,
+      Executor executor) {
+    this.executor = executor;
     this.self = self;
     this.autopilot = autopilot;
     this.group = group;
@@ -89,24 +97,23 @@ public final class JoinCoordinator {
   public CompletableFuture<JoinResponse> join(JoinRequest request) {
     CompletableFuture<String> result =
         permits.tryAcquire()
-            ? CompletableFuture.completedFuture(request)
-                .thenCompose(this::step)
-                .whenComplete((status, failure) -> permits.release())
-            : status(BUSY);
+            ? CompletableFuture.supplyAsync(() -> step(request), executor)
+                .whenComplete((_, _) -> permits.release())
+            : CompletableFuture.completedFuture(BUSY);
     return result.thenApply(
         status -> JoinResponse.newBuilder().setMemberId(self).setStatus(status).build());
   }
 
-  private CompletableFuture<String> step(JoinRequest request) {
+  private String step(JoinRequest request) {
     if (!group.isLeaderReady() || !request.getTimeline().equals(cluster.timeline())) {
-      return status("");
+      return "";
     }
     String rejection = authorize(request);
     if (rejection != null) {
-      return status(rejection);
+      return rejection;
     }
     if (request.getMemberId() == 0 || PeerUrls.parse(request.getPeerUrlsList()).isEmpty()) {
-      return status(EtcdError.MEMBER_BAD_URLS.message());
+      return EtcdError.MEMBER_BAD_URLS.message();
     }
     List<Member> members = cluster.members();
     for (Member member : members) {
@@ -116,14 +123,13 @@ public final class JoinCoordinator {
         continue;
       }
       if (cluster.readReplicas().contains(member.getID()) && !request.getReadReplica()) {
-        return status(
-            "a read replica has this peer URL; set --read-replica, or remove that member to join as a voter");
+        return "a read replica has this peer URL; set --read-replica, or remove that member to join as a voter";
       }
       return member.getID() == request.getMemberId()
-          ? status("this member has been added")
+          ? "this member has been added"
           : remove(member.getID(), shared.get(0), request);
     }
-    return ifReached(request.getPeerUrls(0), request, () -> add(request));
+    return add(request);
   }
 
   /** Returns the reason to reject a request, or null. A member receives all keys, as root does. */
@@ -151,76 +157,64 @@ public final class JoinCoordinator {
    * A process that was started twice by mistake, or that a stale name leads to, must not evict the
    * one that has the data.
    */
-  private CompletableFuture<String> remove(long id, String peerUrl, JoinRequest request) {
+  private String remove(long id, String peerUrl, JoinRequest request) {
     String member = "member " + Long.toHexString(id);
-    CompletableFuture<Boolean> running =
-        id == self || (group.isConnected(id) && group.isRecentlyActive(id))
-            ? CompletableFuture.completedFuture(true)
-            : cluster.isActive(id);
-    return running.thenCompose(active ->
-        active
-            ? status(
-                member
-                    + " is running with this peer URL, or was a moment ago; if that persists, check --initial-advertise-peer-urls")
-            : ifReached(
-                peerUrl,
-                request,
-                () ->
-                    change(
-                        MemberChanges.remove(id, true),
-                        "remove " + member + ", which lost its data")));
-  }
-
-  /**
-   * Takes a step only if the leader reaches the sender of the request, and no other process, at the
-   * URL.
-   */
-  private CompletableFuture<String> ifReached(
-      String peerUrl, JoinRequest request, Supplier<CompletableFuture<String>> step) {
-    if (!changing.compareAndSet(false, true)) {
-      return status(BUSY);
+    if (id == self
+        || (group.isConnected(id) && group.isRecentlyActive(id))
+        || cluster.isActive(id).join()) {
+      return member
+          + " is running with this peer URL, or was a moment ago; if that persists, check --initial-advertise-peer-urls";
     }
-    return CompletableFuture.completedFuture(peerUrl)
-        .thenCompose(cluster::joiningIdAt)
-        .thenCompose(id ->
-            id == request.getMemberId()
-                ? step.get()
-                : status(
-                    "the leader does not reach this process at "
-                        + peerUrl
-                        + "; check --initial-advertise-peer-urls and what it resolves to"))
-        .whenComplete((status, failure) -> changing.set(false));
+    return changeIfReached(
+        peerUrl,
+        request,
+        MemberChanges.remove(id, true),
+        "remove " + member + ", which lost its data");
   }
 
-  private CompletableFuture<String> add(JoinRequest request) {
+  private String add(JoinRequest request) {
     Member learner =
         Member.newBuilder()
             .setID(request.getMemberId())
             .addAllPeerURLs(request.getPeerUrlsList())
             .setIsLearner(true)
             .build();
-    String description = "add member " + Long.toHexString(learner.getID());
-    return request.getReadReplica()
-        ? change(MemberChanges.addReadReplica(learner), description + " as a read replica")
-        : change(MemberChanges.add(learner, true, MAX_LEARNERS), description + " as a learner");
+    boolean replica = request.getReadReplica();
+    return changeIfReached(
+        request.getPeerUrls(0),
+        request,
+        replica
+            ? MemberChanges.addReadReplica(learner)
+            : MemberChanges.add(learner, true, MAX_LEARNERS),
+        "add member %x as a %s".formatted(learner.getID(), replica ? "read replica" : "learner"));
   }
 
-  private CompletableFuture<String> change(Command change, String description) {
-    return cluster
-        .propose(change)
-        .thenCompose(error -> {
-          if (error.isPresent()) {
-            return status("the leader cannot yet " + description + ": " + error.get().message());
-          }
-          LOG.atInfo()
-              .addKeyValue("local-member-id", Long.toHexString(self))
-              .addKeyValue("change", description)
-              .log("autopilot changed the membership");
-          return status("the cluster has agreed to " + description);
-        });
-  }
-
-  private static CompletableFuture<String> status(String text) {
-    return CompletableFuture.completedFuture(text);
+  /**
+   * Makes a change only if the leader reaches the sender of the request, and no other process, at
+   * the URL.
+   */
+  private String changeIfReached(
+      String peerUrl, JoinRequest request, Command change, String description) {
+    if (!changing.compareAndSet(false, true)) {
+      return BUSY;
+    }
+    try {
+      if (cluster.joiningIdAt(peerUrl).join() != request.getMemberId()) {
+        return "the leader does not reach this process at "
+            + peerUrl
+            + "; check --initial-advertise-peer-urls and what it resolves to";
+      }
+      Optional<EtcdError> error = cluster.propose(change).join();
+      if (error.isPresent()) {
+        return "the leader cannot yet " + description + ": " + error.get().message();
+      }
+      LOG.atInfo()
+          .addKeyValue("local-member-id", Long.toHexString(self))
+          .addKeyValue("change", description)
+          .log("autopilot changed the membership");
+      return "the cluster has agreed to " + description;
+    } finally {
+      changing.set(false);
+    }
   }
 }

@@ -146,7 +146,9 @@ final class TimelineLogic implements BootstrapLogic {
               .setTimeline(view.timeline())
               .addAllPeerUrls(process.self.urlStrings())
               .build();
-      new JoinCoordinator(member.volume.memberId, AUTOPILOT, leader, leader).join(request).join();
+      new JoinCoordinator(member.volume.memberId, AUTOPILOT, leader, leader, Runnable::run)
+          .join(request)
+          .join();
     }
   }
 

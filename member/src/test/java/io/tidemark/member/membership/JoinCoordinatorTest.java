@@ -48,7 +48,11 @@ final class JoinCoordinatorTest {
   private boolean changes(AutopilotConfig config, JoinRequest request) {
     leader.proposed.clear();
     assertEquals(
-        1, new JoinCoordinator(1, config, leader, leader).join(request).join().getMemberId());
+        1,
+        new JoinCoordinator(1, config, leader, leader, Thread::startVirtualThread)
+            .join(request)
+            .join()
+            .getMemberId());
     return !leader.proposed.isEmpty();
   }
 
@@ -90,13 +94,17 @@ final class JoinCoordinatorTest {
   @Test
   void onlyAFewRequestsWaitForTheOtherMembers() {
     leader.members = List.of(Member.newBuilder().setID(2).addPeerURLs(URL).build());
-    JoinCoordinator coordinator = new JoinCoordinator(1, config(null, false), leader, leader);
+    JoinCoordinator coordinator =
+        new JoinCoordinator(1, config(null, false), leader, leader, Thread::startVirtualThread);
     for (int round = 0; round < 2; round++) {
       leader.active = new CompletableFuture<>();
+      List<CompletableFuture<?>> responses = new ArrayList<>();
       for (int i = 0; i < 10; i++) {
-        assertEquals(i >= 8, coordinator.join(REQUEST).isDone());
+        responses.add(coordinator.join(REQUEST));
+        assertEquals(i >= 8, responses.getLast().isDone());
       }
       leader.active.complete(true);
+      responses.forEach(CompletableFuture::join);
     }
   }
 
