@@ -10,6 +10,9 @@ public sealed interface Action {
   /** Changes the {@link LocalState}, which must not have changed since the event. */
   sealed interface Transition extends Action {}
 
+  /** Talks to a member, after the transitions of the same event and without their lock. */
+  sealed interface Message extends Action {}
+
   /**
    * Becomes a follower, makes a term and a vote durable, and calls {@link Election#onPersisted}.
    */
@@ -30,11 +33,11 @@ public sealed interface Action {
    * Sends a campaign's request, and calls {@link Election#onVoteResponse}; with a rejection if the
    * call fails. As in etcd-raft, a candidate also asks itself, and always grants.
    */
-  record RequestVote(Election.Campaign campaign, long voter) implements Action {}
+  record RequestVote(Election.Campaign campaign, long voter) implements Message {}
 
   /** Responds to the request that was the event. */
-  record Respond(boolean granted, long term) implements Action {}
+  record Respond(boolean granted, long term) implements Message {}
 
   /** Opens a new connection to the leader, and calls {@link Election#onDialed}. */
-  record Dial(long leader, long timeoutNanos) implements Action {}
+  record Dial(long leader, long timeoutNanos) implements Message {}
 }

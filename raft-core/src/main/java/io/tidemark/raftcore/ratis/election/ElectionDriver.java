@@ -29,6 +29,8 @@ import java.util.function.Consumer;
  * and blocks on disk I/O. One that can cast a vote holds the {@link TermFence} too.
  */
 public final class ElectionDriver {
+  private static final Action.Respond NOT_RUNNING = new Action.Respond(false, 0);
+
   private final long self;
   private final Election election;
   private final ElectionControl control;
@@ -121,9 +123,14 @@ public final class ElectionDriver {
   public Action.Respond onVoteRequest(VoteRequest request) {
     Event event = (state, now) -> election.onVoteRequest(state, request, now);
     // A pre-vote changes nothing, and so need not wait for the fsync of a vote.
-    List<Action> actions = request.preVote() ? decide(control.state(), event) : step(event);
+    List<? extends Action> actions =
+        request.preVote() ? decide(control.state(), event) : step(event);
     Action.Respond response =
-        actions.isEmpty() ? new Action.Respond(false, 0) : (Action.Respond) actions.get(0);
+        switch (actions.isEmpty() ? NOT_RUNNING : actions.getFirst()) {
+          case Action.Respond decided -> decided;
+          case Action.Transition _, Action.RequestVote _, Action.Dial _ ->
+              throw new IllegalStateException("not a response to a vote request: " + actions);
+        };
     log.logVote(request, response);
     return response;
   }
@@ -185,17 +192,16 @@ public final class ElectionDriver {
     }
   }
 
-  /** Handles an event, makes its transitions, and returns the remaining actions. */
-  private List<Action> step(Event event) {
-    List<Action> messages = new ArrayList<>();
+  /** Handles an event, makes its transitions, and returns its messages. */
+  private List<Action.Message> step(Event event) {
+    List<Action.Message> messages = new ArrayList<>();
     synchronized (control.serverLock()) {
       transition.lock();
       try {
         for (Action action : isRunning() ? decide(control.state(), event) : List.<Action>of()) {
-          if (action instanceof Action.Transition change) {
-            make(change);
-          } else {
-            messages.add(action);
+          switch (action) {
+            case Action.Transition change -> make(change);
+            case Action.Message message -> messages.add(message);
           }
         }
         logChanges();
@@ -211,8 +217,8 @@ public final class ElectionDriver {
   }
 
   /** If the fence is not to be had, the event is lost, as any message may be. */
-  private List<Action> stepFenced(long term, Event event) {
-    List<Action> messages = new ArrayList<>();
+  private List<Action.Message> stepFenced(long term, Event event) {
+    List<Action.Message> messages = new ArrayList<>();
     fence.tryRun(term, () -> messages.addAll(step(event)));
     return messages;
   }
@@ -228,25 +234,37 @@ public final class ElectionDriver {
 
   /** Returns whether there was anything to send. */
   @CanIgnoreReturnValue
-  private boolean send(List<Action> messages) {
-    for (Action message : messages) {
-      if (message instanceof Action.Dial dial) {
-        boolean refused = peers.isRefused(dial.leader(), dial.timeoutNanos());
-        if (refused && control.leader() == dial.leader()) {
-          log.logRefusal(dial.leader());
-        }
-        send(step((state, now) -> election.onDialed(state, refused, now)));
-      } else if (message instanceof Action.RequestVote sent && sent.voter() == self) {
-        onVoteResponse(sent, new Action.Respond(true, sent.campaign().request().term()));
-      } else if (message instanceof Action.RequestVote sent) {
-        log.logSent(sent.campaign().request(), sent.voter());
-        Futures.logFailure(
-            peers
-                .requestVote(sent.voter(), sent.campaign().request())
-                .thenAccept(response -> onVoteResponse(sent, response)));
+  private boolean send(List<Action.Message> messages) {
+    for (Action.Message message : messages) {
+      switch (message) {
+        case Action.Dial(long leader, long timeoutNanos) -> dial(leader, timeoutNanos);
+        case Action.RequestVote sent -> requestVote(sent);
+        case Action.Respond response ->
+            throw new IllegalStateException("no request awaits " + response);
       }
     }
     return !messages.isEmpty();
+  }
+
+  private void dial(long leader, long timeoutNanos) {
+    boolean refused = peers.isRefused(leader, timeoutNanos);
+    if (refused && control.leader() == leader) {
+      log.logRefusal(leader);
+    }
+    send(step((state, now) -> election.onDialed(state, refused, now)));
+  }
+
+  private void requestVote(Action.RequestVote sent) {
+    VoteRequest request = sent.campaign().request();
+    if (sent.voter() == self) {
+      onVoteResponse(sent, new Action.Respond(true, request.term()));
+      return;
+    }
+    log.logSent(request, sent.voter());
+    Futures.logFailure(
+        peers
+            .requestVote(sent.voter(), request)
+            .thenAccept(response -> onVoteResponse(sent, response)));
   }
 
   private void onVoteResponse(Action.RequestVote sent, Action.Respond response) {

@@ -199,18 +199,19 @@ public final class ElectionControl {
 
   /** Makes a transition. Blocks on disk I/O, and throws if that fails. */
   public void make(Action.Transition transition) {
-    if (transition instanceof Action.Persist persist) {
-      setHardState(persist.term(), persist.vote());
-      fsyncVote.run();
-    } else if (transition instanceof Action.ForgetLeader) {
-      SET_LEADER.invoke(state, null, "election");
-    } else if (transition instanceof Action.BecomeLeader leader) {
-      becomeLeader(leader.elected());
-    } else if (transition instanceof Action.StepDown) {
-      setHardState(term(), Election.NONE);
-    } else if (transition instanceof Action.Reconfigure change
-        && !change.to().equals(change.from())) {
-      reconfigure(change.index(), change.from(), change.to());
+    switch (transition) {
+      case Action.Persist(long term, long vote) -> {
+        setHardState(term, vote);
+        fsyncVote.run();
+      }
+      case Action.ForgetLeader() -> SET_LEADER.invoke(state, null, "election");
+      case Action.BecomeLeader(ConfState elected) -> becomeLeader(elected);
+      case Action.StepDown() -> setHardState(term(), Election.NONE);
+      case Action.Reconfigure(long index, ConfState from, ConfState to) -> {
+        if (!to.equals(from)) {
+          reconfigure(index, from, to);
+        }
+      }
     }
   }
 
