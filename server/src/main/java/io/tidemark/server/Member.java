@@ -16,7 +16,7 @@ import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.datadir.StorageOpener;
 import io.tidemark.member.monitor.RaftStatus;
 import io.tidemark.mvcc.rocksdb.RocksDbLibrary;
-import io.tidemark.raftcore.ratis.workaround.RatisVersion;
+import io.tidemark.raftcore.node.ReplicatedLog;
 import io.tidemark.server.audit.AuditLog;
 import io.tidemark.server.flow.MemoryPool;
 import io.tidemark.server.logging.BoundedLogWriter;
@@ -207,7 +207,7 @@ public final class Member implements AutoCloseable {
   /** Starts a member. One that owns its JVM finds no compiled code, and needs a {@link WarmUp}. */
   static Member start(MemberConfig config, EmbeddingOptions options, boolean ownsJvm)
       throws IOException {
-    RatisVersion.check();
+    ReplicatedLog.checkClassPath();
     TidemarkVersion version = TidemarkVersion.reported(System.getenv("ETCD_COMPAT_VERSION"));
     StartupLog.logStarting(config, version);
     MemberConfig prepared = MemberBootstrap.prepare(config);

@@ -38,7 +38,7 @@ import org.jspecify.annotations.NullMarked;
 final class CodingRulesTest {
   private static final String RATIS = "org.apache.ratis..";
   private static final String HTTP2 = "io.tidemark.server.transport.http2";
-  private static final String PEER_TRANSPORT = "io.tidemark.raftcore.ratis.transport";
+  private static final String PEER_TRANSPORT = "io.tidemark.raftcore.transport";
   private static final String WORKAROUND = "io.tidemark.raftcore.ratis.workaround";
   private static final String TOOLS = "io.tidemark.tools..";
   private static final String BEFORE_LOGGING =

@@ -193,6 +193,14 @@ final class ModuleDependenciesTest {
                   .and(not(simpleName("RangeScan"))));
 
   @ArchTest
+  static final ArchRule RAFT_CORE_INTERNALS_STAY_IN_RAFT_CORE =
+      noClasses()
+          .that(not(resideInAPackage("io.tidemark.raftcore..")))
+          .should()
+          .dependOnClassesThat(resideInAPackage("io.tidemark.raftcore.[ratis|election].."))
+          .because("ReplicatedLog is the only way into a running log");
+
+  @ArchTest
   static final ArchRule NO_CYCLES =
       slices().matching("io.tidemark.(**)").should().beFreeOfCycles().allowEmptyShould(true);
 

@@ -12,7 +12,7 @@ import io.tidemark.member.store.LocalReplica;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.node.OfflineLog;
-import io.tidemark.raftcore.ratis.transport.PeerTransport;
+import io.tidemark.raftcore.transport.PeerTransport;
 import io.tidemark.statemachine.cluster.MemberTable;
 import java.io.IOException;
 import java.net.URI;

@@ -14,7 +14,7 @@ import io.tidemark.member.datadir.RecoveryAdvice;
 import io.tidemark.member.peer.DiscoveryRpc;
 import io.tidemark.raftcore.config.PeerAddressMapper;
 import io.tidemark.raftcore.config.PeerInfo;
-import io.tidemark.raftcore.ratis.transport.PeerTransport;
+import io.tidemark.raftcore.transport.PeerTransport;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;

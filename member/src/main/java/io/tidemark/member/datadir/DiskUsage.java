@@ -1,7 +1,7 @@
 package io.tidemark.member.datadir;
 
 import io.tidemark.member.config.RaftMemberConfig;
-import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.LogLayout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileVisitResult;
@@ -24,9 +24,9 @@ public record DiskUsage(long storeBytes, long logBytes, long snapshotBytes) {
   /** Lists the member's files. Blocks on disk I/O. */
   public static DiskUsage of(RaftMemberConfig config) {
     Path member = config.memberDirectory();
-    Path raft = RatisNode.storageDirectory(member);
+    Path raft = LogLayout.storageDirectory(member);
     // The final "." follows the symbolic link of --wal-dir.
-    Path log = RatisNode.groupDirectory(member, config.clusterId()).resolve("current/.");
+    Path log = LogLayout.groupDirectory(member, config.clusterId()).resolve("current/.");
     Set<Object> counted = new HashSet<>();
     return new DiskUsage(
         size(member.resolve("kv"), counted),

@@ -7,7 +7,7 @@ import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.raftcore.config.PeerInfo;
-import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
+import io.tidemark.raftcore.transport.PeerAddressBook;
 import io.tidemark.statemachine.cluster.InitialCluster;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.feature.SupportedLevels;

@@ -5,8 +5,8 @@ import io.tidemark.common.io.DurableFiles;
 import io.tidemark.common.io.ResourceCloser;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.store.LocalReplica;
+import io.tidemark.raftcore.LogLayout;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
-import io.tidemark.raftcore.ratis.RatisNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,7 +42,7 @@ public final class MemberStorage implements AutoCloseable {
       if (wal != null) {
         opened.add("WAL directory", wal);
       }
-      DurableFiles.createDirectories(RatisNode.storageDirectory(member));
+      DurableFiles.createDirectories(LogLayout.storageDirectory(member));
       restrictPermissions(member); // the store contains password hashes
       if (stored.isEmpty()) {
         requireSameIds(MetadataFile.create(member, MemberMetadata.of(config)).fields(), config);

@@ -4,8 +4,8 @@ import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.raftcore.CorruptDataException;
-import io.tidemark.raftcore.ratis.RatisNode;
-import io.tidemark.raftcore.ratis.transport.UnixSocketProbe;
+import io.tidemark.raftcore.LogLayout;
+import io.tidemark.raftcore.transport.UnixSocketProbe;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
@@ -40,7 +40,7 @@ public final class StorageOpener {
   public static void openLog(RaftMemberConfig config, MetadataFile metadata, LogStarter log)
       throws IOException {
     Path member = config.memberDirectory();
-    Path raft = RatisNode.storageDirectory(member);
+    Path raft = LogLayout.storageDirectory(member);
     try {
       requireLog(member, metadata.get());
       log.start();
@@ -80,7 +80,7 @@ public final class StorageOpener {
   }
 
   private static Path raftMetaFile(Path member, MemberMetadata metadata) {
-    Path group = RatisNode.groupDirectory(member, metadata.fields().getClusterId());
+    Path group = LogLayout.groupDirectory(member, metadata.fields().getClusterId());
     return group.resolve("current").resolve(RAFT_META_FILE);
   }
 

@@ -2,7 +2,7 @@ package io.tidemark.member.datadir;
 
 import io.tidemark.common.io.DurableFiles;
 import io.tidemark.member.config.RaftMemberConfig;
-import io.tidemark.raftcore.ratis.RatisNode;
+import io.tidemark.raftcore.LogLayout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -70,7 +70,7 @@ public final class WalDirectory implements AutoCloseable {
   public static @Nullable WalDirectory lock(RaftMemberConfig config, MemberMetadata metadata)
       throws IOException {
     Path member = config.memberDirectory();
-    Path group = RatisNode.groupDirectory(member, config.clusterId());
+    Path group = LogLayout.groupDirectory(member, config.clusterId());
     Path current = group.resolve("current");
     Path linked = Files.isSymbolicLink(current) ? Files.readSymbolicLink(current) : null;
     Path wal = config.wal().directory();

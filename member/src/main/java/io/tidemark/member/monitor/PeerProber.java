@@ -14,7 +14,7 @@ import io.tidemark.raftcore.PeerIds;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.node.ReplicatedLog;
-import io.tidemark.raftcore.ratis.transport.TimelineHeader;
+import io.tidemark.raftcore.transport.TimelineHeader;
 import java.io.IOException;
 import java.net.URI;
 import java.util.LinkedHashMap;

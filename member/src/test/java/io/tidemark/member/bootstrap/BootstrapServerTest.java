@@ -8,7 +8,7 @@ import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.peer.DiscoveryRpc;
 import io.tidemark.member.testing.TestCluster;
-import io.tidemark.raftcore.ratis.transport.PeerTransport;
+import io.tidemark.raftcore.transport.PeerTransport;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;

@@ -22,7 +22,7 @@ import io.tidemark.raftcore.PeerIds;
 import io.tidemark.raftcore.fixtures.FakeRaftPeer;
 import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.peer.PeerRpcMethods;
-import io.tidemark.raftcore.ratis.transport.TimelineHeader;
+import io.tidemark.raftcore.transport.TimelineHeader;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;

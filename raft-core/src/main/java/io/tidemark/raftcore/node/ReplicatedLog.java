@@ -29,10 +29,11 @@ import io.tidemark.raftcore.peer.ReverseStreamDialer;
 import io.tidemark.raftcore.peer.ReverseStreamRegistry;
 import io.tidemark.raftcore.peer.SubmitResult;
 import io.tidemark.raftcore.ratis.RatisNode;
-import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
-import io.tidemark.raftcore.ratis.transport.PeerTransport;
+import io.tidemark.raftcore.ratis.workaround.RatisVersion;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
 import io.tidemark.raftcore.readindex.NotLeaderException;
+import io.tidemark.raftcore.transport.PeerAddressBook;
+import io.tidemark.raftcore.transport.PeerTransport;
 import java.io.IOException;
 import java.net.URI;
 import java.util.ArrayList;
@@ -53,8 +54,8 @@ import java.util.function.UnaryOperator;
  * follows and how closely, and {@link #entries} what the log holds.
  *
  * <p>The application drives its clock: it calls {@link #tick} and {@link #maintainConnections} on
- * the timer thread. Thread-safe otherwise; only {@link #start}, {@link #stop} and {@link #close}
- * block.
+ * the timer thread. Thread-safe otherwise; only {@link #start}, {@link #stop}, {@link #close} and
+ * {@link #checkClassPath} block.
  */
 public final class ReplicatedLog implements AutoCloseable {
   /**
@@ -126,6 +127,16 @@ public final class ReplicatedLog implements AutoCloseable {
             threads.timer(),
             RaftNodeConfig.tickInterval(config.electionTimeout()),
             this::tickReadIndex);
+  }
+
+  /**
+   * Checks that the class path has exactly the Raft library that this module was built for. Call it
+   * before anything opens a log, running or stopped. Blocks on reading the jars.
+   *
+   * @throws IllegalStateException if it has another version, or a second copy
+   */
+  public static void checkClassPath() throws IOException {
+    RatisVersion.check();
   }
 
   /**

@@ -49,11 +49,8 @@ import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
 import io.tidemark.raftcore.ratis.replication.LeaderHistory;
 import io.tidemark.raftcore.ratis.replication.LogAppenderRegistry;
 import io.tidemark.raftcore.ratis.rpc.LocalRequestFactory;
+import io.tidemark.raftcore.ratis.rpc.RaftTransport;
 import io.tidemark.raftcore.ratis.rpc.TermFence;
-import io.tidemark.raftcore.ratis.transport.PeerAddressBook;
-import io.tidemark.raftcore.ratis.transport.PeerTransport;
-import io.tidemark.raftcore.ratis.transport.RaftTransport;
-import io.tidemark.raftcore.ratis.transport.TimelineHeader;
 import io.tidemark.raftcore.ratis.workaround.CacheEvictionFix;
 import io.tidemark.raftcore.ratis.workaround.ConfigurationPurger;
 import io.tidemark.raftcore.ratis.workaround.ElectionControl;
@@ -70,6 +67,9 @@ import io.tidemark.raftcore.snapshot.SnapshotPolicy;
 import io.tidemark.raftcore.snapshot.SnapshotReceiver;
 import io.tidemark.raftcore.snapshot.SnapshotStorage;
 import io.tidemark.raftcore.snapshot.Snapshotter;
+import io.tidemark.raftcore.transport.PeerAddressBook;
+import io.tidemark.raftcore.transport.PeerTransport;
+import io.tidemark.raftcore.transport.TimelineHeader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -395,16 +395,6 @@ public final class RatisNode {
       peerServer.close();
       throw e;
     }
-  }
-
-  /** See {@link LogLayout#groupDirectory}. */
-  public static Path groupDirectory(Path directory, long clusterId) {
-    return LogLayout.groupDirectory(directory, clusterId);
-  }
-
-  /** See {@link LogLayout#storageDirectory}. */
-  public static Path storageDirectory(Path directory) {
-    return LogLayout.storageDirectory(directory);
   }
 
   private ManagedChannel openChannel(String peerId) {

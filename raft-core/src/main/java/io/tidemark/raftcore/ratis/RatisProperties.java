@@ -3,7 +3,7 @@ package io.tidemark.raftcore.ratis;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.config.RaftNodeConfig;
 import io.tidemark.raftcore.ratis.rpc.TermFence;
-import io.tidemark.raftcore.ratis.transport.PeerTransport;
+import io.tidemark.raftcore.transport.PeerTransport;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -3,7 +3,7 @@ package io.tidemark.raftcore.ratis;
 import io.grpc.ManagedChannel;
 import io.tidemark.raftcore.ratis.replication.InlineLogAppender;
 import io.tidemark.raftcore.ratis.replication.LogAppenderRegistry;
-import io.tidemark.raftcore.ratis.transport.RaftTransport;
+import io.tidemark.raftcore.ratis.rpc.RaftTransport;
 import io.tidemark.raftcore.snapshot.SnapshotPins;
 import java.time.Duration;
 import java.util.function.Function;

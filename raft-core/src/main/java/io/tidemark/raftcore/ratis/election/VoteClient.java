@@ -7,7 +7,7 @@ import io.tidemark.raftcore.election.Action;
 import io.tidemark.raftcore.election.VoteRequest;
 import io.tidemark.raftcore.peer.PeerClient;
 import io.tidemark.raftcore.peer.PeerRpcMethods;
-import io.tidemark.raftcore.ratis.transport.RaftTransport;
+import io.tidemark.raftcore.ratis.rpc.RaftTransport;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;

@@ -6,7 +6,7 @@ import io.grpc.Metadata;
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.raftcore.PeerIds;
 import io.tidemark.raftcore.metrics.PeerMetrics;
-import io.tidemark.raftcore.ratis.transport.TimelineHeader;
+import io.tidemark.raftcore.transport.TimelineHeader;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.UUID;

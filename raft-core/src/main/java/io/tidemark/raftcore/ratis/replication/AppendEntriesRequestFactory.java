@@ -1,6 +1,6 @@
 package io.tidemark.raftcore.ratis.replication;
 
-import io.tidemark.raftcore.ratis.rpc.RaftRpcHeaders;
+import io.tidemark.raftcore.transport.RaftRpcHeaders;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;

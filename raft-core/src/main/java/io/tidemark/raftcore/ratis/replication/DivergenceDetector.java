@@ -2,7 +2,7 @@ package io.tidemark.raftcore.ratis.replication;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.common.log.LogPosition;
-import io.tidemark.raftcore.ratis.rpc.RaftRpcHeaders;
+import io.tidemark.raftcore.transport.RaftRpcHeaders;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;

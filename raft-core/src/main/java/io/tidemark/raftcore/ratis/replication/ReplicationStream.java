@@ -5,7 +5,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.stub.CallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.tidemark.common.failpoint.Failpoint;
-import io.tidemark.raftcore.ratis.transport.RaftTransport.Channels;
+import io.tidemark.raftcore.ratis.rpc.RaftTransport.Channels;
 import io.tidemark.raftcore.ratis.workaround.CommitNotifications;
 import java.io.EOFException;
 import java.util.ArrayDeque;

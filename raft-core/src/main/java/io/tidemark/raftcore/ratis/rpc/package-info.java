@@ -1,4 +1,4 @@
-/** Helpers that build, inspect, compress and log Ratis's messages, and the fence between terms. */
+/** Builds and sends Ratis's messages, and keeps the fence between terms. */
 @NullMarked
 package io.tidemark.raftcore.ratis.rpc;
 

@@ -3,6 +3,6 @@
  * executors of peer calls.
  */
 @NullMarked
-package io.tidemark.raftcore.ratis.transport;
+package io.tidemark.raftcore.transport;
 
 import org.jspecify.annotations.NullMarked;

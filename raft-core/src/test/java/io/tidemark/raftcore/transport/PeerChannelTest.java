@@ -1,4 +1,4 @@
-package io.tidemark.raftcore.ratis.transport;
+package io.tidemark.raftcore.transport;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotSame;

@@ -1,4 +1,4 @@
-package io.tidemark.raftcore.ratis.transport;
+package io.tidemark.raftcore.ratis.rpc;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
@@ -119,7 +119,7 @@ public final class RaftTransport implements GrpcServices {
     throw new UnsupportedOperationException("the log appender uses a stream");
   }
 
-  /** Does nothing: the addresses are in the {@link PeerAddressBook}. */
+  /** Does nothing: the addresses are in the {@code PeerAddressBook}. */
   @Override
   public void addRaftPeers(Collection<RaftPeer> added) {}
 
@@ -132,7 +132,7 @@ public final class RaftTransport implements GrpcServices {
     return ratisServices.getRpcType();
   }
 
-  /** Returns a placeholder: the addresses are in the {@link PeerAddressBook}. */
+  /** Returns a placeholder: the addresses are in the {@code PeerAddressBook}. */
   @Override
   public InetSocketAddress getInetSocketAddress() {
     return new InetSocketAddress(0);

@@ -1,4 +1,4 @@
-package io.tidemark.raftcore.ratis.transport;
+package io.tidemark.raftcore.transport;
 
 import io.tidemark.clusterconfig.types.Urls;
 import java.net.URI;

@@ -1,4 +1,4 @@
-package io.tidemark.raftcore.ratis.rpc;
+package io.tidemark.raftcore.transport;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

@@ -1,4 +1,4 @@
-package io.tidemark.raftcore.ratis.transport;
+package io.tidemark.raftcore.transport;
 
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.timeout.ReadTimeoutHandler;

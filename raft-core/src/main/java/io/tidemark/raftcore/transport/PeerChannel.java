@@ -1,4 +1,4 @@
-package io.tidemark.raftcore.ratis.transport;
+package io.tidemark.raftcore.transport;
 
 import io.grpc.Attributes;
 import io.grpc.CallOptions;
@@ -17,8 +17,6 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslContext;
 import io.tidemark.common.concurrent.DaemonThreads;
-import io.tidemark.raftcore.ratis.rpc.PeerCompression;
-import io.tidemark.raftcore.ratis.rpc.RaftMarshaller;
 import java.net.SocketAddress;
 import java.util.List;
 import java.util.Map;

@@ -1,4 +1,4 @@
-package io.tidemark.raftcore.ratis.rpc;
+package io.tidemark.raftcore.transport;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;

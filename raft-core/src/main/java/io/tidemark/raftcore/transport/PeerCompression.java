@@ -1,4 +1,4 @@
-package io.tidemark.raftcore.ratis.rpc;
+package io.tidemark.raftcore.transport;
 
 import io.grpc.Codec;
 import io.grpc.CompressorRegistry;
