@@ -51,8 +51,7 @@ public record TidemarkVersion(String server, String cluster) {
   /**
    * Returns the error text for something that this release can neither use nor upgrade.
    *
-   * @param what the subject of the sentence, such as "the data directory /var/lib/tidemark", "the
-   *     peer at http://10.0.0.2:2380" or "the archive"
+   * @param what the subject of the sentence, such as "the data directory /var/lib/tidemark"
    */
   public static String earlierRelease(String what) {
     return what

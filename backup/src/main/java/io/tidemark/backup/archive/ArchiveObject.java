@@ -2,7 +2,9 @@ package io.tidemark.backup.archive;
 
 import io.tidemark.backup.SnapshotFileWriter;
 import io.tidemark.backup.storage.ObjectStore;
+import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.statemachine.stamp.LogDigest;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -59,8 +61,7 @@ public record ArchiveObject(
           "(snapshots|log)/(?<timeline>[0-9TZ.]{20}-[0-9a-f]{1,16}(\\.\\d{1,9})?)"
               + "/0(?<last>\\d{18})-(?<first>\\d{1,18})-r(?<revision>\\d{1,18})"
               + "-(?<time>[0-9TZ.]{20})(?<unordered>u)?-e(?<elapsed>\\d{1,18})"
-              + "-(?<start>[0-9a-f]{16})-(?<end>[0-9a-f]{16})"
-              + Pattern.quote(FORMAT)
+              + "-(?<start>[0-9a-f]{16})-(?<end>[0-9a-f]{16})(?<format>\\.v[23])?"
               + "\\.gz(\\.(?<key>[0-9a-f]{8})\\.enc)?");
 
   /** The two kinds of objects, each with its own top-level prefix. */
@@ -107,11 +108,21 @@ public record ArchiveObject(
     }
   }
 
-  /** Returns the object with a listed name, or empty for a file that is not part of an archive. */
-  static Optional<ArchiveObject> parse(ObjectStore.Item item) {
+  /**
+   * Returns the object with a listed name, or empty for a file that is not part of an archive.
+   *
+   * @throws IOException if the name has an earlier format. Every restore, upload and deletion
+   *     follows a listing, so such an archive stays as it is, and no key is needed to tell.
+   */
+  static Optional<ArchiveObject> parse(ObjectStore.Item item) throws IOException {
     Matcher name = NAME.matcher(item.name());
     if (!name.matches()) {
       return Optional.empty();
+    }
+    if (!FORMAT.equals(name.group("format"))) {
+      throw new IOException(
+          TidemarkVersion.earlierRelease("timeline " + name.group("timeline") + " of the archive")
+              + ". If the archive has other timelines too, move the folders of this one out of it");
     }
     try {
       return Optional.of(

@@ -54,6 +54,14 @@ final class Listing {
     }
   }
 
+  private static @Nullable ArchiveObject parse(Item item) {
+    try {
+      return ArchiveObject.parse(item).orElse(null);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   /** A position in the listing. Both methods return null at the end. */
   final class Cursor {
     private List<Item> page;
@@ -80,7 +88,7 @@ final class Listing {
           // Not compared with the last name: some stores list the folder "a/" before "a.2/".
           if (item.name().compareTo(after) > 0) {
             lastName = item.name();
-            head = ArchiveObject.parse(item).orElse(null);
+            head = parse(item);
           }
         }
       }

@@ -11,6 +11,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.backup.archive.ArchiveObject.Kind;
 import io.tidemark.backup.archive.ArchiveObject.State;
 import io.tidemark.backup.storage.ObjectStore;
+import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.raftcore.LogReader;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -32,6 +33,7 @@ import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -149,15 +151,23 @@ final class ArchiveTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", ".v2"})
-  void objectsInAnotherFormatAreNotListed(String format) throws IOException {
+  void anArchiveOfAnEarlierReleaseIsNotListed(String format) throws IOException {
     for (ArchiveObject object : List.of(snapshot(state(4)), segment(5, 6))) {
       upload(plainArchive(), object, "");
       Files.move(
           directory.resolve(object.name()),
           directory.resolve(object.name().replace(".v3", format)));
     }
-    assertEquals(List.of(), plainArchive().timelines());
-    assertEquals(List.of(), plainArchive().list(Kind.SEGMENT, TIMELINE, 0, 1));
+    for (Executable listing :
+        List.<Executable>of(
+            () -> plainArchive().timelines(),
+            () -> plainArchive().catalog(TIMELINE, "--timeline"),
+            () -> plainArchive().list(Kind.SEGMENT, TIMELINE, 0, 1))) {
+      assertEquals(
+          TidemarkVersion.earlierRelease("timeline " + TIMELINE + " of the archive")
+              + ". If the archive has other timelines too, move the folders of this one out of it",
+          assertThrows(IOException.class, listing).getMessage());
+    }
   }
 
   @ParameterizedTest
