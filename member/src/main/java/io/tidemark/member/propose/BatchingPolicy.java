@@ -16,11 +16,10 @@ import java.util.function.BooleanSupplier;
  *
  * <p>Compare {@code linger.ms} of Kafka's producer.
  *
- * @param maxInFlightBytes the maximum size of the entries in flight; a larger entry is sent alone
  * @param hasApplyBacklog whether committed entries wait to be applied on this member
  */
 record BatchingPolicy(
-    long maxInFlightBytes,
+    ProposerConfig config,
     ProposalQueue queue,
     InFlightBatches inFlight,
     WriteThrottle throttle,
@@ -54,14 +53,14 @@ record BatchingPolicy(
     }
     // The state machine must still recognize a retry of the oldest batch.
     if (sequence - oldest.id.sequence() >= ProposalDeduplicator.WINDOW_SIZE
-        || inFlight.bytes() + head.size > maxInFlightBytes) {
+        || inFlight.bytes() + head.size > config.inFlightBytes()) {
       return BLOCKED;
     }
     if (hasApplyBacklog.getAsBoolean()) {
       return LINGER_NANOS;
     }
     ProposalBatch previous = inFlight.get(sequence - 1);
-    if (previous == null) {
+    if (previous == null || !config.isBatching()) {
       return 0;
     }
     return previous.isWaitingForLeader()

@@ -72,8 +72,7 @@ final class Proposer {
     this.deadlines = new ProposalDeadlines(config.timeout(), now);
     this.throttle = new WriteThrottle(now);
     this.batchingPolicy =
-        new BatchingPolicy(
-            config.inFlightBytes(), queue, inFlight, throttle, applyState.hasBacklog());
+        new BatchingPolicy(config, queue, inFlight, throttle, applyState.hasBacklog());
   }
 
   /** A caller proposes a command. */
@@ -113,8 +112,9 @@ final class Proposer {
     wakeRequested = false;
     if (nanosUntilNextSend(now) == 0) {
       ProposalBatch batch = retries.isEmpty() ? formBatch(now) : retries.removeFirst();
-      // Without a leader, the batch waits for the next leader event or tick.
-      if (batch != null && leader != null) {
+      if (batch != null && !config.isBatching() && batch.proposals.getFirst().scope.isClosed()) {
+        giveUp(batch.waiting(), _ -> EtcdError.CANCELED);
+      } else if (batch != null && leader != null) { // otherwise it waits for a leader event or tick
         sending = true;
         Attempt attempt = batch.startAttempt(leader, timeMillis, now);
         actions.add(

@@ -12,6 +12,7 @@ import io.tidemark.statemachine.ProposalDeduplicator;
 import io.tidemark.statemachine.command.ApplyWork;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -23,7 +24,12 @@ class BatchingPolicyTest {
   private final InFlightBatches inFlight = new InFlightBatches();
   private boolean applyBacklog;
   private final BatchingPolicy policy =
-      new BatchingPolicy(MAX_BYTES, queue, inFlight, new WriteThrottle(0), () -> applyBacklog);
+      new BatchingPolicy(
+          new ProposerConfig(new BatchId(1, 1, 0), 100, MAX_BYTES, MAX_BYTES, Duration.ZERO),
+          queue,
+          inFlight,
+          new WriteThrottle(0),
+          () -> applyBacklog);
   private long sequence = 1;
   private long now = 1;
 

@@ -55,6 +55,7 @@ class ProposerDriverTest {
   private final BlockingQueue<Throwable> errors = new LinkedBlockingQueue<>();
   private @Nullable ProposerDriver proposer;
   private FeatureLevel level = FeatureLevel.BASELINE;
+  private long batchBytes = 1000;
   private volatile double compactionPressure;
   private final AtomicBoolean tickRequested = new AtomicBoolean();
 
@@ -445,6 +446,33 @@ class ProposerDriverTest {
   }
 
   @Test
+  void withoutBatchingARejectedEntryDelaysNoOther() throws Exception {
+    batchBytes = 0;
+    ProposerDriver proposer = start(Duration.ofSeconds(30));
+    var unused = proposer.propose(put("rejected"), Flow.INTERNAL, Runnable::run, new CallScope());
+    fakeLeader.next().result.complete(SubmitResult.REJECTED);
+
+    unused = proposer.propose(put("other"));
+    assertEquals(List.of(put("other")), fakeLeader.next().commandBatch.commands());
+  }
+
+  @Test
+  void withoutBatchingACancelledCommandIsNotSentToTheNextLeader() throws Exception {
+    batchBytes = 0;
+    ProposerDriver proposer = start(Duration.ofSeconds(30));
+    CallScope scope = new CallScope();
+    CompletableFuture<ProposalResult> result =
+        proposer.propose(put("cancelled"), Flow.INTERNAL, Runnable::run, scope);
+    fakeLeader.next();
+
+    scope.close();
+    fakeLeader.name = "other";
+    proposer.onLeaderEvent();
+    assertEquals(new ProposalResult.Unknown(EtcdError.CANCELED), result.get(5, TimeUnit.SECONDS));
+    assertNull(fakeLeader.sent.poll());
+  }
+
+  @Test
   void rejectsWhenClosed() throws Exception {
     ProposerDriver proposer = start(Duration.ofSeconds(30));
     proposer.close();
@@ -498,7 +526,7 @@ class ProposerDriverTest {
   private ProposerDriver start(Duration timeout, long entryBytes) {
     ProposerDriver created =
         new ProposerDriver(
-            new ProposerConfig(new BatchId(1, 2, 0), 1000, 100_000, entryBytes, timeout),
+            new ProposerConfig(new BatchId(1, 2, 0), batchBytes, 100_000, entryBytes, timeout),
             new ApplyState(() -> level, () -> fakeLeader.applyBacklog, () -> compactionPressure),
             fakeLeader,
             new ProposerDriver.Dependencies(

@@ -298,7 +298,8 @@ final class ProposerSimulation {
 
   /** A message may be later than its timeout, and than the deduplicator's whole window. */
   private long delay() {
-    return random.nextLong(isFault() && isFault() ? 1 + (MILLI << random.nextInt(16)) : MILLI);
+    return random.nextLong(
+        random.nextDouble() < faultRate * faultRate ? 1 + (MILLI << random.nextInt(16)) : MILLI);
   }
 
   private void after(long nanos, Runnable action) {
