@@ -42,7 +42,7 @@ final class CodingRulesTest {
   private static final String WORKAROUND = "io.tidemark.raftcore.ratis.workaround";
   private static final String TOOLS = "io.tidemark.tools..";
   private static final String BEFORE_LOGGING =
-      "io[.]tidemark[.]server[.]Main[.](launch|configureAndRun)[(].*";
+      "io[.]tidemark[.]server[.]Main[$]Launcher[.](launch|configureAndRun)[(].*";
   private static final String LISTED = "docs/internals/library-internals.md must list each use";
 
   @ArchTest

@@ -90,7 +90,7 @@ final class HostApplication {
       leader.kill();
       TidemarkMember successor = tls.awaitLeaderOtherThan(leader);
       leader.start();
-      failThread("tidemark-.*-propose");
+      failThread("tidemark-.*-election");
       failThread("tidemark-apply-.*");
       failThread(".*-SegmentedRaftLogWorker");
       successor.stop(); // transfers leadership
