@@ -77,6 +77,8 @@ final class JwtTokenProviderTest {
     KeyPairGenerator generator = KeyPairGenerator.getInstance(kind);
     if (kind.equals("EC")) {
       generator.initialize(new ECGenParameterSpec(curve));
+    } else if (kind.equals("RSA")) {
+      generator.initialize(2048); // a key of the default size takes seconds to find
     }
     KeyPair pair = generator.generateKeyPair();
     Path pub = pem("pub", "PUBLIC KEY", pair.getPublic());
