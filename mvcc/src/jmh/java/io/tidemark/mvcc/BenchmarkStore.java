@@ -124,16 +124,11 @@ final class BenchmarkStore implements AutoCloseable {
     }
   }
 
-  /** Commits one entry of overwrites, with its keys prefetched. */
+  /** Commits one entry of overwrites. */
   void overwriteKeys() {
-    ByteString[] chosen = new ByteString[COMMANDS_PER_ENTRY];
-    for (int i = 0; i < chosen.length; i++) {
-      chosen[i] = randomKey();
-    }
     commit(txn -> {
-      txn.prefetch(java.util.List.of(chosen));
-      for (ByteString key : chosen) {
-        txn.put(key, value(), 0);
+      for (int i = 0; i < COMMANDS_PER_ENTRY; i++) {
+        txn.put(randomKey(), value(), 0);
         txn.finishCommand();
       }
     });
@@ -141,14 +136,9 @@ final class BenchmarkStore implements AutoCloseable {
 
   /** Commits one entry that creates keys at random positions. */
   void createKeys() {
-    ByteString[] chosen = new ByteString[COMMANDS_PER_ENTRY];
-    for (int i = 0; i < chosen.length; i++) {
-      chosen[i] = newKey();
-    }
     commit(txn -> {
-      txn.prefetch(java.util.List.of(chosen));
-      for (ByteString key : chosen) {
-        txn.put(key, value(), 0);
+      for (int i = 0; i < COMMANDS_PER_ENTRY; i++) {
+        txn.put(newKey(), value(), 0);
         txn.finishCommand();
       }
     });

@@ -303,8 +303,8 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /**
-   * Sets what each transaction asks whether to read the larger values that it replaces, which it
-   * does by default; see {@link io.tidemark.mvcc.model.RevisionBatch#lacksPrevKv}.
+   * Sets what each transaction asks whether to pass on the values that it replaces, which it does
+   * by default; see {@link io.tidemark.mvcc.model.RevisionBatch#lacksPrevKv}.
    */
   public void setPrevKvWatched(BooleanSupplier watched) {
     prevKvWatched = watched;

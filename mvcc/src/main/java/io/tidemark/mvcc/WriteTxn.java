@@ -28,7 +28,6 @@ import io.tidemark.mvcc.txn.TxnBatchWriter;
 import io.tidemark.mvcc.txn.WriteEvent;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -74,6 +73,7 @@ public final class WriteTxn implements AutoCloseable {
   private int commands;
   private int proposals;
   private boolean loadsBackup;
+  private boolean deletesOwnKey;
   private boolean done;
 
   WriteTxn(MvccStore store, StoreReader base, long term, long index, long maxSupersededBytes) {
@@ -86,14 +86,6 @@ public final class WriteTxn implements AutoCloseable {
     this.index = index;
     this.keys = new KeyOverlay(base, store.recentWrites(), store.heap());
     this.tables = new SystemTableOverlay(base);
-  }
-
-  /**
-   * Loads the latest versions of {@code keysToLoad} in one MultiGet, to speed up later reads and
-   * writes.
-   */
-  public void prefetch(Collection<ByteString> keysToLoad) {
-    keys.prefetch(keysToLoad);
   }
 
   /** Returns the current revision, including the finished commands of this transaction. */
@@ -195,7 +187,7 @@ public final class WriteTxn implements AutoCloseable {
     long main = keys.revision() + 1;
     long createRevision = old == null ? main : old.createRevision();
     long version = old == null ? 1 : old.version() + 1;
-    recordWrite(key, chain, newVersion(main, createRevision, version, lease, value));
+    recordWrite(chain, newVersion(main, createRevision, version, lease, value));
     return old == null ? null : old.toKeyOnly(key);
   }
 
@@ -211,7 +203,6 @@ public final class WriteTxn implements AutoCloseable {
    */
   void load(List<StoredRecord> records) {
     loadsBackup = true;
-    prefetch(records.stream().map(record -> record.kv().getKey()).toList());
     for (StoredRecord record : records) {
       if (record.main() != keys.revision() + 1) {
         skipTo(record.main() - 1);
@@ -219,7 +210,6 @@ public final class WriteTxn implements AutoCloseable {
       nextSub = record.sub();
       KeyValue kv = record.kv();
       recordWrite(
-          kv.getKey(),
           keys.chain(kv.getKey()),
           record.tombstone()
               ? VersionedValue.newTombstone(record.main(), nextSub)
@@ -324,7 +314,7 @@ public final class WriteTxn implements AutoCloseable {
   public void delete(ByteString key) {
     ensureKeysWritable();
     if (!keys.isDeferred(key)) {
-      recordDeletion(key, keys.chain(key));
+      recordDeletion(keys.chain(key));
     }
   }
 
@@ -413,14 +403,14 @@ public final class WriteTxn implements AutoCloseable {
     }
     TxnBatchWriter writer = store.newBatchWriter();
     writer.writeEvents(finishedEvents);
-    writer.writeLatestVersions(keys.changed().entrySet());
-    writer.writeCounts(store.bucketWriter(), keys.changed().entrySet());
+    List<VersionChain> changed = keys.sortChanged();
+    writer.writeLatestVersions(changed);
+    writer.writeCounts(store.bucketWriter(), changed);
     tables.writeTo(writer);
     writer.writeCommandCount(store.batchedCommandCounter(), proposals);
     // A deletion without an earlier version is that of a key which its own revision created.
     // A backup may have the two in different transactions.
-    if (loadsBackup
-        || finishedEvents.stream().anyMatch(e -> e.version().tombstone() && e.previous() == null)) {
+    if (loadsBackup || deletesOwnKey) {
       writer.writeUnindexedRevision(keys.revision());
     }
     deferred.forEach(writer::writeDeferredDeletion);
@@ -432,8 +422,9 @@ public final class WriteTxn implements AutoCloseable {
             keys.compactRevision(),
             baseState.writtenBytes() + writer.addedBytes());
     done = true;
+    // Deferred deletions read the cache. If the write fails, the whole store has failed.
+    changed.forEach(store.recentWrites()::update);
     store.commit(this, newState, writer, commands, !deferred.isEmpty());
-    store.recentWrites().update(keys.changed());
     return List.copyOf(batches);
   }
 
@@ -443,13 +434,14 @@ public final class WriteTxn implements AutoCloseable {
     store.discard(this);
   }
 
-  private void recordDeletion(ByteString key, VersionChain chain) {
+  private void recordDeletion(VersionChain chain) {
     if (chain.newest() != null) {
-      recordWrite(key, chain, VersionedValue.newTombstone(keys.revision() + 1, nextSub));
+      recordWrite(chain, VersionedValue.newTombstone(keys.revision() + 1, nextSub));
     }
   }
 
-  private void recordWrite(ByteString key, VersionChain chain, VersionedValue version) {
+  private void recordWrite(VersionChain chain, VersionedValue version) {
+    ByteString key = chain.key();
     VersionedValue newest = chain.newest();
     long oldLease = newest == null ? 0 : newest.lease();
     if (oldLease != 0 && oldLease != version.lease()) {
@@ -461,20 +453,25 @@ public final class WriteTxn implements AutoCloseable {
     }
     long main = version.modRevision();
     if (loadsPrevKv) {
-      keys.cacheValue(key, chain);
+      keys.cacheValue(chain);
     }
     // In a revision that spans transactions, an earlier one may have changed the key already.
     VersionedValue stored = chain.base();
     boolean changedEarlier =
         main == baseState.revision() && (stored == null || stored.modRevision() == main);
     VersionedValue old = changedEarlier ? base.findRow(key, main - 1) : chain.visibleAt(main - 1);
+    if (old != null && !loadsPrevKv) {
+      // Neither the watchers nor the row in history need a copy of what events already holds.
+      old = old.withoutValue();
+    }
     boolean supersedes = old != null && !changedEarlier && !chain.isChangedAt(main);
     VersionedValue replaced = newest != null && newest.modRevision() == main ? newest : null;
     WriteEvent event = new WriteEvent(key, version, old, supersedes, replaced);
     supersededBytes += event.supersededBytes();
+    deletesOwnKey |= version.tombstone() && old == null;
     commandEvents.add(event);
     nextSub++;
-    keys.add(key, chain, version);
+    keys.add(chain, version);
   }
 
   /**
@@ -511,7 +508,7 @@ public final class WriteTxn implements AutoCloseable {
 
     void delete(ByteString key, VersionChain chain) {
       recordDeferredKeys();
-      recordDeletion(key, chain);
+      recordDeletion(chain);
       from = key;
     }
 

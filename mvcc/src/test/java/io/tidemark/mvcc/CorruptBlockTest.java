@@ -4,14 +4,12 @@ import static io.tidemark.mvcc.StoreInspector.utf8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.StorageException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -33,10 +31,9 @@ final class CorruptBlockTest {
       txn.commit();
     }
     assertEquals(2, corruptSstFiles());
-    List<ByteString> keys = List.of(utf8("a"), utf8("b"));
     try (MvccStore store = MvccStore.open(directory, MvccLimits.defaults());
         WriteTxn txn = store.begin(1, 2)) {
-      assertThrows(StorageException.class, () -> txn.prefetch(keys));
+      assertThrows(StorageException.class, () -> txn.get(utf8("a"), false));
     }
   }
 

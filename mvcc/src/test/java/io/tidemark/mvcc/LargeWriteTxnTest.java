@@ -139,7 +139,6 @@ class LargeWriteTxnTest {
   void overwritesReturnPrevKvBeyondTheCacheLimit() {
     long last = store.revision();
     try (WriteTxn batch = store.begin(1, KEYS + 1)) {
-      batch.prefetch(before.stream().map(KeyValue::getKey).toList());
       for (int i = 0; i < KEYS; i++) {
         assertEquals(before.get(i), batch.get(key(i), true));
         assertEquals(before.get(i), StoreTestUtils.putWithPrevKv(batch, key(i), utf8("v" + i), 0));

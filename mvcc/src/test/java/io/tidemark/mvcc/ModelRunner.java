@@ -354,6 +354,8 @@ public final class ModelRunner implements AutoCloseable {
 
   static void apply(
       MvccStore store, ReferenceMvccStore reference, ModelStep.Entry entry, long index) {
+    boolean prevKvWatched = index % 3 != 0;
+    store.setPrevKvWatched(() -> prevKvWatched);
     try (CompactionHold hold = store.holdCompaction();
         WriteTxn txn = store.begin(1, index)) {
       List<Consumer<ReadView>> laterReads = new ArrayList<>();
@@ -372,10 +374,29 @@ public final class ModelRunner implements AutoCloseable {
         }
         assertEquals(reference.compactRevision(), txn.compactRevision());
       }
-      assertEquals(reference.committedBatches(before), txn.commit());
+      List<RevisionBatch> expected = reference.committedBatches(before);
+      List<RevisionBatch> committed = txn.commit();
+      if (prevKvWatched) {
+        assertEquals(expected, committed);
+      } else {
+        assertEquals(expected.size(), committed.size());
+        for (int i = 0; i < expected.size(); i++) {
+          assertSameUnlessPrevKvIsLacking(expected.get(i), committed.get(i));
+        }
+      }
       try (ReadView view = store.view(hold)) {
         laterReads.forEach(read -> read.accept(view));
       }
+    }
+  }
+
+  private static void assertSameUnlessPrevKvIsLacking(
+      RevisionBatch expected, RevisionBatch actual) {
+    if (actual.lacksPrevKv()) {
+      assertEquals(expected.revision(), actual.revision());
+      assertEquals(expected.withoutPrevKv().changes(), actual.withoutPrevKv().changes());
+    } else {
+      assertEquals(expected, actual);
     }
   }
 
@@ -458,7 +479,6 @@ public final class ModelRunner implements AutoCloseable {
 
     private void delete(ModelStep.Delete op) {
       writes.updateAndGet(earlier -> earlier.thenDelete(op.range()));
-      txn.prefetch(List.of(op.range().key(), ByteString.EMPTY));
       List<KeyValue> existing = new ArrayList<>();
       txn.forEach(op.range(), true, existing::add);
       List<ByteString> deleted = new ArrayList<>();

@@ -282,7 +282,6 @@ class MvccLifecycleTest {
           });
       for (int i = 1; i <= 600; i++) {
         try (WriteTxn txn = store.begin(1, i)) {
-          txn.prefetch(List.of(left, right));
           txn.put(left, utf8("v" + i), 0);
           txn.put(right, utf8("v" + i), 0);
           txn.finishCommand();

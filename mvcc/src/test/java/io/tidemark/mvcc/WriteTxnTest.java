@@ -1,6 +1,7 @@
 package io.tidemark.mvcc;
 
 import static io.tidemark.mvcc.StoreInspector.utf8;
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -59,6 +60,23 @@ class WriteTxnTest {
         txn.put(KEY, LARGE_VALUE, 0);
       }
       assertEquals(full, txn.isFull());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void historyCopiesASmallValueOnlyIfPrevKvIsWatched(boolean watched) {
+    store.setPrevKvWatched(() -> watched);
+    StoreTestUtils.put(store, 1, "k", "old");
+    StoreTestUtils.put(store, 2, "k", "new");
+    List<Boolean> copied = new ArrayList<>();
+    StoreInspector.forEachRow(
+        store,
+        ColumnFamily.HISTORY,
+        (_, row) -> copied.add(VersionedValue.decodeHistoryRow(row).isValueLoaded()));
+    assertEquals(List.of(watched), copied);
+    try (ReadView view = store.view()) {
+      assertEquals(utf8("old"), requireNonNull(view.get(KEY, 2)).getValue());
     }
   }
 

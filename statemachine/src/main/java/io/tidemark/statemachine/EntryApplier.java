@@ -10,7 +10,6 @@ import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.apply.CommandApplier;
-import io.tidemark.statemachine.apply.PrefetchKeyCollector;
 import io.tidemark.statemachine.auth.AuthApplier;
 import io.tidemark.statemachine.auth.AuthStore;
 import io.tidemark.statemachine.cluster.ActiveAlarms;
@@ -182,7 +181,6 @@ public final class EntryApplier {
       bootstrapIfNeeded(txn);
       long timeMillis = EntryCodec.peekTimeMillis(entry) == 0 ? 0 : nextDigest.timeMillis();
 
-      txn.prefetch(PrefetchKeyCollector.collect(decoded.commands(), leases));
       AuthApplier auth = new AuthApplier(txn, term, index, authStore.state());
       AlarmApplier alarmApplier = new AlarmApplier(txn, activeAlarms);
       LeaseTxn leaseTxn = new LeaseTxn(txn, index, leases);

@@ -11,7 +11,7 @@ import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.CountIndexConfig;
 import io.tidemark.mvcc.schema.VersionChain;
 import java.util.ArrayDeque;
-import java.util.Map;
+import java.util.List;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
@@ -45,20 +45,19 @@ public final class CountBucketWriter {
    *
    * @param changed must be in ascending key order
    */
-  public void update(Iterable<Map.Entry<ByteString, VersionChain>> changed, RowBatch batch) {
+  public void update(List<VersionChain> changed, RowBatch batch) {
     buckets.clearIfFull();
     groups.clearIfFull();
     Updater updater = new Updater(batch);
-    for (Map.Entry<ByteString, VersionChain> entry : changed) {
-      VersionChain chain = entry.getValue();
+    for (VersionChain chain : changed) {
       int delta = (chain.newest() == null ? 0 : 1) - (chain.base() == null ? 0 : 1);
       if (delta != 0) {
-        updater.add(entry.getKey(), delta);
+        updater.add(chain.key(), delta);
       }
       if (delta > 0) {
-        backend.tombstones().onCreate(entry.getKey());
+        backend.tombstones().onCreate(chain.key());
       } else if (delta < 0) {
-        backend.tombstones().onDelete(entry.getKey());
+        backend.tombstones().onDelete(chain.key());
       }
     }
     updater.finish();

@@ -11,8 +11,8 @@ import java.util.Arrays;
  * Compares keys in unsigned lexicographic order. It compares long common prefixes many bytes at a
  * time, whereas protobuf's comparator goes byte by byte.
  *
- * <p>Maps of client keys are sorted by this order rather than hashed: {@link ByteString#hashCode}
- * is a fixed polynomial, so a client could make all of its keys collide.
+ * <p>Maps of client keys need this order even if they are hashed: {@link ByteString#hashCode} is a
+ * fixed polynomial, so a client could make all of its keys collide.
  */
 public final class KeyComparator {
   /** Keys up to this length are compared byte by byte, which allocates nothing. */

@@ -1,7 +1,8 @@
 package io.tidemark.mvcc.model;
 
+import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
-import java.nio.ByteBuffer;
+import com.google.protobuf.UnsafeByteOperations;
 
 /**
  * The row keys of {@link SystemTable#LEASE_KEY}: the lease ID (8 bytes, big-endian) followed by the
@@ -12,7 +13,7 @@ public final class LeaseAttachments {
 
   /** Returns the prefix of all rows of {@code lease}. */
   public static ByteString prefix(long lease) {
-    return ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(0, lease));
+    return UnsafeByteOperations.unsafeWrap(Longs.toByteArray(lease));
   }
 
   /** Returns the key of the row that attaches {@code key} to {@code lease}. */

@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -56,7 +55,6 @@ public final class RocksDbBackend {
   private static final List<TickerType> ROW_TICKERS =
       List.of(
           TickerType.NUMBER_KEYS_READ,
-          TickerType.NUMBER_MULTIGET_KEYS_READ,
           TickerType.NUMBER_DB_SEEK,
           TickerType.NUMBER_DB_NEXT,
           TickerType.NUMBER_DB_PREV,
@@ -311,29 +309,6 @@ public final class RocksDbBackend {
       return db.get(handle(family), readOpts, key);
     } catch (RocksDBException e) {
       throw storageException("get", e);
-    }
-  }
-
-  /** Returns one value per key, in the same order, with null for an absent key. */
-  public List<byte @Nullable []> multiGet(
-      ColumnFamily family, List<byte[]> keys, ReadOptions readOpts) {
-    try {
-      if (keys.size() == 1) {
-        // A single get is cheaper.
-        return Collections.singletonList(db.get(handle(family), readOpts, keys.get(0)));
-      }
-      List<byte @Nullable []> found =
-          db.multiGetAsList(readOpts, Collections.nCopies(keys.size(), handle(family)), keys);
-      for (int i = 0; i < keys.size(); i++) {
-        if (found.get(i) == null) {
-          // Repeat the lookup with get, which throws on an error; MultiGet returns null for both
-          // absent and unreadable keys.
-          found.set(i, db.get(handle(family), readOpts, keys.get(i)));
-        }
-      }
-      return found;
-    } catch (RocksDBException e) {
-      throw storageException("multi-get", e);
     }
   }
 

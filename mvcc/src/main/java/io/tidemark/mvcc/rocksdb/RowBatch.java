@@ -16,7 +16,7 @@ public final class RowBatch implements AutoCloseable {
   /** The largest row that passes through the direct buffer: the default limit on a request. */
   public static final int MAX_DIRECT_ROW_BYTES = 1536 << 10;
 
-  private static final int MIN_DIRECT_ROW_BYTES = 16 << 10;
+  private static final int MIN_DIRECT_ROW_BYTES = 1 << 10;
   private static final int MAX_RETAINED_BYTES = 2 << 20;
   private static final ByteBuffer NO_BUFFER = ByteBuffer.allocate(0);
   private static final byte[] NO_BYTES = {};

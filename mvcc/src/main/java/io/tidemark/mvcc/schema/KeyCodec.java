@@ -3,7 +3,6 @@ package io.tidemark.mvcc.schema;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.mvcc.model.KeyRange;
-import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.SystemTable;
 import java.util.Arrays;
 
@@ -27,9 +26,7 @@ public final class KeyCodec {
    * every smaller key.
    */
   public static byte[] historyPrefix(ByteString key) {
-    byte[] out = new byte[escapedSize(key)];
-    escape(key, out);
-    return out;
+    return escape(key, 0);
   }
 
   /** Returns the exclusive upper bound of the versions of the user key in {@code historyKey}. */
@@ -40,9 +37,8 @@ public final class KeyCodec {
   }
 
   public static byte[] historyKey(ByteString key, long main) {
-    int escaped = escapedSize(key);
-    byte[] out = new byte[escaped + HISTORY_SUFFIX_BYTES];
-    escape(key, out);
+    byte[] out = escape(key, HISTORY_SUFFIX_BYTES);
+    int escaped = out.length - HISTORY_SUFFIX_BYTES;
     out[escaped] = 0;
     out[escaped + 1] = 1;
     BigEndian.putLong(out, escaped + 2, ~main);
@@ -117,32 +113,35 @@ public final class KeyCodec {
 
   /** Returns the length of a user key within a {@code history} key. */
   public static int escapedSize(ByteString key) {
-    int size = key.size();
-    if (size > MvccLimits.MAX_SHORT_KEY_BYTES) {
-      // Without the optimizing compiler, a copy is much cheaper than a call for each byte.
-      for (byte b : key.toByteArray()) {
-        if (b == 0) {
-          size++;
-        }
-      }
-      return size;
-    }
-    for (int i = 0; i < key.size(); i++) {
-      if (key.byteAt(i) == 0) {
-        size++;
-      }
-    }
-    return size;
+    return key.size() + countZeros(key.toByteArray(), key.size());
   }
 
-  private static void escape(ByteString key, byte[] out) {
+  /** Returns the escaped key, followed by room for a suffix. */
+  private static byte[] escape(ByteString key, int suffixBytes) {
+    // Without the optimizing compiler, a copy is much cheaper than a call for each byte.
+    int size = key.size();
+    byte[] plain = new byte[size + suffixBytes];
+    key.copyTo(plain, 0);
+    int zeros = countZeros(plain, size);
+    if (zeros == 0) {
+      return plain;
+    }
+    byte[] out = new byte[plain.length + zeros];
     int at = 0;
-    for (int i = 0; i < key.size(); i++) {
-      byte b = key.byteAt(i);
-      out[at++] = b;
-      if (b == 0) {
+    for (int i = 0; i < size; i++) {
+      out[at++] = plain[i];
+      if (plain[i] == 0) {
         out[at++] = (byte) 0xff;
       }
     }
+    return out;
+  }
+
+  private static int countZeros(byte[] bytes, int length) {
+    int zeros = 0;
+    for (int i = 0; i < length; i++) {
+      zeros += bytes[i] == 0 ? 1 : 0;
+    }
+    return zeros;
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.mvcc.schema;
 
+import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -9,12 +10,42 @@ import org.jspecify.annotations.Nullable;
  * transaction's own versions in ascending order.
  */
 public final class VersionChain {
+  private final ByteString key;
   private @Nullable VersionedValue base;
 
   private final List<VersionedValue> versions = new ArrayList<>(1);
+  private byte @Nullable [] rowKey;
+  private boolean valueRead;
 
-  public VersionChain(@Nullable VersionedValue base) {
+  public VersionChain(ByteString key, @Nullable VersionedValue base) {
+    this.key = key;
     this.base = base;
+  }
+
+  public ByteString key() {
+    return key;
+  }
+
+  /** Returns the key as an array, which must not be modified. */
+  public byte[] rowKey() {
+    if (rowKey == null) {
+      rowKey = key.toByteArray();
+    }
+    return rowKey;
+  }
+
+  /** Records that a command or a watcher has needed the key's value. */
+  public void markValueRead() {
+    valueRead = true;
+  }
+
+  public boolean isValueRead() {
+    return valueRead;
+  }
+
+  /** Returns whether the transaction has written the key. */
+  public boolean isChanged() {
+    return !versions.isEmpty();
   }
 
   public @Nullable VersionedValue base() {

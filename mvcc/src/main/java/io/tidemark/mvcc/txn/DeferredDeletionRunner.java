@@ -15,7 +15,6 @@ import io.tidemark.mvcc.schema.VersionChain;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.function.LongConsumer;
 
 /**
@@ -83,7 +82,7 @@ public final class DeferredDeletionRunner {
   }
 
   private void deleteNextKeys(DeferredDeletion deletion, long revision, TxnBatchWriter writer) {
-    List<Map.Entry<ByteString, VersionChain>> deleted = new ArrayList<>();
+    List<VersionChain> deleted = new ArrayList<>();
     List<WriteEvent> events = new ArrayList<>();
     boolean byLease = deletion.lease() != 0;
     long bytes = 0;
@@ -98,28 +97,26 @@ public final class DeferredDeletionRunner {
         if (!rows.isValid()) {
           throw new StorageException("a key of a deferred deletion is missing");
         }
-        ByteString key = UnsafeByteOperations.unsafeWrap(rows.key());
+        byte[] rowKey = rows.key();
+        ByteString key = UnsafeByteOperations.unsafeWrap(rowKey);
         key = byLease ? LeaseAttachments.attachedKey(KeyCodec.tableRowKey(key)) : key;
-        byte[] row = byLease ? backend.get(ColumnFamily.KEYS, key.toByteArray()) : rows.value();
-        if (row == null) {
-          throw new StorageException("a key that is attached to a lease is missing");
-        }
-        VersionedValue old = VersionedValue.decodeLatestRow(row);
+        VersionedValue old =
+            byLease ? findAttached(key) : VersionedValue.decodeLatestRow(rows.smallValue());
         if (old.modRevision() == revision) {
           // Keep this key: the same transaction deleted it and then put it again.
           continue;
         }
         VersionedValue tombstone =
             VersionedValue.newTombstone(revision, deletion.sub() + events.size());
-        VersionChain chain = new VersionChain(old);
+        VersionChain chain = new VersionChain(key, old);
         chain.add(tombstone);
-        deleted.add(Map.entry(key, chain));
-        recentWrites.update(key, null);
+        deleted.add(chain);
+        recentWrites.update(chain);
         WriteEvent event = new WriteEvent(key, tombstone, old, true, null);
         events.add(event);
         bytes += event.supersededBytes() - old.valueBytes() + old.value().size();
         if (old.lease() != 0) {
-          writer.tableDelete(attachmentRow(old.lease(), key));
+          writer.tableDelete(byLease ? rowKey : attachmentRow(old.lease(), key));
         }
       }
     }
@@ -132,6 +129,18 @@ public final class DeferredDeletionRunner {
             deletion.lease(),
             deletion.sub() + events.size(),
             deletion.count() - events.size()));
+  }
+
+  private VersionedValue findAttached(ByteString key) {
+    VersionedValue cached = recentWrites.get(key);
+    if (cached != null) {
+      return cached;
+    }
+    byte[] row = backend.get(ColumnFamily.KEYS, key.toByteArray());
+    if (row == null) {
+      throw new StorageException("a key that is attached to a lease is missing");
+    }
+    return VersionedValue.decodeLatestRow(row);
   }
 
   private RowIterator openKeys(DeferredDeletion deletion) {

@@ -10,12 +10,11 @@ import io.tidemark.mvcc.read.KeyValueCursor;
 import io.tidemark.mvcc.read.ListCursor;
 import io.tidemark.mvcc.read.RevisionReader;
 import io.tidemark.mvcc.read.StoreReader;
-import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.VersionChain;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -30,9 +29,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Reads see every write of the transaction, including those of the unfinished command.
  */
 public final class KeyOverlay implements RevisionReader {
-  /** RocksDB's MultiGet works on this many keys at a time. */
-  private static final int PREFETCH_KEYS = 32;
-
   /**
    * Bounds the committed values that a transaction caches; further values are read again when
    * needed.
@@ -41,10 +37,8 @@ public final class KeyOverlay implements RevisionReader {
 
   private final StoreReader base;
   private final RecentWriteCache recentWrites;
-  private final NavigableMap<ByteString, VersionChain> cache =
-      new TreeMap<>(KeyComparator::compare);
-  private final NavigableMap<ByteString, VersionChain> changed =
-      new TreeMap<>(KeyComparator::compare);
+  private final Map<HashedKey, VersionChain> cache = new HashMap<>();
+  private final List<VersionChain> changed = new ArrayList<>();
 
   /**
    * {@link #changed} without the keys that hide no stored key outside {@link #deletedRanges}, which
@@ -68,45 +62,18 @@ public final class KeyOverlay implements RevisionReader {
     this.compactRevision = base.state().compactRevision();
   }
 
-  public void prefetch(Collection<ByteString> keys) {
-    List<ByteString> missing = new ArrayList<>();
-    List<byte[]> stored = new ArrayList<>();
-    for (ByteString key : keys) {
-      if (cache.containsKey(key)) {
-        continue;
-      }
-      VersionedValue cached = recentWrites.get(key);
-      if (cached != null) {
-        cache.put(key, new VersionChain(cached));
-      } else {
-        missing.add(key);
-        stored.add(key.toByteArray());
-      }
-    }
-    for (int from = 0; from < stored.size(); from += PREFETCH_KEYS) {
-      int end = Math.min(from + PREFETCH_KEYS, stored.size());
-      List<byte @Nullable []> rows =
-          base.backend().multiGet(ColumnFamily.KEYS, stored.subList(from, end), base.options());
-      for (int i = from; i < end; i++) {
-        byte[] row = rows.get(i - from);
-        cache.put(
-            missing.get(i),
-            new VersionChain(row == null ? null : VersionedValue.decodeLatestRow(row)));
-      }
-    }
-  }
-
   /**
    * Returns the versions of {@code key} in this transaction, like {@link #chain(ByteString)}, but
    * takes the committed version from the cursor's current row instead of reading the store.
    */
   public VersionChain chain(ByteString key, KeyValueCursor cursor) {
-    return cache.computeIfAbsent(key, absent -> new VersionChain(cursor.version));
+    return cache.computeIfAbsent(new HashedKey(key), _ -> new VersionChain(key, cursor.version));
   }
 
   /** Returns whether the transaction has written {@code key}. */
   public boolean isChanged(ByteString key) {
-    return changed.containsKey(key);
+    VersionChain chain = cache.get(new HashedKey(key));
+    return chain != null && chain.isChanged();
   }
 
   /** Returns the keys and the ranges that the transaction has changed, which a scan may pass. */
@@ -133,13 +100,14 @@ public final class KeyOverlay implements RevisionReader {
   /**
    * Loads the value of the chain's committed version, if it is the latest and the cache has room.
    */
-  public void cacheValue(ByteString key, VersionChain chain) {
+  public void cacheValue(VersionChain chain) {
+    chain.markValueRead();
     // The transaction's own versions always have their values.
     VersionedValue newest = chain.newest();
     if (newest != null
         && !newest.isValueLoaded()
         && (cachedValueBytes += newest.valueBytes()) <= maxCachedValueBytes) {
-      chain.setLoadedBase(base.withValue(key.toByteArray(), newest));
+      chain.setLoadedBase(base.withValue(chain.rowKey(), newest));
     }
   }
 
@@ -151,8 +119,8 @@ public final class KeyOverlay implements RevisionReader {
   /** Returns the latest version, which must exist, with its value. */
   public VersionedValue findWithValue(ByteString key) {
     VersionChain chain = chain(key);
-    cacheValue(key, chain);
-    return base.withValue(key.toByteArray(), Objects.requireNonNull(chain.newest()));
+    cacheValue(chain);
+    return base.withValue(chain.rowKey(), Objects.requireNonNull(chain.newest()));
   }
 
   @Override
@@ -161,29 +129,37 @@ public final class KeyOverlay implements RevisionReader {
   }
 
   public VersionChain chain(ByteString key) {
-    VersionChain chain = cache.get(key);
+    HashedKey hashed = new HashedKey(key);
+    VersionChain chain = cache.get(hashed);
     if (chain == null) {
       VersionedValue cached = recentWrites.get(key);
-      chain = new VersionChain(cached != null ? cached : base.findRow(key, Long.MAX_VALUE));
-      cache.put(key, chain);
+      chain = new VersionChain(key, cached != null ? cached : base.findRow(key, Long.MAX_VALUE));
+      cache.put(hashed, chain);
     }
     return chain;
   }
 
-  public void add(ByteString key, VersionChain chain, VersionedValue version) {
-    chain.add(version);
-    changed.put(key, chain);
-    if (effective == null) {
-      return;
+  public void add(VersionChain chain, VersionedValue version) {
+    if (!chain.isChanged()) {
+      changed.add(chain);
     }
-    if (chain.isAbsentBeforeAndAfter()) {
-      effective.remove(key);
-    } else {
-      effective.put(key, chain);
+    chain.add(version);
+    if (effective != null) {
+      updateEffective(effective, chain);
     }
   }
 
-  public NavigableMap<ByteString, VersionChain> changed() {
+  private static void updateEffective(Map<ByteString, VersionChain> effective, VersionChain chain) {
+    if (chain.isAbsentBeforeAndAfter()) {
+      effective.remove(chain.key());
+    } else {
+      effective.put(chain.key(), chain);
+    }
+  }
+
+  /** Sorts the keys that the transaction has written, and returns them in ascending order. */
+  public List<VersionChain> sortChanged() {
+    changed.sort((left, right) -> Arrays.compareUnsigned(left.rowKey(), right.rowKey()));
     return changed;
   }
 
@@ -232,10 +208,34 @@ public final class KeyOverlay implements RevisionReader {
 
   private NavigableMap<ByteString, VersionChain> effective() {
     if (effective == null) {
-      effective = new TreeMap<>(changed);
-      effective.values().removeIf(VersionChain::isAbsentBeforeAndAfter);
+      effective = new TreeMap<>(KeyComparator::compare);
+      for (VersionChain chain : changed) {
+        updateEffective(effective, chain);
+      }
     }
     return effective;
+  }
+
+  /**
+   * A client can make the hash codes of all its keys collide. {@link HashMap} then keeps them in a
+   * tree, but only if they are comparable.
+   */
+  private record HashedKey(ByteString key) implements Comparable<HashedKey> {
+    @Override
+    public int compareTo(HashedKey other) {
+      return KeyComparator.compare(key, other.key);
+    }
+
+    // The generated methods are slow until they are compiled.
+    @Override
+    public boolean equals(@Nullable Object other) {
+      return other instanceof HashedKey hashed && key.equals(hashed.key);
+    }
+
+    @Override
+    public int hashCode() {
+      return key.hashCode();
+    }
   }
 
   /**

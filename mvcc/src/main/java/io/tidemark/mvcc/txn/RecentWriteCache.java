@@ -7,13 +7,13 @@ import io.tidemark.mvcc.schema.BigEndian;
 import io.tidemark.mvcc.schema.VersionChain;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.Arrays;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches the latest versions of recently written keys, with all but large values, so that
- * overwriting one needs no read, which would cost as much as the write. Confined to the apply
- * thread, the only writer of {@code keys}.
+ * Caches the latest versions of recently written keys, so that overwriting one needs no read, which
+ * would cost as much as the write. It keeps a value only if the write has read the one before,
+ * because the next write is then likely to do the same. Confined to the apply thread, the only
+ * writer of {@code keys}.
  *
  * <p>Rows are stored in a ring of large byte arrays and indexed by a set-associative table of
  * primitives, because each young GC would have to copy per-row objects. A row is updated in place
@@ -83,45 +83,38 @@ public final class RecentWriteCache {
         Arrays.copyOfRange(chunk, row, row + BigEndian.getInt(chunk, offset + ROW_LENGTH_OFFSET)));
   }
 
-  /** Caches the changes of an entry. Call only after they are written. */
-  public void update(Map<ByteString, VersionChain> changed) {
-    changed.forEach((key, chain) -> update(key, chain.newest()));
-  }
-
-  void update(ByteString key, @Nullable VersionedValue newest) {
+  /** Caches the latest version of a key that is being committed. */
+  public void update(VersionChain chain) {
+    ByteString key = chain.key();
+    VersionedValue newest = chain.newest();
+    boolean withValue =
+        newest != null && chain.isValueRead() && newest.valueBytes() <= MAX_VALUE_BYTES;
     int slot = slotOf(key);
     if (slot != NONE) {
-      if (newest != null && overwrite(positions[slot], key, newest)) {
+      if (newest != null && overwrite(positions[slot], key, newest, withValue)) {
         return;
       }
       positions[slot] = NONE;
     }
-    if (newest == null || KEY_OFFSET + key.size() + rowBytes(newest) > chunkBytes) {
+    if (newest == null || KEY_OFFSET + key.size() + newest.rowBytes(withValue) > chunkBytes) {
       return;
     }
     slot = oldestSlot(key);
     hashes[slot] = key.hashCode();
-    positions[slot] = append(key, rowBytes(newest));
-    overwrite(positions[slot], key, newest);
-  }
-
-  private static boolean hasValue(VersionedValue version) {
-    return version.valueBytes() <= MAX_VALUE_BYTES;
-  }
-
-  private static int rowBytes(VersionedValue version) {
-    return version.rowBytes(hasValue(version));
+    positions[slot] = append(key, newest.rowBytes(withValue));
+    overwrite(positions[slot], key, newest, withValue);
   }
 
   /** Updates a record in place, or returns false if the version exceeds its capacity. */
-  private boolean overwrite(long position, ByteString key, VersionedValue version) {
+  private boolean overwrite(
+      long position, ByteString key, VersionedValue version, boolean withValue) {
     byte[] chunk = chunks[chunkOf(position)];
     int offset = offsetOf(position);
-    if (rowBytes(version) > BigEndian.getInt(chunk, offset)) {
+    if (version.rowBytes(withValue) > BigEndian.getInt(chunk, offset)) {
       return false;
     }
-    BigEndian.putInt(chunk, offset + ROW_LENGTH_OFFSET, rowBytes(version));
-    version.encode(chunk, offset + KEY_OFFSET + key.size(), hasValue(version));
+    BigEndian.putInt(chunk, offset + ROW_LENGTH_OFFSET, version.rowBytes(withValue));
+    version.encode(chunk, offset + KEY_OFFSET + key.size(), withValue);
     return true;
   }
 

@@ -48,6 +48,9 @@ public final class SystemTableOverlay {
       SystemTable table, ByteString prefix, BiPredicate<ByteString, ByteString> visitor) {
     NavigableMap<ByteString, Optional<ByteString>> writes = sortedMap();
     changedRows(table, prefix).forEach(row -> writes.put(row.getKey(), row.getValue()));
+    if (writes.isEmpty()) {
+      return base.tableScan(table, prefix, visitor);
+    }
     return base.tableScan(
             table,
             prefix,

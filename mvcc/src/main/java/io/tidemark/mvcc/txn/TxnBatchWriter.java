@@ -16,7 +16,6 @@ import io.tidemark.mvcc.schema.UnindexedRevision;
 import io.tidemark.mvcc.schema.VersionChain;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.List;
-import java.util.Map;
 
 /** Encodes the changes of a transaction as the rows of one write batch, and tracks their size. */
 public final class TxnBatchWriter {
@@ -54,12 +53,12 @@ public final class TxnBatchWriter {
     deltas.finishRow();
   }
 
-  public void writeLatestVersions(Iterable<Map.Entry<ByteString, VersionChain>> changed) {
-    for (Map.Entry<ByteString, VersionChain> entry : changed) {
-      ByteString key = entry.getKey();
-      byte[] rowKey = key.toByteArray();
-      VersionedValue base = entry.getValue().base();
-      VersionedValue newest = entry.getValue().newest();
+  public void writeLatestVersions(List<VersionChain> changed) {
+    for (VersionChain chain : changed) {
+      ByteString key = chain.key();
+      byte[] rowKey = chain.rowKey();
+      VersionedValue base = chain.base();
+      VersionedValue newest = chain.newest();
       addedKeyWeight +=
           LongKeyCounter.weight(key) * ((newest == null ? 0 : 1) - (base == null ? 0 : 1));
       if (newest != null) {
@@ -81,8 +80,7 @@ public final class TxnBatchWriter {
    *
    * @param changed must be in ascending key order
    */
-  public void writeCounts(
-      CountBucketWriter buckets, Iterable<Map.Entry<ByteString, VersionChain>> changed) {
+  public void writeCounts(CountBucketWriter buckets, List<VersionChain> changed) {
     buckets.update(changed, batch);
   }
 

@@ -30,6 +30,15 @@ class RecentWriteCacheTest {
   }
 
   @Test
+  void keepsNoValueThatWasNotRead() {
+    write(KEY, 2, 100);
+    VersionChain blind = new VersionChain(KEY, null);
+    blind.add(version(3, 100));
+    cache.update(blind);
+    assertEquals(version(3, 100).withoutValue(), newest());
+  }
+
+  @Test
   void evictsDeletedKey() {
     write(KEY, 2, 1);
     writeOthers(100);
@@ -123,8 +132,9 @@ class RecentWriteCacheTest {
   }
 
   private void update(ByteString key, VersionedValue version) {
-    VersionChain chain = new VersionChain(null);
+    VersionChain chain = new VersionChain(key, null);
+    chain.markValueRead();
     chain.add(version);
-    cache.update(Map.of(key, chain));
+    cache.update(chain);
   }
 }

@@ -1,10 +1,8 @@
 package io.tidemark.statemachine.lease;
 
-import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.SystemTable;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -100,15 +98,6 @@ public final class LeaseTable {
    */
   SingleKeyLeaseCache singleKeyCache() {
     return singleKeyCache;
-  }
-
-  /**
-   * Returns the lease's keys if they are cached, and otherwise an empty list. Used to prefetch the
-   * keys that a revoke will delete. Must be called on the apply thread.
-   */
-  public List<ByteString> cachedKeys(long id) {
-    List<ByteString> cached = singleKeyCache.get(id);
-    return cached == null ? List.of() : cached;
   }
 
   /** Visits every lease in unspecified order. */
