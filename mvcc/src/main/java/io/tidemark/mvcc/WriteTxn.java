@@ -68,6 +68,9 @@ public final class WriteTxn implements AutoCloseable {
    */
   private @Nullable KeyRange deferredSpan;
 
+  /** The last range that was deleted, unless any key has been put since. */
+  private @Nullable KeyRange emptied;
+
   private long supersededBytes;
   private int nextSub;
   private int commands;
@@ -270,6 +273,7 @@ public final class WriteTxn implements AutoCloseable {
     int count = deleter.finish();
     if (!range.isSingle() || !deferred.isEmpty()) {
       keys.addDeletedRange(range);
+      emptied = range;
     }
     return count;
   }
@@ -414,6 +418,9 @@ public final class WriteTxn implements AutoCloseable {
       writer.writeUnindexedRevision(keys.revision());
     }
     deferred.forEach(writer::writeDeferredDeletion);
+    if (emptied != null) {
+      store.backend().tombstones().onEmptied(emptied);
+    }
     StoreState newState =
         new StoreState(
             term,
@@ -423,7 +430,7 @@ public final class WriteTxn implements AutoCloseable {
             baseState.writtenBytes() + writer.addedBytes());
     done = true;
     // Deferred deletions read the cache. If the write fails, the whole store has failed.
-    changed.forEach(store.recentWrites()::update);
+    keys.updateRecentWrites();
     store.commit(this, newState, writer, commands, !deferred.isEmpty());
     return List.copyOf(batches);
   }
@@ -468,6 +475,7 @@ public final class WriteTxn implements AutoCloseable {
     VersionedValue replaced = newest != null && newest.modRevision() == main ? newest : null;
     WriteEvent event = new WriteEvent(key, version, old, supersedes, replaced);
     supersededBytes += event.supersededBytes();
+    emptied = version.tombstone() ? emptied : null;
     deletesOwnKey |= version.tombstone() && old == null;
     commandEvents.add(event);
     nextSub++;

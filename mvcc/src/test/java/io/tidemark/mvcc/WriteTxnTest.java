@@ -14,12 +14,14 @@ import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.mvcc.model.StoredRecord;
 import io.tidemark.mvcc.model.SystemTable;
+import io.tidemark.mvcc.rocksdb.RocksDbProbes;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -77,6 +79,55 @@ class WriteTxnTest {
     assertEquals(List.of(watched), copied);
     try (ReadView view = store.view()) {
       assertEquals(utf8("old"), requireNonNull(view.get(KEY, 2)).getValue());
+    }
+  }
+
+  /** The index of tombstones takes a deleted range to be empty without scanning it. */
+  @ParameterizedTest
+  @CsvSource({"k8, false", "k8, true", "'', false", "'', true"})
+  void deletedRangeHidesNoOtherKey(String end, boolean putsAgain) {
+    KeyRange range = new KeyRange(utf8("k2"), utf8(end.isEmpty() ? "\0" : end));
+    List<ByteString> expected = new ArrayList<>();
+    try (WriteTxn txn = store.begin(1, 1)) {
+      for (int i = 100; i < 1000; i++) {
+        ByteString key = utf8("k" + i);
+        txn.put(key, KEY, 0);
+        if (!range.contains(key) || (putsAgain && i == 700)) {
+          expected.add(key);
+        }
+      }
+      txn.finishCommand();
+      txn.commit();
+    }
+    try (WriteTxn txn = store.begin(1, 2)) {
+      txn.deleteRange(range, _ -> {});
+      txn.finishCommand();
+      if (putsAgain) {
+        txn.put(utf8("k700"), KEY, 0);
+        txn.finishCommand();
+      }
+      txn.commit();
+    }
+    List<ByteString> found = new ArrayList<>();
+    try (ReadView view = store.view()) {
+      view.forEach(KeyRange.ALL, 0, false, kv -> found.add(kv.getKey()));
+    }
+    assertEquals(expected, found);
+  }
+
+  @Test
+  void putAfterAReadOfTheValueReadsNothing() {
+    store.setPrevKvWatched(() -> false);
+    StoreTestUtils.put(store, 1, "k", "old");
+    store.setPrevKvWatched(() -> true);
+    try (WriteTxn txn = store.begin(1, 2)) {
+      assertEquals(utf8("old"), requireNonNull(txn.get(KEY, true)).getValue());
+      txn.commit();
+    }
+    try (WriteTxn txn = store.begin(1, 3)) {
+      Map<String, Long> counters =
+          RocksDbProbes.perfCounters(store.backend(), () -> txn.put(KEY, LARGE_VALUE, 0));
+      assertEquals(0, counters.getOrDefault("get_read_bytes", 0L));
     }
   }
 

@@ -1,6 +1,8 @@
 package io.tidemark.mvcc.rocksdb;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.schema.ColumnFamily;
 import io.tidemark.mvcc.schema.KeyCodec;
 import java.util.ArrayList;
@@ -75,6 +77,9 @@ public final class TombstoneIndex {
 
   // A fixed interval could always miss one of two queues that are used in turn.
   private final SplittableRandom sampler = new SplittableRandom(0);
+
+  /** A range in which the next write leaves no key, or null. */
+  private @Nullable KeyRange emptied;
 
   private int pruneThreshold = MIN_PRUNE_THRESHOLD;
   private boolean split;
@@ -156,6 +161,11 @@ public final class TombstoneIndex {
     }
   }
 
+  /** Records that the next write leaves no key in a range, which saves a scan of its tombstones. */
+  public void onEmptied(KeyRange range) {
+    emptied = range;
+  }
+
   /** Publishes ranges without the created keys, before any reader can see those keys. */
   public void beforeWrite() {
     if (split) {
@@ -165,12 +175,14 @@ public final class TombstoneIndex {
 
   /** Publishes ranges with the deleted keys, once the entry is written. Blocks on disk I/O. */
   public void afterWrite() {
+    KeyRange knownEmpty = emptied;
+    emptied = null;
     if (!split && deletedKeys.isEmpty()) {
       return;
     }
     try {
       for (byte[] key : deletedKeys) {
-        expand(key);
+        expand(key, knownEmpty);
       }
       if (ranges.size() > pruneThreshold || keyBytes() > MAX_KEY_BYTES) {
         prune();
@@ -184,14 +196,19 @@ public final class TombstoneIndex {
   }
 
   /** Adds the range around a deleted key, and merges it with the ranges that it reaches. */
-  private void expand(byte[] key) throws RocksDBException {
+  private void expand(byte[] key, @Nullable KeyRange knownEmpty) throws RocksDBException {
     if (TombstoneRange.containing(ranges, key) != null) {
       return;
     }
     TombstoneRange lower = valueOf(ranges.lowerEntry(key));
     TombstoneRange upper = valueOf(ranges.ceilingEntry(key));
+    byte[] end = upper == null ? null : TombstoneRange.successor(upper.after);
+    byte[] next =
+        knownEmpty != null && knownEmpty.contains(UnsafeByteOperations.unsafeWrap(key))
+            ? endOf(knownEmpty)
+            : key;
     byte[] before =
-        findKey(key, upper == null ? null : TombstoneRange.successor(upper.after), false, 0);
+        next != null && TombstoneRange.isBelow(next, end) ? findKey(next, end, false, 0) : null;
     if (Arrays.equals(before, key)) {
       return; // the same entry created it again
     }
@@ -205,6 +222,10 @@ public final class TombstoneIndex {
       after = lower == null ? from : lower.after;
     }
     ranges.put(after, new TombstoneRange(after, before));
+  }
+
+  private static byte @Nullable [] endOf(KeyRange range) {
+    return range.isUnbounded() ? null : range.exclusiveEnd().toByteArray();
   }
 
   /** Drops the ranges with the fewest tombstones, including those that RocksDB has compacted. */

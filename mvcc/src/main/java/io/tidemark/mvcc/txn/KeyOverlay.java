@@ -40,6 +40,9 @@ public final class KeyOverlay implements RevisionReader {
   private final Map<HashedKey, VersionChain> cache = new HashMap<>();
   private final List<VersionChain> changed = new ArrayList<>();
 
+  /** The keys whose committed value has been read from the store. */
+  private final List<VersionChain> loaded = new ArrayList<>();
+
   /**
    * {@link #changed} without the keys that hide no stored key outside {@link #deletedRanges}, which
    * every later scan would have to skip. Built lazily, because most transactions scan no range.
@@ -108,6 +111,7 @@ public final class KeyOverlay implements RevisionReader {
         && !newest.isValueLoaded()
         && (cachedValueBytes += newest.valueBytes()) <= maxCachedValueBytes) {
       chain.setLoadedBase(base.withValue(chain.rowKey(), newest));
+      loaded.add(chain);
     }
   }
 
@@ -161,6 +165,19 @@ public final class KeyOverlay implements RevisionReader {
   public List<VersionChain> sortChanged() {
     changed.sort((left, right) -> Arrays.compareUnsigned(left.rowKey(), right.rowKey()));
     return changed;
+  }
+
+  /**
+   * Passes the written keys to the cache of recent writes, and also those whose value was only
+   * read: a client whose compare has failed is about to try again.
+   */
+  public void updateRecentWrites() {
+    for (VersionChain chain : loaded) {
+      if (!chain.isChanged()) {
+        recentWrites.update(chain);
+      }
+    }
+    changed.forEach(recentWrites::update);
   }
 
   public long revision() {

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Caches the latest versions of recently written keys, so that overwriting one needs no read, which
- * would cost as much as the write. It keeps a value only if the write has read the one before,
- * because the next write is then likely to do the same. Confined to the apply thread, the only
+ * would cost as much as the write. It keeps a value only if the transaction has read one of that
+ * key, because the next is then likely to do the same. Confined to the apply thread, the only
  * writer of {@code keys}.
  *
  * <p>Rows are stored in a ring of large byte arrays and indexed by a set-associative table of
@@ -83,7 +83,7 @@ public final class RecentWriteCache {
         Arrays.copyOfRange(chunk, row, row + BigEndian.getInt(chunk, offset + ROW_LENGTH_OFFSET)));
   }
 
-  /** Caches the latest version of a key that is being committed. */
+  /** Caches the latest version of a key in a transaction that is being committed. */
   public void update(VersionChain chain) {
     ByteString key = chain.key();
     VersionedValue newest = chain.newest();
