@@ -292,9 +292,6 @@ final class RocksDbOptions implements AutoCloseable {
     // Count a file's index towards its size. A compaction keeps that index in memory, and with long
     // keys it can be far larger than the compressed data.
     properties.setProperty("target_file_size_is_upper_bound", "true");
-    // Start each insertion into the memtable from the previous one with the same first byte, which
-    // is usually near: keys are written in order, and the rows of each table mostly ascend.
-    properties.setProperty("memtable_insert_with_hint_prefix_extractor", "rocksdb.CappedPrefix.1");
     if (family == ColumnFamily.EVENTS) {
       // RocksDB would rewrite every file that has no older data below it, only to clear its
       // sequence numbers. EventGarbageCollector rewrites those with garbage.
