@@ -11,6 +11,7 @@ import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.metadatapb.LeaseRecord;
 import io.tidemark.backup.bbolt.CorruptFileException;
+import io.tidemark.backup.bbolt.Value;
 import io.tidemark.common.io.JsonText;
 import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
@@ -57,6 +58,16 @@ final class Buckets {
      * the entries up to it, so only a bucket that can be large needs to seek there.
      */
     ByteString lastKey();
+
+    /** Returns whether the sink asks the values only for their sizes. */
+    boolean isMeasuring();
+
+    void put(ByteString key, Value value);
+
+    @Override
+    default void accept(ByteString key, ByteString value) {
+      put(key, Value.of(value));
+    }
   }
 
   /** Writes a bucket's entries in ascending key order, and the same ones on each call. */

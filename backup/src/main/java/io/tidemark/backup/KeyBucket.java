@@ -1,15 +1,19 @@
 package io.tidemark.backup;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.backup.Buckets.EntrySink;
 import io.tidemark.backup.bbolt.CorruptFileException;
+import io.tidemark.backup.bbolt.Value;
 import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.history.BackupCursor;
+import io.tidemark.mvcc.history.BackupCursor.Row;
 import io.tidemark.mvcc.model.StoredRecord;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
@@ -33,9 +37,11 @@ final class KeyBucket {
     long newest = from.getLong();
     int sub = (int) from.getLong(from.position() + 1);
     try (BackupCursor records = view.backupCursor(newest, sub, throttle)) {
-      for (StoredRecord next = records.next(); next != null; next = records.next()) {
+      boolean withValues = !entrySink.isMeasuring();
+      for (Row row = records.nextRow(withValues); row != null; row = records.nextRow(withValues)) {
+        StoredRecord next = row.record();
         newest = next.main();
-        entrySink.accept(revisionKey(next.main(), next.sub(), next.tombstone()), encodeValue(next));
+        entrySink.put(revisionKey(next.main(), next.sub(), next.tombstone()), valueOf(row));
       }
     }
     // etcd derives the current revision from the last entry, so add an empty entry if none has that
@@ -45,10 +51,27 @@ final class KeyBucket {
     }
   }
 
-  private static ByteString encodeValue(StoredRecord record) {
-    return record.tombstone()
-        ? KeyValue.newBuilder().setKey(record.kv().getKey()).build().toByteString()
-        : record.kv().toByteString();
+  private static Value valueOf(Row row) {
+    KeyValue kv = row.record().kv();
+    if (row.record().tombstone()) {
+      kv = KeyValue.newBuilder().setKey(kv.getKey()).build();
+    }
+    int omitted = row.omittedBytes();
+    // A length is encoded like a uint32, and an empty value has no field.
+    int omittedField =
+        omitted == 0
+            ? 0
+            : CodedOutputStream.computeUInt32Size(KeyValue.VALUE_FIELD_NUMBER, omitted) + omitted;
+    return new KeyValueEncoder(kv, kv.getSerializedSize() + omittedField);
+  }
+
+  private record KeyValueEncoder(KeyValue kv, int size) implements Value {
+    @Override
+    public void copyTo(byte[] page, int offset) throws IOException {
+      CodedOutputStream out = CodedOutputStream.newInstance(page, offset, size);
+      kv.writeTo(out);
+      out.checkNoSpaceLeft();
+    }
   }
 
   static void restore(ByteString key, ByteString value, BulkLoader loader)

@@ -1,8 +1,10 @@
 package io.tidemark.backup;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.backup.Buckets.Bucket;
 import io.tidemark.backup.bbolt.BboltWriter;
+import io.tidemark.backup.bbolt.Value;
 import io.tidemark.mvcc.ReadView;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -23,15 +25,14 @@ import org.jspecify.annotations.Nullable;
  * onwards.
  *
  * <p>The meta pages at the start of the file refer to the last pages, so the view is scanned twice:
- * once to compute the layout and once to write. Only the layout is kept between passes, so a
- * backup's memory and disk usage do not grow with the store. The second pass runs in steps, between
- * which the writer holds no view. Not thread-safe.
+ * once for the sizes of the values, which give the layout, and once to write. Only the layout is
+ * kept between passes, so a backup's memory and disk usage do not grow with the store. The second
+ * pass runs in steps, between which the writer holds no view. Not thread-safe.
  */
 public final class SnapshotFileWriter {
   /** Large enough that the seek at the start of a step costs little. */
-  public static final int STEP_BYTES = 256 * 1024;
+  public static final int STEP_BYTES = 1024 * 1024;
 
-  private final Runnable throttle;
   private final MessageDigest digest;
   private final BboltWriter.Layout layout;
   private final Pass pass;
@@ -45,16 +46,15 @@ public final class SnapshotFileWriter {
         Buckets.of(throttle, forReplay).stream()
             .filter(bucket -> bucket.isWritten().test(view))
             .toList();
-    Pass dryRun = new Pass(buckets, new BboltWriter(null, (bytes, length) -> throttle.run()));
-    this.throttle = throttle;
+    Pass dryRun = new Pass(buckets, new BboltWriter(), throttle);
     this.digest = sha256();
     this.layout = Objects.requireNonNull(dryRun.advance(view, Long.MAX_VALUE));
-    this.pass = new Pass(buckets, new BboltWriter(layout, this::onPages));
+    this.pass = new Pass(buckets, new BboltWriter(layout, this::onPages), throttle);
   }
 
   /**
    * Creates a writer that continues where {@code other} is, and leaves that unchanged. It holds
-   * about one page for each level of the file's trees.
+   * about one page of keys for each level of the file's trees, and no value.
    */
   public SnapshotFileWriter(SnapshotFileWriter other) {
     try {
@@ -62,17 +62,16 @@ public final class SnapshotFileWriter {
     } catch (CloneNotSupportedException e) {
       throw new IllegalStateException("the SHA-256 of this JVM cannot be cloned", e);
     }
-    this.throttle = other.throttle;
     this.layout = other.layout;
-    this.pass = new Pass(other.pass.buckets, other.pass.out.copy(this::onPages));
+    this.pass =
+        new Pass(other.pass.buckets, other.pass.out.copy(this::onPages), other.pass.throttle);
     pass.lastKey = other.pass.lastKey;
     output.addAll(other.output);
   }
 
-  private void onPages(byte[] pages, int length) {
-    throttle.run();
-    digest.update(pages, 0, length);
-    output.add(ByteString.copyFrom(pages, 0, length));
+  private void onPages(byte[] pages) {
+    digest.update(pages);
+    output.add(UnsafeByteOperations.unsafeWrap(pages));
   }
 
   /**
@@ -104,10 +103,10 @@ public final class SnapshotFileWriter {
   }
 
   /**
-   * Returns the pages, if any, that the next entries complete.
+   * Returns the next pages.
    *
    * @param view has the state that was measured
-   * @param entryBytes the size of the entries after which to stop
+   * @param entryBytes the size of the entries after which to stop, at the end of a leaf
    */
   public ByteString next(ReadView view, long entryBytes) throws IOException {
     pass.advance(view, entryBytes);
@@ -124,7 +123,7 @@ public final class SnapshotFileWriter {
   /** Writes the whole file with its checksum, from a view of the state that was measured. */
   public void writeWithChecksum(ReadView view, OutputStream out) throws IOException {
     while (hasNext()) {
-      next(view, 4 * STEP_BYTES).writeTo(out);
+      next(view, STEP_BYTES).writeTo(out);
     }
     out.write(checksum());
   }
@@ -133,13 +132,15 @@ public final class SnapshotFileWriter {
   private static final class Pass implements Buckets.EntrySink {
     private final Queue<Bucket> buckets;
     private final BboltWriter out;
+    private final Runnable throttle;
     private ByteString lastKey = ByteString.EMPTY;
     private ByteString resumedKey = ByteString.EMPTY;
     private long remainingBytes;
 
-    Pass(Collection<Bucket> buckets, BboltWriter out) {
+    Pass(Collection<Bucket> buckets, BboltWriter out, Runnable throttle) {
       this.buckets = new ArrayDeque<>(buckets);
       this.out = out;
+      this.throttle = throttle;
     }
 
     /** Returns the layout if the file is complete. */
@@ -169,9 +170,17 @@ public final class SnapshotFileWriter {
     }
 
     @Override
-    public void accept(ByteString key, ByteString value) {
-      if (ByteString.unsignedLexicographicalComparator().compare(key, resumedKey) <= 0) {
-        return;
+    public boolean isMeasuring() {
+      return out.isMeasuring();
+    }
+
+    @Override
+    public void put(ByteString key, Value value) {
+      if (!resumedKey.isEmpty()) {
+        if (ByteString.unsignedLexicographicalComparator().compare(key, resumedKey) <= 0) {
+          return;
+        }
+        resumedKey = ByteString.EMPTY;
       }
       try {
         out.put(key, value);
@@ -180,8 +189,12 @@ public final class SnapshotFileWriter {
       }
       lastKey = key;
       remainingBytes -= key.size() + value.size();
-      if (remainingBytes <= 0) {
-        throw new StepEndedException();
+      // A step ends with a leaf, so that a writer holds no value while its client is away.
+      if (!out.holdsEntries()) {
+        throttle.run();
+        if (remainingBytes <= 0) {
+          throw new StepEndedException();
+        }
       }
     }
   }

@@ -73,7 +73,7 @@ final class BackupFixtures {
     try (ReadView view = store.view();
         OutputStream out = Files.newOutputStream(file)) {
       SnapshotFileWriter backup = SnapshotFileWriter.measure(view, () -> {});
-      // The smallest step resumes the writer after every entry.
+      // The smallest step resumes the writer after every leaf.
       while (backup.hasNext()) {
         backup.next(view, 1).writeTo(out);
       }

@@ -30,7 +30,8 @@ class CorruptSnapshotFileTest {
       for (int i = 0; i < 300; i++) {
         put(store, "key" + i % 100, "value" + i);
       }
-      put(store, "large", "v".repeat(10_000));
+      put(store, "large", "v".repeat(66_000)); // fills a leaf, so that the file has a branch
+      put(store, "last", "v");
       BackupFixtures.backup(store, file);
     }
     validFile = Files.readAllBytes(file);
@@ -69,7 +70,7 @@ class CorruptSnapshotFileTest {
     assertEquals("snapshot missing hash but --skip-hash-check=false", error.getMessage());
     try (SnapshotFileReader open =
         SnapshotFileReader.open(file, SnapshotFileReader.HashCheck.IF_PRESENT)) {
-      assertEquals(302, open.status().revision());
+      assertEquals(303, open.status().revision());
     }
   }
 
@@ -110,7 +111,7 @@ class CorruptSnapshotFileTest {
       Path file = Files.write(directory.resolve("altered"), altered);
       try (SnapshotFileReader open =
           SnapshotFileReader.open(file, SnapshotFileReader.HashCheck.IGNORED)) {
-        assertEquals(302, open.status().revision());
+        assertEquals(303, open.status().revision());
       }
     }
     assertArrayEquals(validFile, Files.readAllBytes(directory.resolve("good")));

@@ -2,14 +2,15 @@ package io.tidemark.backup.bbolt;
 
 import com.google.protobuf.ByteString;
 import java.io.IOException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a bbolt file sequentially, without seeking.
  *
- * <p>The meta pages at the start refer to the last pages, so the same content must be written
- * twice: a dry run computes the layout. Buckets must be added in ascending name order. Holds one
- * page per tree level and the largest element in memory. Not thread-safe.
+ * <p>The meta pages at the start refer to the last pages, so a first writer must measure the
+ * layout, for which it needs the keys and the sizes of the values. Buckets must be added in
+ * ascending name order. Holds one node per tree level in memory. Not thread-safe.
  */
 public final class BboltWriter {
   private static final int META_PAGES = 2;
@@ -20,19 +21,28 @@ public final class BboltWriter {
   private final TreeWriter root;
   private @Nullable TreeWriter bucket;
 
+  /** Starts to measure a file. */
+  public BboltWriter() throws IOException {
+    this(null, new PageWriter(null));
+  }
+
   /**
-   * Starts a file.
+   * Starts to write a file.
    *
-   * @param layout what {@link #finish} returned in the dry run, or null for the dry run
+   * @param layout what {@link #finish} returned when the same content was measured
    */
-  public BboltWriter(@Nullable Layout layout, PageSink sink) throws IOException {
+  public BboltWriter(Layout layout, PageSink sink) throws IOException {
+    this(layout, new PageWriter(sink));
+  }
+
+  private BboltWriter(@Nullable Layout layout, PageWriter pages) throws IOException {
     this.measured = layout;
-    this.pages = new PageWriter(sink);
+    this.pages = pages;
     this.root = new TreeWriter(pages);
     for (int i = 0; i < META_PAGES; i++) {
-      writeMeta(i, layout == null ? new Layout(0, 0) : layout);
+      writeMeta(i);
     }
-    writeEmptyFreelist();
+    pages.write(BboltFormat.FREELIST_PAGE, 0, BboltFormat.PAGE_BYTES, _ -> {});
   }
 
   private BboltWriter(PageSink sink, BboltWriter other) {
@@ -83,13 +93,23 @@ public final class BboltWriter {
   }
 
   /** Adds an entry to the current bucket. Keys must be added in ascending order. */
-  public void put(ByteString key, ByteString value) throws IOException {
+  public void put(ByteString key, Value value) throws IOException {
     currentBucket().add(0, key, value);
+  }
+
+  /** Returns whether this writer only counts pages. */
+  public boolean isMeasuring() {
+    return pages.isMeasuring();
+  }
+
+  /** Returns whether entries of the current bucket wait for their leaf to fill. */
+  public boolean holdsEntries() {
+    return currentBucket().holdsEntries();
   }
 
   /** Finishes the current bucket and adds it to the root bucket under {@code name}. */
   public void endBucket(String name) throws IOException {
-    ByteString element = currentBucket().finish();
+    Value element = currentBucket().finish();
     bucket = null;
     root.add(BboltFormat.BUCKET_ELEMENT, ByteString.copyFromUtf8(name), element);
   }
@@ -106,10 +126,16 @@ public final class BboltWriter {
    * Writes one of the two meta pages. Both are valid; readers use the one with the higher
    * transaction ID.
    */
-  private void writeMeta(int number, Layout layout) throws IOException {
-    byte[] page = pages.zeroedBuffer(BboltFormat.PAGE_BYTES);
+  private void writeMeta(int number) throws IOException {
+    pages.write(
+        BboltFormat.META_PAGE,
+        0,
+        BboltFormat.PAGE_BYTES,
+        page -> fillMeta(page, number, Objects.requireNonNull(measured)));
+  }
+
+  private static void fillMeta(byte[] page, int number, Layout layout) {
     int at = BboltFormat.PAGE_HEADER_BYTES;
-    BboltFormat.putHeader(page, number, BboltFormat.META_PAGE, 0, 0);
     BboltFormat.putInt(page, at, BboltFormat.MAGIC);
     BboltFormat.putInt(page, at + 4, BboltFormat.VERSION);
     BboltFormat.putInt(page, at + 8, BboltFormat.PAGE_BYTES);
@@ -119,12 +145,5 @@ public final class BboltWriter {
     BboltFormat.putLong(page, at + 48, number);
     BboltFormat.putLong(
         page, at + BboltFormat.META_BYTES, BboltFormat.checksum(page, at, BboltFormat.META_BYTES));
-    pages.write(page, BboltFormat.PAGE_BYTES);
-  }
-
-  private void writeEmptyFreelist() throws IOException {
-    byte[] page = pages.zeroedBuffer(BboltFormat.PAGE_BYTES);
-    BboltFormat.putHeader(page, FREELIST_PAGE, BboltFormat.FREELIST_PAGE, 0, 0);
-    pages.write(page, BboltFormat.PAGE_BYTES);
   }
 }

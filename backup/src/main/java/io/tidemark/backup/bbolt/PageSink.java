@@ -5,10 +5,6 @@ import java.io.IOException;
 /** Receives a file's bytes in order. May block. */
 @FunctionalInterface
 public interface PageSink {
-  /**
-   * Receives the next bytes, always a whole number of pages.
-   *
-   * @param bytes a buffer that the caller reuses after this method returns
-   */
-  void accept(byte[] bytes, int length) throws IOException;
+  /** Receives the next bytes, always a whole number of pages. The sink may keep the array. */
+  void accept(byte[] pages) throws IOException;
 }

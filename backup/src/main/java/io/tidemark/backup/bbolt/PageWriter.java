@@ -1,17 +1,24 @@
 package io.tidemark.backup.bbolt;
 
 import java.io.IOException;
-import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /** Assigns page IDs and passes the pages to a {@link PageSink} in order. Not thread-safe. */
 final class PageWriter {
-  private static final int MAX_RETAINED_BUFFER_BYTES = 64 * 1024;
+  /** Writes what follows the header of a zeroed page. */
+  interface Content {
+    void fill(byte[] page) throws IOException;
+  }
 
-  private final PageSink sink;
-  private byte[] buffer = new byte[BboltFormat.PAGE_BYTES];
+  private final @Nullable PageSink sink;
   private long nextPageId;
 
-  PageWriter(PageSink sink) {
+  /**
+   * Starts at page 0.
+   *
+   * @param sink null if the pages are only counted
+   */
+  PageWriter(@Nullable PageSink sink) {
     this.sink = sink;
   }
 
@@ -21,40 +28,30 @@ final class PageWriter {
     return copy;
   }
 
+  boolean isMeasuring() {
+    return sink == null;
+  }
+
   /** Returns the ID of the next page, which equals the number of pages written so far. */
   long nextPageId() {
     return nextPageId;
   }
 
   /**
-   * Returns a zeroed buffer of at least {@code bytes}, rounded up to whole pages. The next call
-   * reuses the buffer.
+   * Writes a page with as many overflow pages as it needs, and returns its ID.
+   *
+   * @param bytes the size of the header and the content
    */
-  byte[] zeroedBuffer(int bytes) {
-    int length = pageCount(bytes) * BboltFormat.PAGE_BYTES;
-    boolean tooLarge =
-        buffer.length > MAX_RETAINED_BUFFER_BYTES && length <= MAX_RETAINED_BUFFER_BYTES;
-    if (buffer.length < length || tooLarge) {
-      buffer = new byte[length];
-    } else {
-      Arrays.fill(buffer, 0, length, (byte) 0);
-    }
-    return buffer;
-  }
-
-  /**
-   * Writes a buffer obtained from {@link #zeroedBuffer} with the same size, and returns the ID of
-   * its first page.
-   */
-  long write(byte[] page, int bytes) throws IOException {
+  long write(int flags, int elements, int bytes, Content content) throws IOException {
     long id = nextPageId;
-    int count = pageCount(bytes);
-    sink.accept(page, count * BboltFormat.PAGE_BYTES);
+    int count = Math.ceilDiv(bytes, BboltFormat.PAGE_BYTES);
     nextPageId += count;
+    if (sink != null) {
+      byte[] page = new byte[Math.multiplyExact(count, BboltFormat.PAGE_BYTES)];
+      BboltFormat.putHeader(page, id, flags, elements, count - 1);
+      content.fill(page);
+      sink.accept(page);
+    }
     return id;
-  }
-
-  static int pageCount(int bytes) {
-    return (int) (((long) bytes + BboltFormat.PAGE_BYTES - 1) / BboltFormat.PAGE_BYTES);
   }
 }

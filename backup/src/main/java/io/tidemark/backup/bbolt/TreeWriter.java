@@ -6,15 +6,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Bulk-loads one bucket's B+tree from keys in ascending order. A page is written as soon as the
- * next element does not fit, children before their parent, so only one page per level is in memory.
- * Not thread-safe.
+ * Bulk-loads one bucket's B+tree from keys in ascending order. A node is written as soon as it is
+ * full, children before their parent, so only one node per level is in memory. Not thread-safe.
  */
 final class TreeWriter {
   /** A bucket up to this size gets no page of its own; it is stored inline in the parent bucket. */
   private static final int MAX_INLINE_BYTES = BboltFormat.PAGE_BYTES / 4;
 
-  private record Leaf(int flags, ByteString key, ByteString value) {}
+  /**
+   * The size at which a leaf is full. It continues in overflow pages, of which only the last is
+   * partly empty. A leaf of one page would be half empty with values of 2 KiB. etcd splits a leaf
+   * into its usual size when it first changes it.
+   */
+  private static final int FULL_LEAF_BYTES = 16 * BboltFormat.PAGE_BYTES;
+
+  private record Leaf(int flags, ByteString key, Value value) {}
 
   private record Child(ByteString firstKey, long page) {}
 
@@ -34,20 +40,21 @@ final class TreeWriter {
     this.pages = pages;
   }
 
-  void add(int flags, ByteString key, ByteString value) throws IOException {
+  void add(int flags, ByteString key, Value value) throws IOException {
     if (ByteString.unsignedLexicographicalComparator().compare(lastKey, key) >= 0) {
       throw new IllegalArgumentException("keys must be added in ascending order");
     }
     lastKey = key;
     int bytes = Math.addExact(BboltFormat.ELEMENT_BYTES + key.size(), value.size());
-    if (!leaf.isEmpty() && (long) leafBytes + bytes > BboltFormat.PAGE_BYTES) {
-      flushLeaf();
-    }
     leaf.add(new Leaf(flags, key, value));
     leafBytes = Math.addExact(leafBytes, bytes);
-    if (leafBytes > BboltFormat.PAGE_BYTES) {
+    if (leafBytes >= FULL_LEAF_BYTES) {
       flushLeaf();
     }
+  }
+
+  boolean holdsEntries() {
+    return !leaf.isEmpty();
   }
 
   TreeWriter copy(PageWriter newPages) {
@@ -69,17 +76,20 @@ final class TreeWriter {
    * Finishes the tree and returns the value to store under the bucket's name: a header with the
    * root page ID or, for a small bucket, a header followed by its only page.
    */
-  ByteString finish() throws IOException {
+  Value finish() throws IOException {
     if (branches.isEmpty() && leafBytes <= MAX_INLINE_BYTES) {
       byte[] element = new byte[BboltFormat.BUCKET_HEADER_BYTES + leafBytes];
-      byte[] page = new byte[leafBytes];
-      fillLeaf(page, 0, 0);
-      System.arraycopy(page, 0, element, BboltFormat.BUCKET_HEADER_BYTES, leafBytes);
-      return ByteString.copyFrom(element);
+      if (!pages.isMeasuring()) {
+        byte[] page = new byte[leafBytes];
+        BboltFormat.putHeader(page, 0, BboltFormat.LEAF_PAGE, leaf.size(), 0);
+        fillLeaf(page);
+        System.arraycopy(page, 0, element, BboltFormat.BUCKET_HEADER_BYTES, leafBytes);
+      }
+      return Value.of(ByteString.copyFrom(element));
     }
     byte[] element = new byte[BboltFormat.BUCKET_HEADER_BYTES];
     BboltFormat.putLong(element, 0, finishPages());
-    return ByteString.copyFrom(element);
+    return Value.of(ByteString.copyFrom(element));
   }
 
   /** Finishes the tree without inlining it and returns its root page ID. */
@@ -98,16 +108,13 @@ final class TreeWriter {
 
   private void flushLeaf() throws IOException {
     ByteString first = leaf.isEmpty() ? ByteString.EMPTY : leaf.get(0).key();
-    byte[] page = pages.zeroedBuffer(leafBytes);
-    fillLeaf(page, pages.nextPageId(), PageWriter.pageCount(leafBytes) - 1);
-    Child child = new Child(first, pages.write(page, leafBytes));
+    long page = pages.write(BboltFormat.LEAF_PAGE, leaf.size(), leafBytes, this::fillLeaf);
     leaf.clear();
     leafBytes = BboltFormat.PAGE_HEADER_BYTES;
-    addChild(0, child);
+    addChild(0, new Child(first, page));
   }
 
-  private void fillLeaf(byte[] page, long id, int overflow) {
-    BboltFormat.putHeader(page, id, BboltFormat.LEAF_PAGE, leaf.size(), overflow);
+  private void fillLeaf(byte[] page) throws IOException {
     int element = BboltFormat.PAGE_HEADER_BYTES;
     int content = element + leaf.size() * BboltFormat.ELEMENT_BYTES;
     for (Leaf entry : leaf) {
@@ -140,13 +147,20 @@ final class TreeWriter {
 
   private void flushBranch(int level) throws IOException {
     Branch branch = branches.get(level);
-    byte[] page = pages.zeroedBuffer(branch.bytes);
-    BboltFormat.putHeader(
-        page,
-        pages.nextPageId(),
-        BboltFormat.BRANCH_PAGE,
-        branch.children.size(),
-        PageWriter.pageCount(branch.bytes) - 1);
+    long id =
+        pages.write(
+            BboltFormat.BRANCH_PAGE,
+            branch.children.size(),
+            branch.bytes,
+            page -> fillBranch(branch, page));
+    Child written = new Child(branch.children.get(0).firstKey(), id);
+    branch.children.clear();
+    branch.bytes = BboltFormat.PAGE_HEADER_BYTES;
+    branch.written = true;
+    addChild(level + 1, written);
+  }
+
+  private static void fillBranch(Branch branch, byte[] page) {
     int element = BboltFormat.PAGE_HEADER_BYTES;
     int content = element + branch.children.size() * BboltFormat.ELEMENT_BYTES;
     for (Child child : branch.children) {
@@ -157,10 +171,5 @@ final class TreeWriter {
       content += child.firstKey().size();
       element += BboltFormat.ELEMENT_BYTES;
     }
-    Child written = new Child(branch.children.get(0).firstKey(), pages.write(page, branch.bytes));
-    branch.children.clear();
-    branch.bytes = BboltFormat.PAGE_HEADER_BYTES;
-    branch.written = true;
-    addChild(level + 1, written);
   }
 }

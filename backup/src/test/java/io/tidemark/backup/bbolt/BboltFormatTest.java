@@ -3,6 +3,7 @@ package io.tidemark.backup.bbolt;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import java.io.ByteArrayOutputStream;
@@ -14,7 +15,6 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -73,33 +73,41 @@ class BboltFormatTest {
   }
 
   @Test
-  void largeValuesUseOverflowPages() throws IOException {
+  void leavesContinueInOverflowPages() throws IOException {
     Map<String, String> entries = new LinkedHashMap<>();
     entries.put("a", "x");
-    entries.put("b", "y".repeat(9_000));
+    entries.put("b", "y".repeat(66_000));
     entries.put("c", "z");
     byte[] file = write(Map.of("n", entries));
-    // Page 3 holds a, pages 4 to 6 hold b, page 7 holds c, page 8 is their branch and page 9 is the
-    // root bucket.
-    assertEquals(10 * 4096, file.length);
-    assertEquals("0300000000000000" + "0200" + "0100" + "00000000", hex(file, 3 * 4096, 16));
-    assertEquals("0400000000000000" + "0200" + "0100" + "02000000", hex(file, 4 * 4096, 16));
+    // Pages 3 to 19 hold a and b, page 20 holds c, page 21 is their branch and page 22 is the root
+    // bucket.
+    assertEquals(23 * 4096, file.length);
+    assertEquals("0300000000000000" + "0200" + "0200" + "10000000", hex(file, 3 * 4096, 16));
+    assertEquals("1400000000000000" + "0200" + "0100" + "00000000", hex(file, 20 * 4096, 16));
     assertEquals(
-        "0800000000000000"
+        "1500000000000000"
             + "0100"
-            + "0300"
+            + "0200"
             + "00000000"
-            + "30000000"
+            + "20000000"
             + "01000000"
             + "0300000000000000"
-            + "21000000"
+            + "11000000"
             + "01000000"
-            + "0400000000000000"
-            + "12000000"
-            + "01000000"
-            + "0700000000000000"
-            + "616263",
-        hex(file, 8 * 4096, 16 + 3 * 16 + 3));
+            + "1400000000000000"
+            + "6163",
+        hex(file, 21 * 4096, 16 + 2 * 16 + 2));
+    assertEquals(entries, read(file, "n"));
+  }
+
+  @Test
+  void valuesOfHalfAPageFillTheFile() throws IOException {
+    Map<String, String> entries = new LinkedHashMap<>();
+    for (int i = 0; i < 1_000; i++) {
+      entries.put("%04d".formatted(i), "v".repeat(2_048));
+    }
+    byte[] file = write(Map.of("n", entries));
+    assertTrue(file.length < 1_000 * 2_048 * 1.1, file.length + " bytes");
     assertEquals(entries, read(file, "n"));
   }
 
@@ -107,7 +115,7 @@ class BboltFormatTest {
   void aTreeOfSeveralLevels() throws IOException {
     Map<String, String> entries = new LinkedHashMap<>();
     for (int i = 0; i < 3_000; i++) {
-      entries.put("%0200d".formatted(i), "v" + i);
+      entries.put("%0200d".formatted(i), "v".repeat(1_000) + i);
     }
     byte[] file = write(Map.of("deep", entries, "also", Map.of("k", "v")));
     assertEquals(entries, read(file, "deep"));
@@ -126,11 +134,13 @@ class BboltFormatTest {
     Source source =
         out -> {
           out.beginBucket();
-          out.put(ByteString.copyFromUtf8("k"), ByteString.copyFrom(new byte[5_000 * pass[0]++]));
+          out.put(
+              ByteString.copyFromUtf8("k"),
+              Value.of(ByteString.copyFrom(new byte[5_000 * pass[0]++])));
           out.endBucket("b");
         };
-    BboltWriter.Layout layout = run(source, null, (bytes, length) -> {});
-    assertThrows(IllegalStateException.class, () -> run(source, layout, (bytes, length) -> {}));
+    BboltWriter.Layout layout = run(source, new BboltWriter());
+    assertThrows(IllegalStateException.class, () -> run(source, new BboltWriter(layout, _ -> {})));
   }
 
   @Test
@@ -138,19 +148,17 @@ class BboltFormatTest {
     Source source =
         out -> {
           out.beginBucket();
-          out.put(ByteString.copyFromUtf8("b"), ByteString.EMPTY);
-          out.put(ByteString.copyFromUtf8("a"), ByteString.EMPTY);
+          out.put(ByteString.copyFromUtf8("b"), Value.of(ByteString.EMPTY));
+          out.put(ByteString.copyFromUtf8("a"), Value.of(ByteString.EMPTY));
         };
-    assertThrows(IllegalArgumentException.class, () -> run(source, null, (bytes, length) -> {}));
+    assertThrows(IllegalArgumentException.class, () -> run(source, new BboltWriter()));
   }
 
   private interface Source {
     void writeTo(BboltWriter out) throws IOException;
   }
 
-  private static BboltWriter.Layout run(
-      Source source, BboltWriter.@Nullable Layout layout, PageSink sink) throws IOException {
-    BboltWriter out = new BboltWriter(layout, sink);
+  private static BboltWriter.Layout run(Source source, BboltWriter out) throws IOException {
     source.writeTo(out);
     return out.finish();
   }
@@ -163,14 +171,14 @@ class BboltFormatTest {
             for (Map.Entry<String, String> entry : bucket.getValue().entrySet()) {
               out.put(
                   ByteString.copyFromUtf8(entry.getKey()),
-                  ByteString.copyFromUtf8(entry.getValue()));
+                  Value.of(ByteString.copyFromUtf8(entry.getValue())));
             }
             out.endBucket(bucket.getKey());
           }
         };
     ByteArrayOutputStream file = new ByteArrayOutputStream();
-    BboltWriter.Layout layout = run(source, null, (bytes, length) -> {});
-    run(source, layout, (bytes, length) -> file.write(bytes, 0, length));
+    BboltWriter.Layout layout = run(source, new BboltWriter());
+    run(source, new BboltWriter(layout, file::writeBytes));
     assertEquals(layout.sizeBytes(), file.size());
     return file.toByteArray();
   }

@@ -1,5 +1,6 @@
 package io.tidemark.mvcc.history;
 
+import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.model.StoredRecord;
 import io.tidemark.mvcc.read.EventReader;
@@ -12,6 +13,7 @@ import io.tidemark.mvcc.schema.RevisionRow;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.ReadOptions;
 
 /**
  * Iterates over the records of a backup in ascending revision order: first the older versions that
@@ -27,6 +29,9 @@ public final class BackupCursor implements AutoCloseable {
   private static final long MAX_BYTES_PER_ITERATOR = 16L * 1024 * 1024;
 
   private static final int ROWS_PER_THROTTLE = 64;
+
+  /** The size of a read from a file. By default, each block of 4 KiB takes a system call. */
+  private static final int READ_BYTES = 64 * 1024;
 
   private final SharedSnapshot snapshot;
   private final StoreReader reader;
@@ -47,8 +52,21 @@ public final class BackupCursor implements AutoCloseable {
     this.snapshot = snapshot.share();
   }
 
+  /**
+   * A record that may lack its value.
+   *
+   * @param omittedBytes the size of the value if it was left out, or else 0
+   */
+  public record Row(StoredRecord record, int omittedBytes) {}
+
   /** Returns the next record, or null at the end. */
   public @Nullable StoredRecord next() {
+    Row row = nextRow(true);
+    return row == null ? null : row.record;
+  }
+
+  /** Like {@link #next}, but can save the work of copying the value. */
+  public @Nullable Row nextRow(boolean withValue) {
     if (closed) {
       throw new IllegalStateException("the cursor is closed");
     }
@@ -56,8 +74,7 @@ public final class BackupCursor implements AutoCloseable {
       if (rows >= MAX_ROWS_PER_ITERATOR || bytes >= MAX_BYTES_PER_ITERATOR) {
         closeIterator();
       }
-      iterator =
-          iterator == null ? reader.newIterator(ColumnFamily.EVENTS, from, null, false) : iterator;
+      iterator = iterator == null ? openIterator() : iterator;
       if (!iterator.isValid()) {
         return null;
       }
@@ -68,19 +85,28 @@ public final class BackupCursor implements AutoCloseable {
       boolean kept =
           KeyCodec.mainRevision(key) >= reader.state().compactRevision()
               || isVisibleAtCompaction(events.withoutValue(iterator));
-      RevisionRow row = kept ? RevisionRow.decode(key, iterator.value()) : null;
+      RevisionRow row = null;
+      if (kept) {
+        row = withValue ? RevisionRow.decode(key, iterator.value()) : events.withoutValue(iterator);
+      }
       iterator.next();
       from = Arrays.copyOf(key, key.length + 1); // The smallest key after this one.
       if (row != null) {
         VersionedValue version = row.version();
         bytes += row.key().size() + version.valueBytes();
-        return new StoredRecord(
-            version.modRevision(),
-            version.sub(),
-            version.tombstone(),
-            version.toKeyValue(row.key()));
+        KeyValue kv = withValue ? version.toKeyValue(row.key()) : version.toKeyOnly(row.key());
+        return new Row(
+            new StoredRecord(version.modRevision(), version.sub(), version.tombstone(), kv),
+            withValue ? 0 : version.valueBytes());
       }
     }
+  }
+
+  private RowIterator openIterator() {
+    ReadOptions options = new ReadOptions().setFillCache(false).setReadaheadSize(READ_BYTES);
+    return reader
+        .backend()
+        .newScan(ColumnFamily.EVENTS, reader.snapshot(), options, from, null, false);
   }
 
   /** Compacted rows stay in {@code events} until enough of them are deleted together. */

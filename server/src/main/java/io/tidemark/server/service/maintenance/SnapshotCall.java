@@ -18,6 +18,9 @@ import io.tidemark.server.request.ReadCall;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.Responder;
 import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Objects;
+import java.util.Queue;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -25,19 +28,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Streams one backup to a client. Each step of the file is written on a backup thread when the
- * socket has taken the previous one, so a slow client holds no thread. A step is only cached, and
- * is written again for a client that has paused. The pin of the backup is renewed for as long as
- * the call makes progress.
+ * Streams one backup to a client. A backup thread writes one step of the file while the socket
+ * takes the previous one, and goes no further, so a slow client holds no thread. The steps are only
+ * cached, and are written again for a client that has paused. The pin of the backup is renewed for
+ * as long as the call makes progress.
  */
 final class SnapshotCall {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotCall.class);
 
-  /** The same chunk size as in etcd. */
-  private static final int CHUNK_BYTES = 32 * 1024;
+  /** etcd's chunk size. A client that keeps up gets larger chunks, which take fewer writes. */
+  private static final int SMALL_CHUNK_BYTES = 32 * 1024;
 
-  /** The heap of a {@link SnapshotFileWriter} between two steps. */
-  private static final int POSITION_BYTES = 24 * 1024;
+  /** The heap of the writers at the ends of the steps, which share most of their keys. */
+  private static final int POSITIONS_BYTES = 48 * 1024;
 
   private static final Status EXPIRED =
       Status.ABORTED.withDescription(
@@ -51,14 +54,32 @@ final class SnapshotCall {
   private final Charge heldBytes;
   private final PinnedView pin;
 
-  /** The pages of the step that is being sent. */
+  /** The steps that are written and not yet sent. */
   @GuardedBy("this")
-  private ResponseCache.@Nullable Entry cached;
+  private final Queue<Step> steps = new ArrayDeque<>();
+
+  /** The position after {@link #steps}; null until the file is measured. */
+  @GuardedBy("this")
+  private @Nullable SnapshotFileWriter next;
+
+  /** How much of the first step has been sent. */
+  @GuardedBy("this")
+  private int offset;
+
+  /** False once a step has been evicted. Writing ahead would then only be wasted work. */
+  @GuardedBy("this")
+  private boolean keepsUp = true;
+
+  @GuardedBy("this")
+  private boolean writing;
+
+  @GuardedBy("this")
+  private boolean sending;
 
   @GuardedBy("this")
   private long remainingBytes;
 
-  private record Step(SnapshotFileWriter start, SnapshotFileWriter end, int bytes) {}
+  private record Step(SnapshotFileWriter start, int bytes, ResponseCache.Entry pages) {}
 
   /** Pins the latest applied state. May block. */
   SnapshotCall(Executor executor, Responder responder, LocalStore store, String storageVersion) {
@@ -78,32 +99,23 @@ final class SnapshotCall {
       release();
       durationSeconds.observe((System.nanoTime() - startNanos) / 1e9);
     });
-    step(null, 0);
+    writeStep(null);
   }
 
   /**
-   * Writes a step, and sends it from an offset on.
+   * Writes a step, on a backup thread.
    *
    * @param position the start of the step, or null if the file has yet to be measured
    */
-  private void step(@Nullable SnapshotFileWriter position, int offset) {
+  private void writeStep(@Nullable SnapshotFileWriter position) {
     try (ReadView view = pin.open()) {
       if (view == null) {
         responder.fail(EXPIRED);
         return;
       }
       SnapshotFileWriter start = position == null ? measure(view) : position;
-      if (start.hasNext()) {
-        SnapshotFileWriter writer = new SnapshotFileWriter(start);
-        ByteString pages = writer.next(view, SnapshotFileWriter.STEP_BYTES);
-        onStep(new Step(start, new SnapshotFileWriter(writer), pages.size()), pages, offset);
-      } else {
-        LOG.atInfo()
-            .addKeyValue("total-bytes", start.sizeBytes())
-            .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
-            .log("successfully sent database snapshot to client");
-        send(ByteString.copyFrom(start.checksum()), 0, responder::complete);
-      }
+      SnapshotFileWriter end = new SnapshotFileWriter(start);
+      onWritten(start, end, end.next(view, SnapshotFileWriter.STEP_BYTES));
     } catch (IOException e) {
       responder.failInternal(e);
     }
@@ -130,43 +142,84 @@ final class SnapshotCall {
     }
   }
 
-  private synchronized void onStep(Step step, ByteString pages, int offset) {
-    if (!responder.isDone()) {
-      heldBytes.set(2 * POSITION_BYTES);
-      cached = memory.cache(pages, () -> {});
-      sendChunk(step, pages, offset);
+  private synchronized void onWritten(
+      SnapshotFileWriter start, SnapshotFileWriter end, ByteString pages) {
+    if (responder.isDone()) {
+      return;
     }
+    writing = false;
+    next = end;
+    heldBytes.set(POSITIONS_BYTES);
+    steps.add(new Step(start, pages.size(), memory.cache(pages, () -> {})));
+    if (steps.size() == 1) {
+      sendChunk(pages); // not from the cache, so that the call advances however full that is
+    }
+    advance();
   }
 
-  /** Sends the chunk at an offset, or else has it written. */
-  private synchronized void sendChunk(Step step, @Nullable ByteString pages, int offset) {
+  private synchronized void onChunkSent() {
+    if (responder.isDone()) {
+      return;
+    }
     pin.renew();
-    if (offset == step.bytes) {
-      dropCached();
-      ReadCall.submit(executor, responder, () -> step(step.end, 0));
-    } else if (pages == null) {
-      ReadCall.submit(executor, responder, () -> step(step.start, offset));
-    } else {
-      int end = Math.min(offset + CHUNK_BYTES, step.bytes);
-      remainingBytes -= end - offset;
-      send(pages.substring(offset, end), remainingBytes, () -> sendChunk(step, cachedPages(), end));
+    sending = false;
+    if (offset == steps.element().bytes) {
+      steps.remove().pages.remove();
+      offset = 0;
+    }
+    advance();
+  }
+
+  /** Gives work to the socket and to a backup thread, if they have none. */
+  @GuardedBy("this")
+  private void advance() {
+    Step first = steps.peek();
+    if (!sending && first != null) {
+      ByteString pages = first.pages.get();
+      if (pages != null) {
+        sendChunk(pages);
+      } else if (!writing) {
+        next = first.start;
+        keepsUp = false;
+        dropSteps();
+      }
+    }
+    SnapshotFileWriter position = Objects.requireNonNull(next);
+    if (writing || steps.size() > (keepsUp ? 1 : 0)) {
+      return;
+    }
+    if (position.hasNext()) {
+      writing = true;
+      ReadCall.submit(executor, responder, () -> writeStep(position));
+    } else if (steps.isEmpty()) {
+      LOG.atInfo()
+          .addKeyValue("total-bytes", position.sizeBytes())
+          .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
+          .log("successfully sent database snapshot to client");
+      send(ByteString.copyFrom(position.checksum()), 0, responder::complete);
     }
   }
 
-  private synchronized @Nullable ByteString cachedPages() {
-    return cached == null ? null : cached.get();
+  @GuardedBy("this")
+  private void sendChunk(ByteString pages) {
+    int bytes = keepsUp ? Math.max(SMALL_CHUNK_BYTES, memory.partBytes()) : SMALL_CHUNK_BYTES;
+    ByteString chunk = pages.substring(offset, Math.min(offset + bytes, pages.size()));
+    offset += chunk.size();
+    remainingBytes -= chunk.size();
+    sending = true;
+    send(chunk, remainingBytes, this::onChunkSent);
   }
 
-  private synchronized void dropCached() {
-    if (cached != null) {
-      cached.remove();
-    }
+  @GuardedBy("this")
+  private void dropSteps() {
+    steps.forEach(step -> step.pages.remove());
+    steps.clear();
   }
 
   private synchronized void release() {
     pin.close();
     heldBytes.release();
-    dropCached();
+    dropSteps();
     if (remainingBytes > 0) {
       LOG.atWarn()
           .addKeyValue("remaining-bytes", remainingBytes)

@@ -17,6 +17,7 @@ import io.tidemark.api.etcdserverpb.SnapshotResponse;
 import io.tidemark.backup.SnapshotFileReader.FileStatus;
 import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.member.store.LocalStore;
+import io.tidemark.server.flow.MemoryPool;
 import io.tidemark.server.testing.SingleMemberCluster;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -68,7 +69,7 @@ final class SnapshotRpcTest {
     for (SnapshotResponse chunk : chunks) {
       remaining -= chunk.getBlob().size();
       assertEquals(remaining, chunk.getRemainingBytes());
-      assertTrue(chunk.getBlob().size() <= 32 * 1024);
+      assertTrue(chunk.getBlob().size() <= MemoryPool.MAX_PART_BYTES);
       assertEquals("3.7.0", chunk.getVersion());
       assertFalse(chunk.hasHeader());
       digest.update(chunk.getBlob().toByteArray());
