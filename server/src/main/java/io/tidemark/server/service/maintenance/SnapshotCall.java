@@ -39,6 +39,9 @@ final class SnapshotCall {
   /** etcd's chunk size. A client that keeps up gets larger chunks, which take fewer writes. */
   private static final int SMALL_CHUNK_BYTES = 32 * 1024;
 
+  /** Room for the rest of a message, which would otherwise take a write of its own. */
+  private static final int FRAMING_BYTES = 1024;
+
   /** The heap of the writers at the ends of the steps, which share most of their keys. */
   private static final int POSITIONS_BYTES = 48 * 1024;
 
@@ -202,7 +205,8 @@ final class SnapshotCall {
 
   @GuardedBy("this")
   private void sendChunk(ByteString pages) {
-    int bytes = keepsUp ? Math.max(SMALL_CHUNK_BYTES, memory.partBytes()) : SMALL_CHUNK_BYTES;
+    int largest = memory.partBytes() - FRAMING_BYTES;
+    int bytes = keepsUp ? Math.max(SMALL_CHUNK_BYTES, largest) : SMALL_CHUNK_BYTES;
     ByteString chunk = pages.substring(offset, Math.min(offset + bytes, pages.size()));
     offset += chunk.size();
     remainingBytes -= chunk.size();
