@@ -4,8 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tidemark.api.etcdserverpb.CompactionRequest;
+import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.RequiresEtcd37;
+import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.EtcdBinaries;
@@ -77,6 +80,30 @@ class BackupRoundTripIT {
     timer.finishStep("restore in Tidemark");
     assertEquals(contents, VisibleContentsHash.read(restored.client(0), compactRevision));
     timer.finishStep("hash Tidemark");
+
+    long revision = writeAndCompact(etcd.client(0));
+    assertEquals(revision, writeAndCompact(restored.client(0)));
+    assertEquals(
+        VisibleContentsHash.read(restored.client(0), revision - 1),
+        VisibleContentsHash.read(etcd.client(0), revision - 1));
+    // etcdutl checks the structure of the tree, whose large leaves etcd has now split.
+    Path compacted = directory.resolve("compacted");
+    save(etcd, compacted);
+    assertSameStatus(compacted);
+    timer.finishStep("write and compact");
+  }
+
+  /** Compacts all history but the last two revisions, and returns the last one. */
+  private static long writeAndCompact(MemberClient client) {
+    for (int i = 0; i < 20; i++) {
+      client.put("later" + i % 7, "v".repeat(500 * i)).orThrow();
+    }
+    long revision = VisibleContents.revision(client);
+    var unused =
+        KVGrpc.newBlockingStub(client.channel())
+            .compact(
+                CompactionRequest.newBuilder().setRevision(revision - 1).setPhysical(true).build());
+    return revision;
   }
 
   private static void save(ProcessCluster from, Path file) {
