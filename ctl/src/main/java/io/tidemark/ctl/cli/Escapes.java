@@ -36,6 +36,17 @@ public final class Escapes {
     return lines(decode(bytes));
   }
 
+  /** Returns whether the bytes are ASCII that {@link #lines} would not change, without decoding. */
+  public static boolean isPlainAscii(byte[] bytes, int offset, int length) {
+    for (int i = offset; i < offset + length; i++) {
+      byte next = bytes[i];
+      if ((next < ' ' || next > '~') && next != '\n' && next != '\t') {
+        return false;
+      }
+    }
+    return true;
+  }
+
   private static String lines(String text) {
     StringBuilder escaped = new StringBuilder(text.length());
     for (int i = 0; i < text.length(); ) {

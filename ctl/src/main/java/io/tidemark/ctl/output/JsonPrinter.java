@@ -1,6 +1,7 @@
 package io.tidemark.ctl.output;
 
 import com.google.common.collect.ImmutableMap;
+import com.google.common.collect.Lists;
 import com.google.common.primitives.UnsignedLong;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
@@ -12,6 +13,12 @@ import io.tidemark.api.etcdserverpb.MemberListResponse;
 import io.tidemark.backup.SnapshotFileReader.FileStatus;
 import io.tidemark.common.io.JsonText;
 import io.tidemark.ctl.cli.GoFormat;
+import java.io.BufferedWriter;
+import java.io.IOException;
+import java.io.OutputStreamWriter;
+import java.io.UncheckedIOException;
+import java.io.Writer;
+import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -99,8 +106,14 @@ public record JsonPrinter(TextOutput out, boolean hex) implements Printer {
   }
 
   private void print(Object value) {
-    out.print(GSON.toJson(value) + "\n");
-    out.flush();
+    // A range may be too large to hold a second time as text.
+    Writer text = new BufferedWriter(new OutputStreamWriter(out, StandardCharsets.UTF_8));
+    GSON.toJson(value, text);
+    try {
+      text.append('\n').flush();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static Map<String, Object> toMap(Message message) {
@@ -120,7 +133,8 @@ public record JsonPrinter(TextOutput out, boolean hex) implements Printer {
       return Long.toHexString((Long) value);
     }
     if (value instanceof List<?> items) {
-      return items.stream().map(item -> convert(field, item, hexIds)).toList();
+      // A view, so that only the item that is being printed exists in its converted form.
+      return Lists.transform(items, item -> convert(field, item, hexIds));
     }
     return switch (field.getType()) {
       case MESSAGE -> toMap((Message) value, hexIds);

@@ -73,6 +73,10 @@ public final class TextOutput extends PrintStream {
 
     @Override
     public void write(byte[] bytes, int offset, int length) {
+      if (Escapes.isPlainAscii(bytes, offset, length)) {
+        target.write(bytes, offset, length);
+        return;
+      }
       String text = Escapes.lines(ByteString.copyFrom(bytes, offset, length));
       target.writeBytes(text.getBytes(StandardCharsets.UTF_8));
     }

@@ -56,6 +56,24 @@ final class TerminalOutputTest {
   }
 
   @Test
+  void everyCharacterIsEscapedAlikeAmongAsciiAndOtherText() {
+    for (char next = 0; next < 0x100; next++) {
+      String text = "a" + next;
+      assertEquals(
+          printed(true, out -> out.print("é" + text)), "é" + printed(true, out -> out.print(text)));
+    }
+  }
+
+  @Test
+  void longJsonIsNotSplitWithinCharacters() {
+    String text = "aé語😀".repeat(10_000);
+    var response = StatusResponse.newBuilder().addErrors(text).addErrors("\u009b").build();
+    assertEquals(
+        "{\"errors\":[\"" + text + "\",\"\\u009b\"]}\n",
+        printed(false, out -> new JsonPrinter(out, false).other(response)));
+  }
+
+  @Test
   void statusIsSummarizedWithNames() {
     var endpoints = List.of(new EndpointStatus("https://10.0.1.11:2379", STATUS, LAG, "m1"));
     assertEquals(
