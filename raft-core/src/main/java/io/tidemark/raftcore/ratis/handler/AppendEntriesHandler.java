@@ -1,5 +1,6 @@
 package io.tidemark.raftcore.ratis.handler;
 
+import io.tidemark.raftcore.ratis.replication.ReadIndexHeartbeats;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -94,6 +95,11 @@ public final class AppendEntriesHandler {
       if (request.getServerRequest().getCallId() == CommitNotifications.CALL_ID) {
         runFenced(fence, term, () -> CommitNotifications.apply(division, request));
         skip();
+        return;
+      }
+      // Ratis would respond on another thread. It has sent the stream's headers by now.
+      if (ReadIndexHeartbeats.isOne(request) && hasResponded() && leadership.isFollowerInTerm(term)) {
+        respondAndContinue(ReadIndexHeartbeats.acknowledge(request, leadership.commitIndex()));
         return;
       }
       if (request.getEntriesCount() > 0) {

@@ -107,6 +107,12 @@ abstract class RaftCall<Q extends MessageLite, R extends MessageLite>
     }
   }
 
+  /** Responds to a request of a stream without Ratis, and asks for the next one. */
+  final void respondAndContinue(R response) {
+    responses.sendMessage(response);
+    skip();
+  }
+
   /** Asks for the next request of a stream without a response to this one. */
   final void skip() {
     responses.request(1);

@@ -60,6 +60,10 @@ final class AppendEntriesRequestFactory {
     return newRequest(previous, 0);
   }
 
+  AppendEntriesRequestProto.Builder newReadIndexHeartbeat() {
+    return ReadIndexHeartbeats.newRequest(term);
+  }
+
   /**
    * Builds a request with the entries from {@code firstIndex} up to at most {@code lastIndex}, or
    * returns null if the log does not contain them, or the term of the entry before them. May block

@@ -202,8 +202,8 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
       if (streams != null && (heartbeats.isEmpty() || streams.heartbeats().isReady())) {
         // Omit the previous entry while entries are in flight: the heartbeat could overtake them
         // and be rejected.
-        sendHeartbeat(
-            streams, inflights.isEmpty() && follower.getNextIndex() == next ? previous : null);
+        boolean idle = inflights.isEmpty() && follower.getNextIndex() == next;
+        sendHeartbeat(streams, requests.newHeartbeat(idle ? previous : null));
       }
     }
   }
@@ -214,14 +214,13 @@ final class ReplicationStream implements StreamObserver<AppendEntriesReplyProto>
    */
   synchronized void sendReadIndexHeartbeat() {
     if (streams != null && heartbeats.size() < MAX_READ_INDEX_HEARTBEATS) {
-      sendHeartbeat(streams, null);
+      sendHeartbeat(streams, requests.newReadIndexHeartbeat());
     }
   }
 
   @GuardedBy("this")
-  private void sendHeartbeat(Streams openStreams, @Nullable TermIndex previous) {
+  private void sendHeartbeat(Streams openStreams, AppendEntriesRequestProto.Builder heartbeat) {
     heartbeats.add(metrics.heartbeats().time());
-    AppendEntriesRequestProto.Builder heartbeat = requests.newHeartbeat(previous);
     long callId = appender.allocateCallId();
     send(
         openStreams.heartbeats(),
