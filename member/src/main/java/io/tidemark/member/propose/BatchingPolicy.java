@@ -7,8 +7,9 @@ import java.util.function.BooleanSupplier;
  * Decides when the proposer forms the next batch.
  *
  * <p>A member that has no entry in flight sends a write at once. Otherwise it gathers writes until
- * its previous entry is {@link #LINGER_NANOS} old, or as old as that entry will take to apply, and
- * for as long as committed entries wait to be applied.
+ * its previous entry is as old as the {@link Linger}, or as that entry will take to apply, and for
+ * as long as committed entries wait to be applied. A batch that is full gains nothing by waiting,
+ * so it has the shortest linger.
  *
  * <p>No write therefore waits for the round trip of another entry, unless the limits on what is in
  * flight have been reached. The waits for the state machine keep a backlog in the fair queue: once
@@ -23,14 +24,13 @@ record BatchingPolicy(
     ProposalQueue queue,
     InFlightBatches inFlight,
     WriteThrottle throttle,
+    Linger linger,
     BooleanSupplier hasApplyBacklog) {
   /**
    * The wait time that means: no batch may be formed until a batch in flight finishes or is sent
    * again, or a command arrives.
    */
   static final long BLOCKED = Long.MAX_VALUE;
-
-  static final long LINGER_NANOS = 2_000_000;
 
   /** The maximum estimated apply time of a batch with more than one command. */
   static final long BATCH_APPLY_NANOS = 5_000_000;
@@ -57,14 +57,17 @@ record BatchingPolicy(
       return BLOCKED;
     }
     if (hasApplyBacklog.getAsBoolean()) {
-      return LINGER_NANOS;
+      return Linger.MIN_NANOS;
     }
     ProposalBatch previous = inFlight.get(sequence - 1);
     if (previous == null || !config.isBatching()) {
       return 0;
     }
-    return previous.isWaitingForLeader()
-        ? BLOCKED
-        : Math.max(0, previous.sentNanos + Math.max(LINGER_NANOS, previous.applyNanos) - nowNanos);
+    if (previous.isWaitingForLeader()) {
+      return BLOCKED;
+    }
+    boolean full = previous.leftCommandsQueued || queue.bytes() >= config.batchBytes();
+    long lingerNanos = Math.max(full ? Linger.MIN_NANOS : linger.nanos(), previous.applyNanos);
+    return Math.max(0, previous.sentNanos + lingerNanos - nowNanos);
   }
 }

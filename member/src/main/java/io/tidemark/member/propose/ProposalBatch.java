@@ -42,6 +42,9 @@ final class ProposalBatch {
   /** The number of commands whose callers are still waiting. */
   int waiters;
 
+  /** Whether more commands were waiting than this batch could take. */
+  boolean leftCommandsQueued;
+
   /** The time of the first attempt. */
   long sentNanos;
 

@@ -48,6 +48,7 @@ final class Proposer {
   private final SequencedSet<ProposalBatch> retries = new LinkedHashSet<>();
   private final ProposalDeadlines deadlines;
   private final WriteThrottle throttle;
+  private final Linger linger = new Linger();
   private final BatchingPolicy batchingPolicy;
 
   /** The actions of the current event. */
@@ -72,7 +73,7 @@ final class Proposer {
     this.deadlines = new ProposalDeadlines(config.timeout(), now);
     this.throttle = new WriteThrottle(now);
     this.batchingPolicy =
-        new BatchingPolicy(config, queue, inFlight, throttle, applyState.hasBacklog());
+        new BatchingPolicy(config, queue, inFlight, throttle, linger, applyState.hasBacklog());
   }
 
   /** A caller proposes a command. */
@@ -144,6 +145,7 @@ final class Proposer {
     BatchId id = new BatchId(incarnation.memberId(), incarnation.incarnation(), nextSequence++);
     long bytes = overhead + proposals.stream().mapToLong(proposal -> proposal.size).sum();
     ProposalBatch batch = new ProposalBatch(id, proposals, bytes, queue.estimateNanos(proposals));
+    batch.leftCommandsQueued = queue.size() > 0;
     inFlight.add(batch);
     if (!proposals.getLast().bypassesThrottle) {
       throttle.onBatchFormed(bytes, now);
@@ -236,9 +238,10 @@ final class Proposer {
     actions.add(new Complete(completed, timestamps, large));
   }
 
-  /** The callbacks of a large {@link Complete} have run. */
-  List<ProposerAction> onDelivered(long now) {
-    undeliveredEntries--;
+  /** The callbacks of a {@link Complete} have run. */
+  List<ProposerAction> onDelivered(Complete completed, long now) {
+    undeliveredEntries -= completed.large() ? 1 : 0;
+    linger.record(now - completed.timestamps().applyStartNanos());
     return endEvent(now);
   }
 

@@ -30,9 +30,10 @@ sealed interface ProposerAction {
   record Fail(List<PendingProposal> proposals) implements ProposerAction {}
 
   /**
-   * Gives the proposals of an applied entry their results.
+   * Gives the proposals of an applied entry their results, and calls {@link Proposer#onDelivered}
+   * once their callbacks have run.
    *
-   * @param large whether to call {@link Proposer#onDelivered} once their callbacks have run
+   * @param large whether no batch is formed until then
    */
   record Complete(List<PendingProposal> proposals, ProposalTimestamps timestamps, boolean large)
       implements ProposerAction {}

@@ -162,12 +162,11 @@ public final class ProposerDriver implements Proposals {
         case Send send -> send(send);
         case Reject(PendingProposal proposal) -> completer.reject(proposal);
         case Fail(List<PendingProposal> proposals) -> completer.fail(proposals);
-        case Complete(
-                List<PendingProposal> proposals,
-                ProposalTimestamps timestamps,
-                boolean large) ->
+        case Complete completed ->
             completer.complete(
-                proposals, timestamps, large ? () -> handle(proposer::onDelivered) : () -> {});
+                completed.proposals(),
+                completed.timestamps(),
+                () -> handle(now -> proposer.onDelivered(completed, now)));
       }
     }
   }

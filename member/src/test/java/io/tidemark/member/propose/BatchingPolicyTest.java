@@ -1,7 +1,6 @@
 package io.tidemark.member.propose;
 
 import static io.tidemark.member.propose.BatchingPolicy.BLOCKED;
-import static io.tidemark.member.propose.BatchingPolicy.LINGER_NANOS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.api.etcdserverpb.PutRequest;
@@ -17,11 +16,13 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class BatchingPolicyTest {
+  private static final long LINGER_NANOS = Linger.MIN_NANOS;
   private static final int MAX_BYTES = 1000;
   private static final int COMMAND_BYTES = 10;
 
   private final ProposalQueue queue = new ProposalQueue();
   private final InFlightBatches inFlight = new InFlightBatches();
+  private final Linger linger = new Linger();
   private boolean applyBacklog;
   private final BatchingPolicy policy =
       new BatchingPolicy(
@@ -29,6 +30,7 @@ class BatchingPolicyTest {
           queue,
           inFlight,
           new WriteThrottle(0),
+          linger,
           () -> applyBacklog);
   private long sequence = 1;
   private long now = 1;
@@ -64,6 +66,33 @@ class BatchingPolicyTest {
   }
 
   @Test
+  void lingerFollowsTheLocalTimeOfMostEntries() {
+    queueCommand();
+    send(1, 0);
+    for (long local : new long[] {5_000_000, 1_000_000_000, 1_000_000, 10_000}) {
+      recordLocalTime(local);
+      long expected = Math.clamp(Linger.FACTOR * local, Linger.MIN_NANOS, Linger.MAX_NANOS);
+      assertEquals(expected, untilNext());
+    }
+    linger.record(Duration.ofMinutes(1).toNanos());
+    assertEquals(LINGER_NANOS * 9 / 8, untilNext(), "after a single pause");
+  }
+
+  @Test
+  void fullBatchesHaveTheShortestLinger() {
+    recordLocalTime(5_000_000);
+    queueCommand();
+    send(1, 0).leftCommandsQueued = true;
+    assertEquals(LINGER_NANOS, untilNext());
+    send(1, 0);
+    assertEquals(linger.nanos(), untilNext());
+    while (queue.bytes() < 100) {
+      queueCommand();
+    }
+    assertEquals(LINGER_NANOS, untilNext());
+  }
+
+  @Test
   void lingersWhileCommittedEntriesWaitToBeApplied() {
     queueCommand();
     send(1, 0);
@@ -88,6 +117,12 @@ class BatchingPolicyTest {
     queueCommand();
     send(1, 0).onSubmitResult(SubmitResult.REJECTED);
     assertEquals(BLOCKED, untilNext());
+  }
+
+  private void recordLocalTime(long nanos) {
+    for (int entry = 0; entry < 50; entry++) {
+      linger.record(nanos);
+    }
   }
 
   private void queueCommand() {

@@ -183,9 +183,10 @@ final class ProposerSimulation {
         }
         case ProposerAction.Reject(PendingProposal proposal) -> deliver(List.of(proposal));
         case ProposerAction.Fail(List<PendingProposal> proposals) -> deliver(proposals);
-        case ProposerAction.Complete(List<PendingProposal> proposals, _, boolean large) -> {
-          assertFalse(large);
-          deliver(proposals);
+        case ProposerAction.Complete completed -> {
+          assertFalse(completed.large());
+          deliver(completed.proposals());
+          after(random.nextLong(5 * MILLI), () -> take(from, from.onDelivered(completed, now)));
         }
       }
     }

@@ -1,12 +1,12 @@
 package io.tidemark.raftcore.ratis.handler;
 
-import io.tidemark.raftcore.ratis.replication.ReadIndexHeartbeats;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.tidemark.raftcore.ratis.election.ElectionDriver;
 import io.tidemark.raftcore.ratis.replication.DivergenceDetector;
 import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
+import io.tidemark.raftcore.ratis.replication.ReadIndexHeartbeats;
 import io.tidemark.raftcore.ratis.rpc.TermFence;
 import io.tidemark.raftcore.ratis.workaround.CommitNotifications;
 import io.tidemark.raftcore.ratis.workaround.LogWorkerDrain;
@@ -98,7 +98,9 @@ public final class AppendEntriesHandler {
         return;
       }
       // Ratis would respond on another thread. It has sent the stream's headers by now.
-      if (ReadIndexHeartbeats.isOne(request) && hasResponded() && leadership.isFollowerInTerm(term)) {
+      if (ReadIndexHeartbeats.isOne(request)
+          && hasResponded()
+          && leadership.isFollowerInTerm(term)) {
         respondAndContinue(ReadIndexHeartbeats.acknowledge(request, leadership.commitIndex()));
         return;
       }
