@@ -6,7 +6,7 @@ import io.grpc.Status;
 import io.tidemark.raftcore.ratis.election.ElectionDriver;
 import io.tidemark.raftcore.ratis.replication.DivergenceDetector;
 import io.tidemark.raftcore.ratis.replication.DivisionLeadership;
-import io.tidemark.raftcore.ratis.replication.ReadIndexHeartbeats;
+import io.tidemark.raftcore.ratis.replication.TermConfirmations;
 import io.tidemark.raftcore.ratis.rpc.TermFence;
 import io.tidemark.raftcore.ratis.workaround.CommitNotifications;
 import io.tidemark.raftcore.ratis.workaround.LogWorkerDrain;
@@ -98,10 +98,10 @@ public final class AppendEntriesHandler {
         return;
       }
       // Ratis would respond on another thread. It has sent the stream's headers by now.
-      if (ReadIndexHeartbeats.isOne(request)
+      if (TermConfirmations.isOne(request)
           && hasResponded()
           && leadership.isFollowerInTerm(term)) {
-        respondAndContinue(ReadIndexHeartbeats.acknowledge(request, leadership.commitIndex()));
+        respondAndContinue(TermConfirmations.acknowledge(request, leadership.commitIndex()));
         return;
       }
       if (request.getEntriesCount() > 0) {

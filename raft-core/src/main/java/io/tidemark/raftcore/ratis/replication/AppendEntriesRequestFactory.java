@@ -61,7 +61,7 @@ final class AppendEntriesRequestFactory {
   }
 
   AppendEntriesRequestProto.Builder newReadIndexHeartbeat() {
-    return ReadIndexHeartbeats.newRequest(term);
+    return TermConfirmations.newRequest(term);
   }
 
   /**

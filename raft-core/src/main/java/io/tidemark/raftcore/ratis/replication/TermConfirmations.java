@@ -9,8 +9,8 @@ import org.apache.ratis.server.raftlog.RaftLog;
  * The heartbeat of a ReadIndex round, which only asks whether the follower is still in the leader's
  * term. It says nothing about the log, so a follower can acknowledge it without Ratis. Stateless.
  */
-public final class ReadIndexHeartbeats {
-  private ReadIndexHeartbeats() {}
+public final class TermConfirmations {
+  private TermConfirmations() {}
 
   static AppendEntriesRequestProto.Builder newRequest(long term) {
     return AppendEntriesRequestProto.newBuilder()
