@@ -31,6 +31,12 @@ public final class ReadIndexBatcher
    */
   private static final long RETRY_TIMEOUT_NANOS = 500_000_000;
 
+  /**
+   * The response may arrive on a peer event loop. Passing on this many reads takes about as long as
+   * waking another thread for them, but that loop has no time for any number.
+   */
+  static final int MAX_INLINE_READS = 32;
+
   private final Supplier<CompletableFuture<Long>> source;
   private final AppliedIndexTracker appliedIndex;
   private final LongAdder slow = new LongAdder();
@@ -114,9 +120,8 @@ public final class ReadIndexBatcher
 
   private void passWhenApplied(List<Waiter<ReadBarrierResult>> reads, long index) {
     ReadBarrierResult passed = new ReadBarrierResult.Passed(index);
-    // This may be a peer event loop, which has time for one read but not for any number of them.
-    Executor executor =
-        reads.size() == 1 && reads.get(0).operations() == 1 ? Runnable::run : completionExecutor;
+    int operations = reads.stream().mapToInt(Waiter::operations).sum();
+    Executor executor = operations <= MAX_INLINE_READS ? Runnable::run : completionExecutor;
     Runnable pass = () -> executor.execute(() -> reads.forEach(read -> read.complete(passed)));
     appliedIndex.whenReached(index, pass, timeoutNanos);
   }

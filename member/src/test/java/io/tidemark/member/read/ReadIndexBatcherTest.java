@@ -48,7 +48,7 @@ class ReadIndexBatcherTest {
   }
 
   @Test
-  void onlyASingleReadCompletesOnTheThreadOfTheResponse() {
+  void onlyAFewReadsCompleteOnTheThreadOfTheResponse() {
     List<Runnable> tasks = new ArrayList<>();
     ReadIndexBatcher queueing =
         new ReadIndexBatcher(
@@ -58,13 +58,15 @@ class ReadIndexBatcherTest {
             MemoryBudget.DEFAULT.heap(),
             () -> {},
             tasks::add);
-    CompletableFuture<ReadBarrierResult> one = queueing.readBarrier();
-    CompletableFuture<ReadBarrierResult> two = queueing.readBarrier(2);
+    CompletableFuture<ReadBarrierResult> few =
+        queueing.readBarrier(ReadIndexBatcher.MAX_INLINE_READS);
+    CompletableFuture<ReadBarrierResult> many =
+        queueing.readBarrier(ReadIndexBatcher.MAX_INLINE_READS + 1);
     requests.get(0).complete(4L);
     requests.get(1).complete(4L);
-    assertEquals(List.of(true, false), List.of(one.isDone(), two.isDone()));
+    assertEquals(List.of(true, false), List.of(few.isDone(), many.isDone()));
     tasks.forEach(Runnable::run);
-    assertEquals(new ReadBarrierResult.Passed(4), two.join());
+    assertEquals(new ReadBarrierResult.Passed(4), many.join());
   }
 
   @Test
