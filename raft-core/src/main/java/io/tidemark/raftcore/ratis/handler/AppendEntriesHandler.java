@@ -98,9 +98,7 @@ public final class AppendEntriesHandler {
         return;
       }
       // Ratis would respond on another thread. It has sent the stream's headers by now.
-      if (TermConfirmations.isOne(request)
-          && hasResponded()
-          && leadership.isFollowerInTerm(term)) {
+      if (TermConfirmations.isOne(request) && hasResponded() && leadership.isFollowerInTerm(term)) {
         respondAndContinue(TermConfirmations.acknowledge(request, leadership.commitIndex()));
         return;
       }

@@ -97,6 +97,7 @@ public final class GrpcConnection {
     // The handler must be in the pipeline before handleProtocolNegotiationCompleted is called.
     pipeline.addAfter(ctx.name(), null, grpc);
     pipeline.addAfter(ctx.name(), null, new ForcefulCloseHandler(grpc.connection()));
+    pipeline.addAfter(ctx.name(), null, new BdpPingThrottle());
     pipeline.addAfter(ctx.name(), null, new OutOfMemoryHandler());
     pipeline.addAfter(
         ctx.name(), null, IncompleteFrameBuffer.forHttp2(connection.memory()::charge));
