@@ -37,7 +37,6 @@ final class HashFloodingRulesTest {
     "io.tidemark.mvcc..", "io.tidemark.statemachine..", "io.tidemark.watch.."
   };
 
-  /** The keys of {@code NewestEvents} are comparable. */
   @ArchTest
   static final ArchRule MAPS_KEYED_BY_BYTES_ARE_SORTED =
       noFields()
@@ -45,9 +44,6 @@ final class HashFloodingRulesTest {
           .areDeclaredInClassesThat()
           .resideOutsideOfPackages(
               "io.tidemark.ctl..", "io.tidemark.tools..", "io.tidemark.checker..")
-          .and()
-          .areDeclaredInClassesThat()
-          .doNotHaveSimpleName("NewestEvents")
           .should(
               ArchConditions.be(
                   describe(
@@ -99,7 +95,11 @@ final class HashFloodingRulesTest {
         && !table.isAssignableTo(SortedSet.class)
         && !table.isAssignableTo(IdentityHashMap.class)
         && field.getType() instanceof JavaParameterizedType type
-        && hashesBytes(type.getActualTypeArguments().get(0).toErasure());
+        && canFlood(type.getActualTypeArguments().getFirst().toErasure());
+  }
+
+  private static boolean canFlood(JavaClass key) {
+    return hashesBytes(key) && !key.isAssignableTo(Comparable.class);
   }
 
   private static boolean hashesBytes(JavaClass key) {
