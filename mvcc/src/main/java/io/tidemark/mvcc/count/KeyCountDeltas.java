@@ -9,6 +9,8 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,16 +96,46 @@ public final class KeyCountDeltas {
 
   private static long sumRow(byte[] row, long revision, byte[] from, byte @Nullable [] end) {
     long sum = 0;
-    for (int at = 0, next; at < row.length; at = next) {
-      int key = at + HEADER_BYTES;
-      next = key + BigEndian.getInt(row, at + LENGTH_OFFSET);
-      if (BigEndian.getLong(row, at) > revision
-          && !isBelow(row, key, next, from)
-          && (end == null || isBelow(row, key, next, end))) {
-        sum += row[at + VALUE_OFFSET];
-      }
+    for (int at = 0; at < row.length; at = endOf(row, at)) {
+      sum += matches(row, at, revision, from, end) ? row[at + VALUE_OFFSET] : 0;
     }
     return sum;
+  }
+
+  /**
+   * Returns the keys in {@code [from, end)} that have been deleted since a revision, or null if the
+   * rows have more than {@code maxBytes}.
+   *
+   * @param rows as for {@link #sumAfter}
+   */
+  public static @Nullable NavigableSet<byte[]> deletedAfter(
+      RowIterator rows, long revision, byte[] from, byte @Nullable [] end, int maxBytes) {
+    NavigableSet<byte[]> deleted = new TreeSet<>(Arrays::compareUnsigned);
+    for (long bytes = 0; rows.isValid(); rows.next()) {
+      byte[] row = rows.smallValue();
+      bytes += row.length;
+      if (bytes > maxBytes) {
+        return null;
+      }
+      for (int at = 0; at < row.length; at = endOf(row, at)) {
+        if (row[at + VALUE_OFFSET] < 0 && matches(row, at, revision, from, end)) {
+          deleted.add(Arrays.copyOfRange(row, at + HEADER_BYTES, endOf(row, at)));
+        }
+      }
+    }
+    return deleted;
+  }
+
+  private static int endOf(byte[] row, int delta) {
+    return delta + HEADER_BYTES + BigEndian.getInt(row, delta + LENGTH_OFFSET);
+  }
+
+  private static boolean matches(
+      byte[] row, int delta, long revision, byte[] from, byte @Nullable [] end) {
+    int key = delta + HEADER_BYTES;
+    return BigEndian.getLong(row, delta) > revision
+        && !isBelow(row, key, endOf(row, delta), from)
+        && (end == null || isBelow(row, key, endOf(row, delta), end));
   }
 
   private static boolean isBelow(byte[] bytes, int start, int end, byte[] bound) {

@@ -1,5 +1,6 @@
 package io.tidemark.mvcc.read;
 
+import com.google.common.base.Suppliers;
 import com.google.protobuf.UnsafeByteOperations;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.rocksdb.RowIterator;
@@ -8,7 +9,10 @@ import io.tidemark.mvcc.schema.KeyCodec;
 import io.tidemark.mvcc.schema.VersionedValue;
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * compacted rows. The cursor therefore reads {@code keys} in batches, and {@code history} only up
  * to the end of each batch. If many compacted rows are in between, it goes on one key at a time.
  * After many keys that are invisible at its revision, it finds the next visible one by counting.
+ *
+ * <p>The prefix of a lock or a queue is mostly keys that were deleted long ago. If few keys have
+ * come and gone since its revision, the cursor knows which, and seeks past all the others.
  */
 final class HistoricalCursor extends KeyValueCursor {
   /** A hot key has very many versions, so the cursor seeks after it has passed a few. */
@@ -33,6 +40,9 @@ final class HistoricalCursor extends KeyValueCursor {
 
   /** This many consecutive compacted rows count as a gap. */
   private static final int GAP_ENTRIES = 256;
+
+  /** Reading this much of the list of created and deleted keys costs as much as a few seeks. */
+  private static final int MAX_DELTA_BYTES = 16 * 1024;
 
   private final StoreReader reader;
   private final long revision;
@@ -63,6 +73,15 @@ final class HistoricalCursor extends KeyValueCursor {
   /** A row of the current key, whose other versions have yet to be passed. */
   private byte @Nullable [] unskipped;
 
+  /**
+   * The number of consecutive keys, up to the current one, that exist neither now nor at the
+   * revision.
+   */
+  private int deadKeys;
+
+  /** The keys that have been deleted since the revision, unless too many have come and gone. */
+  private final Supplier<Optional<NavigableSet<byte[]>>> deleted;
+
   HistoricalCursor(StoreReader reader, KeyRange range, long revision, boolean descending) {
     this.reader = reader;
     this.range = range;
@@ -70,6 +89,9 @@ final class HistoricalCursor extends KeyValueCursor {
     this.descending = descending;
     this.latest = new LatestCursor(reader, range, descending);
     this.values = new ValueScanner(reader, descending);
+    this.deleted =
+        Suppliers.memoize(
+            () -> Optional.ofNullable(reader.deletedAfter(range, revision, MAX_DELTA_BYTES)));
   }
 
   @Override
@@ -78,7 +100,12 @@ final class HistoricalCursor extends KeyValueCursor {
         BUCKETS_BEFORE_SEARCH * reader.backend().countIndexConfig().maxKeysPerBucket();
     for (int invisible = 1; ; invisible++) {
       if (unskipped != null) {
-        skipVersions(Objects.requireNonNull(history), unskipped);
+        RowIterator rows = Objects.requireNonNull(history);
+        if (deadKeys > STEPS_BEFORE_SEEK && !metGap && deleted.get().isPresent()) {
+          skipDeadKeys(rows, deleted.get().orElseThrow());
+        } else {
+          skipVersions(rows, unskipped);
+        }
         unskipped = null;
       }
       while (metGap || (coveredRows == 0 && historyKey == null)) {
@@ -179,6 +206,7 @@ final class HistoricalCursor extends KeyValueCursor {
       }
       unskipped = versions;
     }
+    deadKeys = order > 0 && visible == null ? deadKeys + 1 : 0;
     if (visible != null) {
       set(key, visible, values);
     }
@@ -219,6 +247,29 @@ final class HistoricalCursor extends KeyValueCursor {
       }
       readKey(rows);
     }
+  }
+
+  /** Seeks the next key that exists now or has been deleted since. No other can be visible. */
+  private void skipDeadKeys(RowIterator rows, NavigableSet<byte[]> deletedKeys) {
+    NavigableSet<byte[]> ordered = descending ? deletedKeys.descendingSet() : deletedKeys;
+    byte[] next = ordered.higher(key);
+    if (coveredRows > 0) {
+      byte[] existing = batch.getFirst().key();
+      if (next == null || ordered.comparator().compare(existing, next) < 0) {
+        next = existing;
+      }
+    }
+    if (next == null) {
+      historyKey = null;
+      return;
+    }
+    byte[] newest = KeyCodec.historyKey(UnsafeByteOperations.unsafeWrap(next), Long.MAX_VALUE);
+    if (descending) {
+      rows.seekForPrev(KeyCodec.historyUpperBound(newest));
+    } else {
+      rows.seek(newest);
+    }
+    readKey(rows);
   }
 
   private boolean isOn(byte[] versions) {

@@ -15,6 +15,7 @@ import io.tidemark.mvcc.schema.KeyCodec;
 import io.tidemark.mvcc.schema.RevisionRow;
 import io.tidemark.mvcc.schema.StoreState;
 import io.tidemark.mvcc.schema.VersionedValue;
+import java.util.NavigableSet;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
@@ -158,10 +159,22 @@ public record StoreReader(
     if (resolved >= state.revision()) {
       return now;
     }
-    byte[] first = CountKeyCodec.deltasAfter(resolved);
-    try (RowIterator deltas = newScan(ColumnFamily.COUNT, first, null, false, 0)) {
+    try (RowIterator deltas = deltasAfter(resolved)) {
       return now - KeyCountDeltas.sumAfter(deltas, resolved, from, end);
     }
+  }
+
+  /** See {@link KeyCountDeltas#deletedAfter}. */
+  @Nullable NavigableSet<byte[]> deletedAfter(KeyRange range, long resolved, int maxBytes) {
+    byte[] end = range.isUnbounded() ? null : range.rangeEnd().toByteArray();
+    try (RowIterator deltas = deltasAfter(resolved)) {
+      return KeyCountDeltas.deletedAfter(
+          deltas, resolved, range.key().toByteArray(), end, maxBytes);
+    }
+  }
+
+  private RowIterator deltasAfter(long resolved) {
+    return newScan(ColumnFamily.COUNT, CountKeyCodec.deltasAfter(resolved), null, false, 0);
   }
 
   /** Opens an iterator like {@link RocksDbBackend#newIterator}, on this reader's snapshot. */
