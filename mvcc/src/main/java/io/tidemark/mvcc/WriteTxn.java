@@ -468,7 +468,7 @@ public final class WriteTxn implements AutoCloseable {
         main == baseState.revision() && (stored == null || stored.modRevision() == main);
     VersionedValue old = changedEarlier ? base.findRow(key, main - 1) : chain.visibleAt(main - 1);
     if (old != null && !loadsPrevKv) {
-      // Neither the watchers nor the row in history need a copy of what events already holds.
+      // No watcher needs the key-value that would be built from it.
       old = old.withoutValue();
     }
     boolean supersedes = old != null && !changedEarlier && !chain.isChangedAt(main);

@@ -203,6 +203,36 @@ final class PageCostTest {
     }
   }
 
+  /** The history of a lock: each waiter has a new key, and few exist at a time. */
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2})
+  void aPageAtARecentRevisionDoesNotPassLongDeletedKeys(long seed) {
+    Random random = new Random(seed);
+    reopenWithDefaults();
+    for (int round = 0; round < 6; round++) {
+      put(0, KEYS / 4, 1, random);
+    }
+    delete(0, KEYS / 4);
+    store.flush();
+    List<Integer> waiters = new ArrayList<>();
+    long start = store.revision();
+    for (int step = 0; step < 80; step++) {
+      if (waiters.size() > random.nextInt(6)) {
+        int key = waiters.remove(random.nextInt(waiters.size()));
+        delete(key, key + 1);
+      } else {
+        int key = random.nextBoolean() ? random.nextInt(KEYS / 4) : step % 2 * (KEYS / 4 - 1);
+        put(key, key + 1, 1, random);
+        waiters.add(key);
+      }
+      long revision = Math.max(start, store.revision() - 1 - random.nextInt(8));
+      try (ReadView view = store.view()) {
+        long rows = checkPage(view, 0, KEYS, revision, 20, random.nextBoolean());
+        assertTrue(rows < ROWS_PER_PAGE + KEYS / 4, () -> rows + " rows after " + history);
+      }
+    }
+  }
+
   private void reopenWithDefaults() {
     store.close();
     store = MvccStore.open(directory, MvccLimits.defaults(), "pages");
@@ -320,7 +350,8 @@ final class PageCostTest {
         "%s [%d, %d) up to revision %d".formatted(description, from, end, store.revision()));
   }
 
-  private void checkPage(
+  /** Returns the number of rows that the page has visited. */
+  private long checkPage(
       ReadView view, int from, int end, long revision, int limit, boolean descending) {
     NavigableMap<Integer, NavigableMap<Long, Integer>> range = sizes.subMap(from, true, end, false);
     List<Integer> keys = List.copyOf((descending ? range.descendingMap() : range).keySet());
@@ -337,6 +368,7 @@ final class PageCostTest {
 
     long superVersion = RocksDbProbes.superVersion(store.backend());
     long[] bytes = new long[2];
+    long visitedRows = 0;
     for (boolean keysOnly : List.of(true, false)) {
       RangeQuery query =
           new RangeQuery(
@@ -356,6 +388,7 @@ final class PageCostTest {
       assertEquals(visible.size(), results.get(0).count());
 
       long rows = sum(counters, ROW_COUNTERS);
+      visitedRows = Math.max(visitedRows, rows);
       assertTrue(
           page.size() <= rows && rows <= maxRows,
           () ->
@@ -365,16 +398,11 @@ final class PageCostTest {
     }
 
     if (RocksDbProbes.superVersion(store.backend()) != superVersion) {
-      checkPage(view, from, end, revision, limit, descending); // the two are not comparable
-      return;
+      return checkPage(view, from, end, revision, limit, descending); // the two are not comparable
     }
 
     // Only the page with values reads those that are outside the rows of their keys.
-    long values =
-        page.stream()
-            .mapToLong(key -> size(key, revision))
-            .filter(size -> size > VersionedValue.MAX_INLINE_BYTES)
-            .sum();
+    long values = page.stream().mapToLong(key -> bytesOutsideRow(key, revision)).sum();
     long valueBytes = bytes[1] - bytes[0];
     assertTrue(
         bytes[0]
@@ -387,6 +415,16 @@ final class PageCostTest {
             "%d keys of [%d, %d) at revision %d read %d bytes, and %d more for %d bytes of values, after %s"
                 .formatted(
                     page.size(), from, end, revision, bytes[0], valueBytes, values, history));
+    return visitedRows;
+  }
+
+  /** A small value is in the row of its key until it is superseded. */
+  private long bytesOutsideRow(int key, long revision) {
+    int size = size(key, revision);
+    if (size > VersionedValue.MAX_INLINE_BYTES) {
+      return size;
+    }
+    return versions(key).lastKey() > revision ? VersionedValue.HEADER_BYTES + size : 0;
   }
 
   private long createdOrDeletedSince(long revision) {

@@ -67,7 +67,7 @@ class WriteTxnTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void historyCopiesASmallValueOnlyIfPrevKvIsWatched(boolean watched) {
+  void historyHasNoValueWhetherOrNotPrevKvIsWatched(boolean watched) {
     store.setPrevKvWatched(() -> watched);
     StoreTestUtils.put(store, 1, "k", "old");
     StoreTestUtils.put(store, 2, "k", "new");
@@ -76,7 +76,7 @@ class WriteTxnTest {
         store,
         ColumnFamily.HISTORY,
         (_, row) -> copied.add(VersionedValue.decodeHistoryRow(row).isValueLoaded()));
-    assertEquals(List.of(watched), copied);
+    assertEquals(List.of(false), copied);
     try (ReadView view = store.view()) {
       assertEquals(utf8("old"), requireNonNull(view.get(KEY, 2)).getValue());
     }

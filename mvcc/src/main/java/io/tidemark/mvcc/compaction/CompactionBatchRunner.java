@@ -115,7 +115,7 @@ public final class CompactionBatchRunner {
             superseded.computeIfAbsent(row.key(), first -> new ArrayList<>(1)).add(previous.main());
             garbage.add(Garbage.of(row.key(), previous));
             removedBytes += RevisionRow.accountedBytes(row.key(), previous.valueBytes());
-            long bytes = historyRowBytes(row.key(), previous);
+            long bytes = row.key().size() + VersionedValue.HEADER_BYTES;
             removedByRevision.merge(previous.main(), bytes, Long::sum);
             freedBytes += bytes;
           }
@@ -159,12 +159,6 @@ public final class CompactionBatchRunner {
     return versions.entrySet().stream()
         .mapToLong(key -> LongKeyCounter.weight(key.getKey()) * key.getValue().size())
         .sum();
-  }
-
-  private static long historyRowBytes(ByteString key, Ref version) {
-    int valueBytes =
-        version.valueBytes() > VersionedValue.MAX_INLINE_BYTES ? 0 : version.valueBytes();
-    return (long) key.size() + VersionedValue.HEADER_BYTES + valueBytes;
   }
 
   private static CompactionState nextState(

@@ -36,7 +36,7 @@ public record VersionedValue(
    */
   public static final int HEADER_BYTES = 40;
 
-  /** Returns whether the rows of {@code keys} and {@code history} may have a copy of the value. */
+  /** Returns whether the row in {@code keys} has a copy of the value. */
   public boolean isInline() {
     return valueBytes <= MAX_INLINE_BYTES;
   }
@@ -121,12 +121,11 @@ public record VersionedValue(
     return row;
   }
 
-  /** Encodes a row of {@code history}, with a small value if it is loaded. */
+  /** Encodes a row of {@code history}, which leaves the value to {@code events}. */
   public byte[] encodeHistoryRow(long supersededAt) {
-    boolean withValue = isInline() && isValueLoaded();
-    byte[] row = new byte[Long.BYTES + rowBytes(withValue)];
+    byte[] row = new byte[Long.BYTES + HEADER_BYTES];
     BigEndian.putLong(row, 0, supersededAt);
-    encode(row, Long.BYTES, withValue);
+    encode(row, Long.BYTES, false);
     return row;
   }
 

@@ -326,7 +326,7 @@ class CompactionTest {
         }
       }
       store.flush();
-      assertTrue(sstBytes(db) > 7_500_000, "each value is stored twice");
+      assertEquals(40 * 200 * 500, sstBytes(db), 1_000_000, "a past value is stored once");
       compact(store, 41, 41);
       awaitSstBytesAtMost(db, 500_000);
     }
