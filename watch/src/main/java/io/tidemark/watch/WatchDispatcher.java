@@ -40,6 +40,12 @@ final class WatchDispatcher {
   private static final String COMPACTED = "etcdserver: mvcc: required revision has been compacted";
   private static final long RETAINED_HISTORY_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /**
+   * A watcher that is fewer revisions behind does not wait for others. It has little to scan, and
+   * usually follows a read, like that of a client which waits for a lock.
+   */
+  static final int MIN_RESUME_REVISIONS = 256;
+
   private final ScheduledExecutorService eventLoop;
   private final RevisionRing ring;
   private final WatchHistory watchHistory;
@@ -152,7 +158,9 @@ final class WatchDispatcher {
     boolean unsynced = watcher.state == WatcherState.UNSYNCED;
     // etcd's Go client resumes the watchers of a stream one after the other. Together, they share
     // a scan of the history, and their events share a write to the socket.
-    if (unsynced && stream.watchers.recordResume(nowNanos, resumeIntervalNanos)) {
+    if (unsynced
+        && revision - minRev >= MIN_RESUME_REVISIONS
+        && stream.watchers.recordResume(nowNanos, resumeIntervalNanos)) {
       registry.unsynced().defer(watcher, nowNanos + resumeIntervalNanos);
     }
     if (spec.progressNotify()) {

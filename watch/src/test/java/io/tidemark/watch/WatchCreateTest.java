@@ -46,6 +46,7 @@ final class WatchCreateTest {
     WatchLimits limits = WatchLimits.forHeap(MemoryBudget.DEFAULT.heap());
     WatchTestHarness resuming = new WatchTestHarness(limits);
     resuming.put("a", "v");
+    resuming.putRepeatedly("b", WatchDispatcher.MIN_RESUME_REVISIONS);
     resuming.runUntilIdle();
     VerifyingWatchClient many = resuming.newClient();
     VerifyingWatchClient other = resuming.newClient();
@@ -65,6 +66,23 @@ final class WatchCreateTest {
 
     assertEquals(2, many.readAll().size());
     resuming.checkComplete();
+  }
+
+  /** The waiters of a lock share a stream, and each watches from the revision of its last read. */
+  @Test
+  void watchersThatFollowAReadNeverWaitForEachOther() {
+    WatchTestHarness locking =
+        new WatchTestHarness(WatchLimits.forHeap(MemoryBudget.DEFAULT.heap()));
+    locking.put("a", "v");
+    locking.putRepeatedly("b", WatchDispatcher.MIN_RESUME_REVISIONS - 1);
+    locking.runUntilIdle();
+    VerifyingWatchClient waiters = locking.newClient();
+    for (int i = 0; i < 4; i++) {
+      waiters.create(WatchTestHarness.watch(A, 2));
+      locking.runUntilIdle();
+      assertEquals(2, waiters.readAll().size());
+    }
+    locking.checkComplete();
   }
 
   @Test

@@ -15,8 +15,8 @@ import java.time.Duration;
  * @param maxBatchRevisions distinct revisions in one event batch
  * @param fragmentBytes size above which a batch is split for a watcher that requested fragments
  * @param progressInterval interval between progress notifications for an idle watcher
- * @param resumeInterval how long an unsynced watcher may wait for others if its stream has just
- *     created one; etcd runs {@code syncWatchers} at this interval
+ * @param resumeInterval how long a watcher that is far behind may wait for others if its stream has
+ *     just created one; etcd runs {@code syncWatchers} at this interval
  */
 public record WatchLimits(
     long maxRingBytes,
