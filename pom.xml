@@ -220,11 +220,6 @@
       </dependency>
       <dependency>
         <groupId>io.prometheus</groupId>
-        <artifactId>prometheus-metrics-exposition-textformats</artifactId>
-        <version>${prometheus.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.prometheus</groupId>
         <artifactId>prometheus-metrics-instrumentation-jvm</artifactId>
         <version>${prometheus.version}</version>
         <exclusions>

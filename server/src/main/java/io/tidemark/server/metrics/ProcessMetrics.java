@@ -1,17 +1,20 @@
 package io.tidemark.server.metrics;
 
-import com.sun.management.UnixOperatingSystemMXBean;
+import com.google.common.base.Suppliers;
 import io.prometheus.metrics.instrumentation.jvm.JvmBufferPoolMetrics;
 import io.prometheus.metrics.instrumentation.jvm.JvmGarbageCollectorMetrics;
 import io.prometheus.metrics.instrumentation.jvm.JvmMemoryMetrics;
 import io.prometheus.metrics.instrumentation.jvm.JvmThreadsMetrics;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 
 /**
  * Exports the resource usage of this process and its JVM: the collectors of the Prometheus client
@@ -22,7 +25,25 @@ public final class ProcessMetrics {
   /** Counts the lines that any log output of this process has dropped. */
   public static final LongAdder DROPPED_LOG_LINES = new LongAdder();
 
+  /** These collectors only read MXBeans, so they hold no state and need no cleanup. */
+  private static final Supplier<PrometheusRegistry> COLLECTORS =
+      Suppliers.memoize(ProcessMetrics::newCollectors);
+
+  /** etcd exports these twice. Counting the descriptors takes time for each open connection. */
+  private static final Map<String, String> ETCD_ALIASES =
+      Map.of("process_open_fds", "os_fd_used", "process_max_fds", "os_fd_limit");
+
   private ProcessMetrics() {}
+
+  private static PrometheusRegistry newCollectors() {
+    PrometheusRegistry collectors = new PrometheusRegistry();
+    io.prometheus.metrics.instrumentation.jvm.ProcessMetrics.builder().register(collectors);
+    JvmMemoryMetrics.builder().register(collectors);
+    JvmBufferPoolMetrics.builder().register(collectors);
+    JvmGarbageCollectorMetrics.builder().register(collectors);
+    JvmThreadsMetrics.builder().register(collectors);
+    return collectors;
+  }
 
   private static void addAddressSpaceLimit(Scrape out) throws IOException {
     for (String line : Files.readAllLines(Path.of("/proc/self/limits"))) {
@@ -57,19 +78,14 @@ public final class ProcessMetrics {
   /** Adds the current values, omitting those that are unavailable. Blocks on reading files. */
   public static void addTo(Scrape out) {
     out.add("tidemark_log_dropped_total", DROPPED_LOG_LINES.doubleValue());
-    // These collectors only read MXBeans, so they hold no state and need no cleanup.
-    PrometheusRegistry collectors = new PrometheusRegistry();
-    io.prometheus.metrics.instrumentation.jvm.ProcessMetrics.builder().register(collectors);
-    JvmMemoryMetrics.builder().register(collectors);
-    JvmBufferPoolMetrics.builder().register(collectors);
-    JvmGarbageCollectorMetrics.builder().register(collectors);
-    JvmThreadsMetrics.builder().register(collectors);
     // Deadlock detection would stop all threads at a safepoint on every scrape.
-    out.addAll(collectors.scrape(name -> !name.startsWith("jvm_threads_deadlocked")));
-
-    if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean os) {
-      out.add("os_fd_used", os.getOpenFileDescriptorCount());
-      out.add("os_fd_limit", os.getMaxFileDescriptorCount());
+    for (MetricSnapshot family :
+        COLLECTORS.get().scrape(name -> !name.startsWith("jvm_threads_deadlocked"))) {
+      out.addCollected(family);
+      String alias = ETCD_ALIASES.get(family.getMetadata().getPrometheusName());
+      if (alias != null && family instanceof GaugeSnapshot gauge) {
+        gauge.getDataPoints().forEach(point -> out.add(alias, point.getValue()));
+      }
     }
     try {
       addAddressSpaceLimit(out);

@@ -6,48 +6,34 @@ import com.codahale.metrics.Metric;
 import com.codahale.metrics.MetricRegistry;
 import com.codahale.metrics.Snapshot;
 import com.codahale.metrics.Timer;
-import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
-import io.prometheus.metrics.model.snapshots.ClassicHistogramBuckets;
-import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
-import io.prometheus.metrics.model.snapshots.Exemplars;
-import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import io.prometheus.metrics.model.snapshots.DataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
-import io.prometheus.metrics.model.snapshots.HistogramSnapshot;
-import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPointSnapshot;
-import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
-import io.prometheus.metrics.model.snapshots.MetricSnapshots;
-import io.prometheus.metrics.model.snapshots.Quantiles;
-import io.prometheus.metrics.model.snapshots.SummarySnapshot;
 import io.prometheus.metrics.model.snapshots.SummarySnapshot.SummaryDataPointSnapshot;
 import io.tidemark.clusterconfig.tls.CertificateValidity;
 import io.tidemark.clusterconfig.tls.TlsStats;
 import io.tidemark.common.metrics.BucketHistogram;
 import io.tidemark.common.metrics.LabeledMetric;
 import io.tidemark.common.net.ConnectionQuota;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.math.BigDecimal;
-import java.nio.charset.StandardCharsets;
+import io.tidemark.server.metrics.Exposition.Family;
+import io.tidemark.server.metrics.Exposition.LabelNames;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /**
- * Collects the samples of one scrape and writes them with the Prometheus client library. Each
- * family gets its type and help text from {@code metrics.properties}. Not thread-safe.
+ * Collects the samples of one scrape. Each family gets its type and help text from {@code
+ * metrics.properties}. Not thread-safe.
  */
 public final class Scrape {
   /** The content type of {@link #toText}. */
-  public static final String CONTENT_TYPE = PrometheusTextFormatWriter.CONTENT_TYPE;
+  public static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
   private static final double[] QUANTILES = {0.5, 0.9, 0.99};
   private static final double NANOS_PER_SECOND = 1e9;
@@ -55,32 +41,28 @@ public final class Scrape {
   /** Matches a member ID, which Ratis puts into the names of its per-peer metrics. */
   private static final Pattern RATIS_PEER = Pattern.compile("(?<=[._])([0-9a-f]{8,16})_");
 
+  private static final Pattern NOT_IN_NAME = Pattern.compile("\\W");
+
   /**
    * The fallback for a metric that is missing from {@code metrics.properties}. It yields no HELP
    * line, so the tests detect the omission.
    */
   private static final MetricDescription UNDESCRIBED = new MetricDescription("gauge", "");
 
-  private final Map<String, MetricDescription> descriptions =
-      new HashMap<>(MetricDescription.BY_NAME);
-  private final Map<String, CounterSnapshot.Builder> counters = new HashMap<>();
-  private final Map<String, GaugeSnapshot.Builder> gauges = new HashMap<>();
-  private final Map<String, HistogramSnapshot.Builder> histograms = new HashMap<>();
-  private final Map<String, SummarySnapshot.Builder> summaries = new HashMap<>();
-  private final List<MetricSnapshot> collected = new ArrayList<>();
+  private final Exposition exposition = new Exposition();
 
   /** Adds a sample of a counter or a gauge, with alternating label names and values. */
   public void add(String name, double value, String... labels) {
-    addValue(name, value, Labels.of(labels));
+    addValue(name, value, labels(labels));
   }
 
   /** Adds the metrics of one listener's connections. */
   public void addConnections(ConnectionQuota quota) {
-    Labels labels = Labels.of("listener", quota.listener());
+    String labels = labels("listener", quota.listener());
     addValue("tidemark_connections_open", quota.openConnections(), labels);
     addValue("tidemark_connections_limit", quota.limit(), labels);
     addValue("tidemark_connections_rejected_total", (double) quota.rejections(), labels);
-    addMetric("tidemark_connection_duration_seconds", quota.durationSeconds(), labels);
+    addMetric(family("tidemark_connection_duration_seconds"), quota.durationSeconds(), labels);
   }
 
   /** Adds the metrics of one listener's TLS. */
@@ -91,7 +73,7 @@ public final class Scrape {
         "listener",
         listener);
     for (CertificateValidity certificate : stats.certificates()) {
-      Labels labels = Labels.of("listener", listener, "file", certificate.file().toString());
+      String labels = labels("listener", listener, "file", certificate.file().toString());
       Instant end = certificate.notAfter();
       addValue(
           "tidemark_tls_certificate_remaining_seconds",
@@ -112,14 +94,31 @@ public final class Scrape {
           if (name.startsWith("ratis.")) {
             addRatisMetric(name, metric);
           } else {
-            addMetric(name, metric, Labels.EMPTY);
+            addMetric(family(name), metric, "");
           }
         });
   }
 
-  /** Adds the families of the library's own collectors. */
-  void addAll(MetricSnapshots families) {
-    families.forEach(collected::add);
+  /** Adds a family of the JVM collectors of Prometheus's client library. */
+  void addCollected(MetricSnapshot snapshot) {
+    String name = snapshot.getMetadata().getPrometheusName();
+    String help = snapshot.getMetadata().getHelp();
+    for (DataPointSnapshot point : snapshot.getDataPoints()) {
+      List<String> pairs = new ArrayList<>();
+      point.getLabels().forEach(label -> pairs.addAll(List.of(label.getName(), label.getValue())));
+      String labels = labels(pairs.toArray(String[]::new));
+      switch (point) {
+        case GaugeDataPointSnapshot gauge ->
+            family(name, new MetricDescription("gauge", help)).addValue(labels, gauge.getValue());
+        case CounterDataPointSnapshot counter ->
+            family(name, new MetricDescription("counter", help))
+                .addValue(labels, counter.getValue());
+        case SummaryDataPointSnapshot summary ->
+            family(name, new MetricDescription("summary", help))
+                .addSummary(labels, Map.of(), summary.getCount(), summary.getSum());
+        default -> throw new IllegalArgumentException("unsupported type of metric " + name);
+      }
+    }
   }
 
   /**
@@ -128,111 +127,68 @@ public final class Scrape {
    */
   private void addRatisMetric(String ratisName, Metric metric) {
     Matcher peer = RATIS_PEER.matcher(ratisName);
-    Labels labels = peer.find() ? Labels.of("peer", peer.group(1)) : Labels.EMPTY;
-    String name = peer.replaceFirst("").replaceAll("\\W", "_");
+    String labels = peer.find() ? labels("peer", peer.group(1)) : "";
+    String name = NOT_IN_NAME.matcher(peer.replaceFirst("")).replaceAll("_");
     String type = metric instanceof Counter ? "counter" : "gauge";
     if (metric instanceof Timer) {
       name += "_seconds";
       type = "summary";
     }
-    descriptions.put(
-        name, new MetricDescription(type, "Apache Ratis metric " + peer.replaceFirst("<peer>_")));
-    addMetric(name, metric, labels);
+    String help = "Apache Ratis metric " + peer.replaceFirst("<peer>_");
+    addMetric(family(name, new MetricDescription(type, help)), metric, labels);
   }
 
-  private void addMetric(String name, Metric metric, Labels labels) {
-    if (metric instanceof LabeledMetric<?> family) {
-      family.forEach(
-          (values, series) -> addMetric(name, series, Labels.of(family.labelNames(), values)));
+  private static void addMetric(Family family, Metric metric, String labels) {
+    if (metric instanceof LabeledMetric<?> labeled) {
+      LabelNames names = new LabelNames(labeled.labelNames());
+      labeled.forEach((values, series) -> addMetric(family, series, names.format(values)));
     } else if (metric instanceof Counter counter) {
-      addValue(name, (double) counter.getCount(), labels);
+      family.addValue(labels, (double) counter.getCount());
     } else if (metric instanceof Gauge<?> gauge && gauge.getValue() instanceof Number number) {
-      addValue(name, number.doubleValue(), labels);
+      family.addValue(labels, number.doubleValue());
     } else if (metric instanceof BucketHistogram histogram) {
-      ClassicHistogramBuckets buckets =
-          ClassicHistogramBuckets.of(histogram.bounds(), histogram.counts());
-      histograms
-          .computeIfAbsent(name, unused -> HistogramSnapshot.builder())
-          .dataPoint(
-              new HistogramDataPointSnapshot(buckets, histogram.sum(), labels, Exemplars.EMPTY, 0));
+      family.addHistogram(labels, histogram.bounds(), histogram.counts(), histogram.sum());
     } else if (metric instanceof Timer timer) {
       Snapshot nanos = timer.getSnapshot();
-      Quantiles.Builder quantiles = Quantiles.builder();
+      Map<Double, Double> seconds = new TreeMap<>();
       for (double quantile : QUANTILES) {
-        quantiles.quantile(quantile, nanos.getValue(quantile) / NANOS_PER_SECOND);
+        seconds.put(quantile, nanos.getValue(quantile) / NANOS_PER_SECOND);
       }
-      // A Dropwizard timer keeps no sum of its samples. Pass NaN, which omits the _sum line.
-      summaries
-          .computeIfAbsent(name, unused -> SummarySnapshot.builder())
-          .dataPoint(
-              new SummaryDataPointSnapshot(
-                  timer.getCount(), Double.NaN, quantiles.build(), labels, Exemplars.EMPTY, 0));
+      // A Dropwizard timer keeps no sum of its samples.
+      family.addSummary(labels, seconds, timer.getCount(), Double.NaN);
     }
   }
 
-  private void addValue(String name, double value, Labels labels) {
-    if (describe(name).type().equals("counter")) {
-      counters
-          .computeIfAbsent(name, unused -> CounterSnapshot.builder())
-          .dataPoint(new CounterDataPointSnapshot(value, labels, null, 0));
-    } else {
-      gauges
-          .computeIfAbsent(name, unused -> GaugeSnapshot.builder())
-          .dataPoint(new GaugeDataPointSnapshot(value, labels, null));
-    }
+  private void addValue(String name, double value, String labels) {
+    family(name).addValue(labels, value);
   }
 
-  private MetricDescription describe(String name) {
-    return descriptions.getOrDefault(name, UNDESCRIBED);
+  private Family family(String name) {
+    return family(name, MetricDescription.BY_NAME.getOrDefault(name, UNDESCRIBED));
+  }
+
+  /** A counter's name ends with {@code _total}, unless it is one of etcd's that does not. */
+  private Family family(String name, MetricDescription description) {
+    boolean lacksSuffix =
+        description.type().equals("counter")
+            && !name.endsWith("_total")
+            && !name.startsWith("etcd_");
+    return exposition.family(lacksSuffix ? name + "_total" : name, description);
+  }
+
+  /** Formats alternating label names and values. */
+  private static String labels(String... pairs) {
+    List<String> names = new ArrayList<>();
+    List<String> values = new ArrayList<>();
+    for (int i = 0; i < pairs.length; i += 2) {
+      names.add(pairs[i]);
+      values.add(pairs[i + 1]);
+    }
+    return new LabelNames(names).format(values);
   }
 
   /** Returns all families in the Prometheus text format. */
   public String toText() {
-    List<MetricSnapshot> families = new ArrayList<>(collected);
-    for (var builders : List.of(counters, gauges, histograms, summaries)) {
-      builders.forEach(
-          (name, builder) -> families.add(builder.name(name).help(describe(name).help()).build()));
-    }
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    try {
-      PrometheusTextFormatWriter.create().write(out, new MetricSnapshots(families));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    return withEtcdSpelling(out.toString(StandardCharsets.UTF_8));
-  }
-
-  /**
-   * Corrects two differences from etcd's output for which the library has no option. It appends
-   * {@code _total} to the name of every counter, which would rename {@code
-   * etcd_server_health_failures}, for example. It also prints 1 as {@code 1.0} and 0.0001 as {@code
-   * 1.0E-4}, which breaks scripts that match whole lines and queries that select a bucket by {@code
-   * le}.
-   */
-  private String withEtcdSpelling(String text) {
-    for (String name : counters.keySet()) {
-      if (name.startsWith("etcd_") && !name.endsWith("_total")) {
-        text = text.replace(name + "_total", name);
-      }
-    }
-    return text.lines().map(Scrape::withPlainNumbers).collect(Collectors.joining("\n", "", "\n"));
-  }
-
-  private static String withPlainNumbers(String line) {
-    if (line.startsWith("#")) {
-      return line;
-    }
-    // Find the number to reformat: the "le" label of a histogram bucket, whose value is already an
-    // integer, and the sample value of any other line.
-    boolean bucket = line.startsWith("_bucket{", line.indexOf('{') - "_bucket".length());
-    int start = bucket ? line.lastIndexOf("le=\"") + "le=\"".length() : line.lastIndexOf(' ') + 1;
-    int end = bucket ? line.lastIndexOf('"') : line.length();
-    String number = line.substring(start, end);
-    // Skip NaN and the infinities, which have no decimal point and which BigDecimal cannot parse.
-    return number.contains(".")
-        ? line.substring(0, start)
-            + new BigDecimal(number).stripTrailingZeros().toPlainString()
-            + line.substring(end)
-        : line;
+    return exposition.toText();
   }
 }

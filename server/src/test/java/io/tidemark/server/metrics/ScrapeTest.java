@@ -88,6 +88,32 @@ class ScrapeTest {
         textOf(registry));
   }
 
+  @Test
+  void numbersHaveNoExponent() {
+    scrape.add("unknown", 1e-7, "n", "a");
+    scrape.add("unknown", 0x1p64, "n", "b");
+    scrape.add("unknown", Double.NEGATIVE_INFINITY, "n", "c");
+    assertEquals(
+        """
+        # TYPE unknown gauge
+        unknown{n="a"} 0.0000001
+        unknown{n="b"} 18446744073709552000
+        unknown{n="c"} -Inf
+        """,
+        scrape.toText());
+  }
+
+  @Test
+  void jvmCollectorsKeepTheirNamesAndTypes() {
+    ProcessMetrics.addTo(scrape);
+    PrometheusTextParser text = PrometheusTextParser.read(scrape.toText());
+    assertTrue(text.value("jvm_threads_started_total") > 0);
+    assertTrue(text.value("jvm_memory_used_bytes{area=\"heap\"}") > 0);
+    assertTrue(scrape.toText().contains("\njvm_gc_collection_seconds_sum{gc=\""));
+    assertEquals(text.value("process_open_fds"), text.value("os_fd_used"));
+    assertEquals(text.value("process_max_fds"), text.value("os_fd_limit"));
+  }
+
   private String textOf(MetricRegistry registry) {
     scrape.addAll(registry);
     return scrape.toText();
