@@ -26,7 +26,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Renews leases for one keep-alive stream, after checking that the user may write all keys attached
- * to the lease. The check reads from disk, so it runs on a read thread. Thread-safe.
+ * to the lease. The check reads from disk, so it runs on a read thread. The root role needs no such
+ * check. Thread-safe.
  */
 record AuthorizingLeaseRenewer(
     ServiceContext context,
@@ -60,6 +61,13 @@ record AuthorizingLeaseRenewer(
 
   private CompletableFuture<LeaseResult> authorizeAndRenew(
       long id, ClientAccount client, CallScope scope) {
+    if (context
+            .authorizer()
+            .authorize(credentials, attributes, RequiredPermission.ADMIN)
+            .rejection()
+        == null) {
+      return counted(keepAlives.request(id), client, scope);
+    }
     // Priorities do not apply to renewals: the lease of a low-priority client must not expire.
     Flow flow = new Flow(client, Priority.NORMAL);
     Executor executor =

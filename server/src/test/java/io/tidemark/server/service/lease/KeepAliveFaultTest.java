@@ -1,19 +1,29 @@
 package io.tidemark.server.service.lease;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
+import io.grpc.Attributes;
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.LeaseGrpc;
 import io.tidemark.api.etcdserverpb.LeaseKeepAliveRequest;
+import io.tidemark.common.concurrent.CallScope;
 import io.tidemark.common.flow.ClientAccount;
 import io.tidemark.common.flow.ClientAccount.Usage;
+import io.tidemark.member.lease.LeaseResult;
+import io.tidemark.server.request.AuthenticationResult;
+import io.tidemark.server.request.Authenticator;
+import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.ReadExecutorSaturationTest;
+import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.server.testing.FakeServerCall;
 import io.tidemark.server.testing.ServiceFixture;
 import io.tidemark.server.testing.SingleMemberCluster;
+import io.tidemark.statemachine.auth.AuthInfo;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
@@ -77,6 +87,42 @@ final class KeepAliveFaultTest {
               unblock.countDown();
             });
     assertEquals(EtcdError.USER_EMPTY.message(), status.getDescription());
+  }
+
+  @Test
+  void onlyRootRenewsWithoutReadingTheStore() throws Exception {
+    try (SingleMemberCluster server = SingleMemberCluster.start(data, "--bcrypt-cost=4");
+        ServiceFixture services = new ServiceFixture(server.member)) {
+      server.enableAuth();
+      services.storeClosed = true;
+      assertInstanceOf(LeaseResult.Ttl.class, renewAs("root", server, services));
+      assertEquals(new LeaseResult.Failed(EtcdError.STOPPED), renewAs("other", server, services));
+    }
+  }
+
+  private LeaseResult renewAs(String user, SingleMemberCluster server, ServiceFixture services)
+      throws Exception {
+    Authenticator tokenIsUser =
+        new Authenticator(
+            (token, state) -> AuthenticationResult.of(new AuthInfo(token, state.revision())),
+            false);
+    ServiceContext anonymous = services.newContext();
+    ServiceContext context =
+        new ServiceContext(
+            anonymous.store(),
+            anonymous.proposals(),
+            new Authorizer(tokenIsUser, services.store.authStore(), server.member.raft().reads()),
+            anonymous.validator(),
+            anonymous.readExecutors(),
+            anonymous.readHandler(),
+            anonymous.writeHandler(),
+            anonymous.responseHeaders());
+    Metadata credentials = new Metadata();
+    credentials.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), user);
+    return new AuthorizingLeaseRenewer(
+            context, server.member.raft().leases().keepAlives(), credentials, Attributes.EMPTY)
+        .renew(1, client, new CallScope())
+        .get();
   }
 
   /** Injects the fault and returns the final status of an anonymous keep-alive stream. */
