@@ -1,8 +1,9 @@
 package io.tidemark.mvcc.model;
 
 import com.google.protobuf.ByteString;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import com.google.protobuf.UnsafeByteOperations;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * Keeps large responses out of humongous arrays. G1 rounds an array of half a region or more (512
@@ -19,12 +20,14 @@ public final class ChunkedBytes {
 
   /** Returns {@code bytes}, or a copy in small arrays if it may be humongous. */
   public static ByteString splitIfHumongous(ByteString bytes) {
-    try {
-      return bytes.size() < HUMONGOUS_BYTES
-          ? bytes
-          : ByteString.readFrom(bytes.newInput(), CHUNK_BYTES);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    if (bytes.size() < HUMONGOUS_BYTES) {
+      return bytes;
     }
+    List<ByteString> chunks = new ArrayList<>();
+    for (int from = 0; from < bytes.size(); from += CHUNK_BYTES) {
+      ByteString chunk = bytes.substring(from, Math.min(bytes.size(), from + CHUNK_BYTES));
+      chunks.add(UnsafeByteOperations.unsafeWrap(chunk.toByteArray()));
+    }
+    return ByteString.copyFrom(chunks);
   }
 }

@@ -224,7 +224,7 @@ public record StoreReader(
     try (RowIterator iterator = newIterator(ColumnFamily.SYSTEM, from, end, true)) {
       for (; iterator.isValid(); iterator.next()) {
         ByteString key = KeyCodec.tableRowKey(UnsafeByteOperations.unsafeWrap(iterator.key()));
-        if (!visitor.test(key, UnsafeByteOperations.unsafeWrap(iterator.value()))) {
+        if (!visitor.test(key, UnsafeByteOperations.unsafeWrap(iterator.smallValue()))) {
           return false;
         }
       }
