@@ -9,6 +9,7 @@ import io.tidemark.member.lease.LeaseManager;
 import io.tidemark.member.maintenance.BackgroundTasks;
 import io.tidemark.member.membership.MembershipManager;
 import io.tidemark.member.propose.ProposerDriver;
+import io.tidemark.member.store.LightLoadFlusher;
 import io.tidemark.statemachine.AppliedEntry;
 
 /**
@@ -22,7 +23,8 @@ record ApplyDispatcher(
     ProposerDriver proposer,
     BackgroundTasks backgroundTasks,
     ApplyLatencyRecorder applyLatency,
-    CompactionMetrics compactionMetrics)
+    CompactionMetrics compactionMetrics,
+    LightLoadFlusher flusher)
     implements ApplyListener {
 
   @Override
@@ -53,6 +55,7 @@ record ApplyDispatcher(
     }
 
     backgroundTasks.watchAlarms();
+    flusher.onApplied(bytes.size(), endNanos);
   }
 
   private void onMembersChanged() {

@@ -36,6 +36,7 @@ import io.tidemark.member.propose.ProposerDriver;
 import io.tidemark.member.propose.ProposerStats;
 import io.tidemark.member.propose.WriteMetrics;
 import io.tidemark.member.read.ReadIndexBatcher;
+import io.tidemark.member.store.LightLoadFlusher;
 import io.tidemark.member.store.LocalReplica;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.raftcore.LogReader;
@@ -479,7 +480,9 @@ public final class RaftMember implements AutoCloseable {
             proposers.writes,
             backgroundTasks,
             applyLatency,
-            compactionMetrics);
+            compactionMetrics,
+            new LightLoadFlusher(
+                () -> executors.background.execute(this::flushStore), System.nanoTime()));
     PeerRpcHandler peerHandler =
         new PeerRpcHandler(
             leases.lessor(),
@@ -503,6 +506,16 @@ public final class RaftMember implements AutoCloseable {
         appliedIndex,
         new RaftEvents(),
         peerHandler.services(rpc));
+  }
+
+  private void flushStore() {
+    try {
+      replica.flush();
+    } catch (RuntimeException e) {
+      if (!stopped.get()) {
+        onFatalError("flushing or compacting the store", e);
+      }
+    }
   }
 
   private void stopLog() {

@@ -376,6 +376,18 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
     return store.physicalCompaction(revision);
   }
 
+  /** Flushes the store, unless a snapshot replaces it meanwhile. Blocks on disk I/O. */
+  public void flush() {
+    MvccStore current = store;
+    try {
+      current.flush();
+    } catch (RuntimeException e) {
+      if (current == store) {
+        throw e;
+      }
+    }
+  }
+
   /** See {@link MvccStore#defragment}. */
   public CompletableFuture<Void> defragment() {
     return store.defragment();
