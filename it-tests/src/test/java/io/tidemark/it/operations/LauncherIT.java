@@ -30,6 +30,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -243,15 +244,20 @@ class LauncherIT {
   }
 
   @Test
+  void theOptimizingCompilerNeedsHalfAProcessor() {
+    Map.of(499, "1", 500, "4").forEach((millicores, level) -> {
+      try (Cgroup cgroup = newCgroup(() -> Cgroup.withCpuLimit(millicores))) {
+        assertEquals(level, jvmFlags(tidemarkIn(cgroup), "").get("TieredStopAtLevel"));
+      }
+    });
+  }
+
+  @Test
   void theHeapFollowsTheMemoryLimitOfTheCgroup() throws IOException {
-    try (Cgroup cgroup = newCgroup()) {
-      ExternalCommand inCgroup =
-          ExternalCommand.of("env")
-              .withArgs(cgroup.commandPrefix().toArray(String[]::new))
-              .withArgs(Product.script("tidemark").toString());
+    try (Cgroup cgroup = newCgroup(() -> Cgroup.withMemoryLimit(512 * MIB))) {
       for (var mib : Map.of(256, 96, 512, 192, 1600, 800).entrySet()) {
         cgroup.setLimit(mib.getKey() * MIB);
-        Map<String, String> flags = jvmFlags(inCgroup, "");
+        Map<String, String> flags = jvmFlags(tidemarkIn(cgroup), "");
         assertEquals(mib.getValue() * MIB, Long.parseLong(flags.get("MaxHeapSize")));
         assertEquals(mib.getKey() == 256 ? "1" : "4", flags.get("TieredStopAtLevel"));
       }
@@ -270,10 +276,16 @@ class LauncherIT {
         assertEquals(mib * MIB, Long.parseLong(jvmFlags(launcher, "").get("MaxHeapSize"))));
   }
 
-  private static Cgroup newCgroup() {
+  private static ExternalCommand tidemarkIn(Cgroup cgroup) {
+    return ExternalCommand.of("env")
+        .withArgs(cgroup.commandPrefix().toArray(String[]::new))
+        .withArgs(Product.script("tidemark").toString());
+  }
+
+  private static Cgroup newCgroup(Callable<Cgroup> factory) {
     try {
-      return Cgroup.withMemoryLimit(512 * MIB);
-    } catch (IOException e) {
+      return factory.call();
+    } catch (Exception e) {
       return abort("cannot create a cgroup: " + e);
     }
   }
