@@ -59,6 +59,8 @@ public final class Member implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Member.class);
   private static final Duration NOT_READY_LOG_INTERVAL = Duration.ofSeconds(10);
 
+  private static final Duration WARM_UP_CHECK_INTERVAL = Duration.ofMillis(100);
+
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
   /** How long a stopping member completes the requests that it has accepted. */
@@ -355,11 +357,18 @@ public final class Member implements AutoCloseable {
       // Readiness requires a ReadIndex round. Start it now, so that it overlaps with publishing
       // this member's name and client URLs to the cluster.
       CompletableFuture<Optional<EtcdError>> barrier = authorizer.readBarrier();
-      while (!raft.awaitReady(NOT_READY_LOG_INTERVAL)) {
-        logNotReady(
-            raft.statusReporter().hasLeader()
-                ? "catching up with the leader"
-                : "no leader; a majority of the members must be running and reachable");
+      long loggedNanos = System.nanoTime();
+      while (!raft.awaitReady(WARM_UP_CHECK_INTERVAL)) {
+        if (ownsJvm) {
+          warmUp.runIfDue(barrier::isDone); // while other threads catch up
+        }
+        if (System.nanoTime() - loggedNanos >= NOT_READY_LOG_INTERVAL.toNanos()) {
+          loggedNanos = System.nanoTime();
+          logNotReady(
+              raft.statusReporter().hasLeader()
+                  ? "catching up with the leader"
+                  : "no leader; a majority of the members must be running and reachable");
+        }
       }
       Optional<EtcdError> failure = barrier.join().or(authBootstrap::run);
       while (failure.isPresent() && !Thread.interrupted()) {
@@ -367,7 +376,7 @@ public final class Member implements AutoCloseable {
         failure = authorizer.readBarrier().join().or(authBootstrap::run);
       }
       if (failure.isEmpty() && ownsJvm) {
-        warmUp.run();
+        warmUp.runIfDue(() -> true);
       }
       if (failure.isEmpty() && !ready.isDone()) {
         health.setServing(true);

@@ -30,6 +30,7 @@ import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,6 +42,8 @@ import org.slf4j.LoggerFactory;
  * <p>The member sends reads to itself, through a temporary port on the loopback interface. That
  * port has no TLS, so it serves only calls with a secret that never leaves this process. With
  * authentication enabled, the reads are denied, and still warm up the transport.
+ *
+ * <p>Confined to one thread.
  */
 final class WarmUp {
   private static final Logger LOG = LoggerFactory.getLogger(WarmUp.class);
@@ -59,6 +62,7 @@ final class WarmUp {
   private final StatusReporter status;
   private final TransportConfig transportConfig;
   private final KvService kvService;
+  private boolean started;
 
   WarmUp(StatusReporter status, TransportConfig transportConfig, KvService kvService) {
     this.status = status;
@@ -66,17 +70,25 @@ final class WarmUp {
     this.kvService = kvService;
   }
 
-  /** Blocks for a few seconds at most, and only while other members serve a load. */
-  void run() {
-    if (status.missedEntries() < MIN_MISSED_ENTRIES || !status.isAnotherMemberServing()) {
+  /**
+   * Runs once, if other members serve a load, and then blocks for a few seconds at most.
+   *
+   * @param caughtUp whether a linearizable read would no longer wait for the member to catch up
+   */
+  void runIfDue(BooleanSupplier caughtUp) {
+    if (started
+        || status.missedEntries() < MIN_MISSED_ENTRIES
+        || !status.isAnotherMemberServing()) {
       return;
     }
+    started = true;
     long startNanos = System.nanoTime();
     String secret = UUID.randomUUID().toString();
     try (TransportServer server =
         TransportServer.listen(transportConfig.forPrivateUrl(URI.create("http://127.0.0.1:0")))) {
       server.serve(newRegistry(secret), new HttpRouter());
-      int requests = sendReads(server.ports().get(0), secret, startNanos + MAX_DURATION.toNanos());
+      long endNanos = startNanos + MAX_DURATION.toNanos();
+      int requests = sendReads(server.ports().get(0), secret, endNanos, caughtUp);
       LOG.atInfo()
           .addKeyValue("requests", requests)
           .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
@@ -106,7 +118,8 @@ final class WarmUp {
     return registry;
   }
 
-  private int sendReads(int port, String secret, long endNanos) throws IOException {
+  private int sendReads(int port, String secret, long endNanos, BooleanSupplier caughtUp)
+      throws IOException {
     Metadata headers = new Metadata();
     headers.put(SECRET, secret);
     ManagedChannel channel =
@@ -129,7 +142,8 @@ final class WarmUp {
         sent++) {
       try {
         // Most reads are local, so that a busy cluster does not prolong the warm-up.
-        var unused = kv.range(read.setSerializable(sent % 16 != 0).build());
+        boolean local = sent % 16 != 0 || !caughtUp.getAsBoolean();
+        var unused = kv.range(read.setSerializable(local).build());
       } catch (StatusRuntimeException e) {
         LOG.trace("a read of the warm-up failed", e);
       }
