@@ -245,11 +245,12 @@ class LauncherIT {
 
   @Test
   void theOptimizingCompilerNeedsHalfAProcessor() {
-    Map.of(499, "1", 500, "4").forEach((millicores, level) -> {
-      try (Cgroup cgroup = newCgroup(() -> Cgroup.withCpuLimit(millicores))) {
-        assertEquals(level, jvmFlags(tidemarkIn(cgroup), "").get("TieredStopAtLevel"));
-      }
-    });
+    Map.of(499, "1", 500, "4")
+        .forEach((millicores, level) -> {
+          try (Cgroup cgroup = newCgroup(() -> Cgroup.withCpuLimit(millicores))) {
+            assertEquals(level, jvmFlags(tidemarkIn(cgroup), "").get("TieredStopAtLevel"));
+          }
+        });
   }
 
   @Test
