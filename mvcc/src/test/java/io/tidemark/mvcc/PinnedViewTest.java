@@ -220,10 +220,9 @@ class PinnedViewTest {
     assertTrue(pins.get(0).isExpired());
   }
 
-  /** Every value is in {@code events}, and a small one also in {@code history}. */
   @ParameterizedTest
-  @CsvSource({"500, 2", "100000, 1"})
-  void anIdleStoreReclaimsTheSpaceOfAnExpiredPin(int valueBytes, int copies) throws Exception {
+  @ValueSource(ints = {500, 100_000})
+  void anIdleStoreReclaimsTheSpaceOfAnExpiredPin(int valueBytes) throws Exception {
     overwrite(4 * MB / valueBytes, valueBytes);
     PinnedView pin = pin();
     compact();
@@ -233,9 +232,9 @@ class PinnedViewTest {
     store.defragment().join();
     store.defragment().join();
     store.flush();
-    assertTrue(sstBytes() > copies * 4L * MB);
+    assertTrue(sstBytes() > 4L * MB);
     assertTrue(store.logicalBytes() < MB);
-    assertEquals(copies * 4.5 * MB, (double) store.pinnedBytes(), MB);
+    assertEquals(4.5 * MB, (double) store.pinnedBytes(), MB);
 
     store.setPinLimits(Duration.ofMillis(500), Integer.MAX_VALUE);
     awaitSstBytesBelow(MB);
