@@ -2,6 +2,7 @@ package io.tidemark.mvcc.txn;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.common.memory.MemoryBudget;
+import io.tidemark.mvcc.model.HashedKey;
 import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.KeyRangeSet;
@@ -231,28 +232,6 @@ public final class KeyOverlay implements RevisionReader {
       }
     }
     return effective;
-  }
-
-  /**
-   * A client can make the hash codes of all its keys collide. {@link HashMap} then keeps them in a
-   * tree, but only if they are comparable.
-   */
-  private record HashedKey(ByteString key) implements Comparable<HashedKey> {
-    @Override
-    public int compareTo(HashedKey other) {
-      return KeyComparator.compare(key, other.key);
-    }
-
-    // The generated methods are slow until they are compiled.
-    @Override
-    public boolean equals(@Nullable Object other) {
-      return other instanceof HashedKey hashed && key.equals(hashed.key);
-    }
-
-    @Override
-    public int hashCode() {
-      return key.hashCode();
-    }
   }
 
   /**

@@ -1,7 +1,6 @@
 package io.tidemark.watch.index;
 
-import com.google.protobuf.ByteString;
-import io.tidemark.mvcc.model.KeyComparator;
+import io.tidemark.mvcc.model.HashedKey;
 import io.tidemark.watch.model.EncodedEvent;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -18,22 +17,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class NewestEvents {
   private final Set<EncodedEvent> events = new LinkedHashSet<>();
-  private final Map<Key, EncodedEvent> puts = new HashMap<>();
-  private final Map<Key, EncodedEvent> deletes = new HashMap<>();
-
-  /** Comparable, so that a hash map stays fast if a client chooses keys with equal hash codes. */
-  private record Key(ByteString bytes) implements Comparable<Key> {
-    @Override
-    public int compareTo(Key other) {
-      return KeyComparator.compare(bytes, other.bytes);
-    }
-  }
+  private final Map<HashedKey, EncodedEvent> puts = new HashMap<>();
+  private final Map<HashedKey, EncodedEvent> deletes = new HashMap<>();
 
   /** Returns about the bytes that adding the events of the next revision would remove. */
   long supersededBytes(List<EncodedEvent> later) {
     long bytes = 0;
     for (EncodedEvent event : later) {
-      Key key = new Key(event.key());
+      HashedKey key = new HashedKey(event.key());
       bytes += size(puts.get(key)) + (event.isDelete() ? size(deletes.get(key)) : 0);
     }
     return bytes;
@@ -43,7 +34,7 @@ final class NewestEvents {
   long add(List<EncodedEvent> later) {
     long bytes = 0;
     for (EncodedEvent event : later) {
-      Key key = new Key(event.key());
+      HashedKey key = new HashedKey(event.key());
       bytes += remove(event.isDelete() ? puts.remove(key) : puts.put(key, event));
       bytes += event.isDelete() ? remove(deletes.put(key, event)) : 0;
       events.add(event);
