@@ -9,6 +9,8 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.tidemark.raftcore.metrics.PeerMetrics;
 import io.tidemark.raftcore.ratis.rpc.TermFence;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -84,6 +86,16 @@ abstract class RaftCall<Q extends MessageLite, R extends MessageLite>
   /** Lets Ratis process a request of a stream, on this thread. */
   final void forward(Q request) {
     ratis.onMessage(request);
+  }
+
+  /** Runs a handler, and sends the responses of Ratis only once it has returned. */
+  final void deferResponses(Runnable handler) {
+    responses.defer();
+    try {
+      handler.run();
+    } finally {
+      responses.sendDeferred();
+    }
   }
 
   /** Completes a unary call without Ratis. The handler throws if the log has been closed. */
@@ -186,8 +198,24 @@ abstract class RaftCall<Q extends MessageLite, R extends MessageLite>
     @GuardedBy("this")
     private boolean closed;
 
+    /** Null unless responses are being deferred. */
+    @GuardedBy("this")
+    private @Nullable List<R> deferred;
+
     Responses(ServerCall<Q, R> call) {
       super(call);
+    }
+
+    synchronized void defer() {
+      deferred = new ArrayList<>();
+    }
+
+    synchronized void sendDeferred() {
+      List<R> messages = deferred;
+      deferred = null;
+      if (messages != null) {
+        messages.forEach(this::sendMessage);
+      }
     }
 
     @Override
@@ -205,7 +233,9 @@ abstract class RaftCall<Q extends MessageLite, R extends MessageLite>
     @Override
     public synchronized void sendMessage(R message) {
       PeerMetrics.Peer recipient = peer;
-      if (!closed && recipient != null) {
+      if (deferred != null) {
+        deferred.add(message);
+      } else if (!closed && recipient != null) {
         R response = onResponse(message);
         recipient.recordSent(response.getSerializedSize());
         responded = true;
@@ -218,6 +248,7 @@ abstract class RaftCall<Q extends MessageLite, R extends MessageLite>
       if (status.getCause() != null) {
         onFailure(status.getCause());
       }
+      sendDeferred();
       if (!closed) {
         closed = true;
         super.close(status, trailers);

@@ -51,7 +51,14 @@ public record SnapshotHandler(
       recordChunk(request);
       if (!request.getSnapshotChunk().getDone()) {
         receive(request);
-      } else if (!drain.tryInstall(() -> receive(request))) {
+      } else {
+        // The leader appends as soon as it has the response, and an installation rejects appends.
+        deferResponses(() -> install(request));
+      }
+    }
+
+    private void install(InstallSnapshotRequestProto request) {
+      if (!drain.tryInstall(() -> receive(request))) {
         abort(Status.UNAVAILABLE.withDescription("the disk of the Raft log is stalled"));
       }
     }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.raftcore.LogLayout;
 import io.tidemark.raftcore.fixtures.FakeRaftPeer;
 import io.tidemark.raftcore.ratis.RatisNode;
@@ -155,6 +156,30 @@ final class ConflictingEntriesTest {
       ToyCluster.await("the snapshot", () -> disk.cluster.stateMachine(0).applied().index() == 20);
       assertEquals(21, disk.next.append(2, 21, 21).get().getMatchIndex());
       assertEquals(List.of(), List.copyOf(disk.cluster.fatalErrors));
+    }
+  }
+
+  /** The leader appends as soon as it has the response, which must not fail. */
+  @Test
+  void snapshotInstallRespondsOnlyWhenItAcceptsAppends() throws Exception {
+    CompletableFuture<Boolean> saved = new CompletableFuture<>();
+    try (StalledDisk disk = new StalledDisk(NO_ELECTION)) {
+      disk.cluster.start(0);
+      Failpoint.AFTER_SAVE_SNAPSHOT.enable(saved::join);
+      CompletableFuture<Boolean> installed =
+          CompletableFuture.supplyAsync(() ->
+              disk.next.installSnapshot(20, "sm/checkpoint-2_20/lines", "2\n20\nmembers::\nall\n"));
+      try {
+        ToyCluster.await(
+            "the snapshot", () -> disk.cluster.stateMachine(0).applied().index() == 20);
+        assertFalse(installed.isDone());
+      } finally {
+        saved.complete(true);
+        Failpoint.AFTER_SAVE_SNAPSHOT.disable();
+      }
+
+      assertTrue(installed.get());
+      assertEquals(21, disk.next.append(2, 21, 21).get().getMatchIndex());
     }
   }
 
