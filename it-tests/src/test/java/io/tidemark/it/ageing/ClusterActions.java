@@ -15,7 +15,7 @@ import io.tidemark.api.etcdserverpb.DowngradeRequest.DowngradeAction;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.MemberAddRequest;
 import io.tidemark.api.etcdserverpb.MoveLeaderRequest;
-import io.tidemark.statemachine.feature.FeatureLevel;
+import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.harness.DataDirInspector;
 import io.tidemark.tools.harness.ProcessCluster;
@@ -57,7 +57,7 @@ final class ClusterActions {
         .orThrow();
 
     DowngradeRequest.Builder hold =
-        DowngradeRequest.newBuilder().setVersion(FeatureLevel.BASELINE.release());
+        DowngradeRequest.newBuilder().setVersion(SupportedLevels.IMPLEMENTED.max().release());
     maintenance(root).downgrade(hold.setAction(DowngradeAction.ENABLE).build());
     maintenance(root).downgrade(hold.setAction(DowngradeAction.CANCEL).build());
   }

@@ -14,9 +14,11 @@ import io.tidemark.api.etcdserverpb.AuthenticateRequest;
 import io.tidemark.clusterconfig.ConfigResult;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.MemberConfigReader;
+import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.fixtures.FreePorts;
 import io.tidemark.server.EmbeddingOptions;
 import io.tidemark.server.Member;
+import io.tidemark.statemachine.feature.SupportedLevels;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,7 +50,28 @@ public final class SingleMemberCluster implements AutoCloseable {
             EmbeddingOptions.defaults()
                 .withFatalErrorHandler(SingleMemberCluster::failOnFatalError));
     member.ready().get(60, TimeUnit.SECONDS);
+    if (config.bootstrap().initialCluster().size() == 1) {
+      awaitHighestLevel(member);
+    }
     return new SingleMemberCluster(member);
+  }
+
+  /** A new cluster raises its level by itself, which must not happen in the middle of a test. */
+  private static void awaitHighestLevel(Member member) throws InterruptedException {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+    while (!member.raft().store().clusterVersion().level().equals(SupportedLevels.OF_PROCESS.max())
+        || member.raft().statusReporter().status().appliedIndex() < appliedByStore(member)) {
+      if (System.nanoTime() - deadline > 0) {
+        throw new AssertionError("the feature level was not raised");
+      }
+      Thread.sleep(1);
+    }
+  }
+
+  private static long appliedByStore(Member member) {
+    try (ReadView view = member.raft().store().view()) {
+      return view.applied().index();
+    }
   }
 
   /** Starts a member without waiting for it to become ready, which may require other members. */

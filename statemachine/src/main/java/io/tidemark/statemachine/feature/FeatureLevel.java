@@ -38,6 +38,10 @@ public record FeatureLevel(
               AdmissionValidator.MAX_NESTED_OPERATIONS,
               /* maxVisitedKeys= */ 2048));
 
+  /** The level of release 0.6. It has the commands and limits of the baseline. */
+  public static final FeatureLevel LEVEL_2 =
+      new FeatureLevel(2, "0.6", BASELINE.commandKinds(), BASELINE.limits());
+
   public FeatureLevel {
     commandKinds = Sets.immutableEnumSet(commandKinds);
   }

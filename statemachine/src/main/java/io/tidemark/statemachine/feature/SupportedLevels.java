@@ -12,7 +12,7 @@ import java.util.ServiceLoader;
 public record SupportedLevels(List<FeatureLevel> levels) {
   /** The levels that this build implements. */
   public static final SupportedLevels IMPLEMENTED =
-      new SupportedLevels(List.of(FeatureLevel.BASELINE));
+      new SupportedLevels(List.of(FeatureLevel.BASELINE, FeatureLevel.LEVEL_2));
 
   /**
    * The levels that members in this JVM support: {@link #IMPLEMENTED}, unless an upgrade test has
