@@ -95,9 +95,10 @@ restore:
   timeline: ""
   # The revision to restore, or 0 for the latest state.
   toRevision: 0
-  # The new cluster starts at least this far above every revision in the archive, with all earlier ones compacted, so
-  # that watchers notice the restore. 0 keeps the revision and the history.
-  bumpRevision: 1000000000
+  # With auto, the new cluster starts above the revisions of the archive and of earlier restores, and without history, so
+  # that watchers notice the restore. A number is the least distance from the archive's revisions, or the amount that an
+  # import adds. 0 keeps the revision and the history, and 1000000000 counts as auto.
+  bumpRevision: auto
   keySecret: ""
 
 # Recovers from quorum loss: starts one pod once with --force-new-cluster. Follow docs/operations/containers.md.
@@ -106,8 +107,9 @@ recovery:
   pod: ""
   # A word that this release has not used before, such as today's date.
   id: ""
-  # Raises the revision and ends the history, so that watchers that saw lost writes reload. 0 keeps both.
-  bumpRevision: 1000000000
+  # Raises the revision and ends the history, so that watchers that saw lost writes reload: auto, or an exact amount.
+  # 0 keeps both, and 1000000000 counts as auto.
+  bumpRevision: auto
 
 # The access to backup.url and restore.url.
 s3:

@@ -145,3 +145,13 @@ terminationMessagePolicy: FallbackToLogsOnError
       - {key: {{ quote $root.Values.auth.rootPasswordKey }}, path: password}
 {{- end }}
 {{- end }}
+
+{{/* The bumpRevision of a block of values. A billion was the default of 0.5.0, which --reuse-values keeps. */}}
+{{- define "tidemark.bumpRevision" -}}
+{{- $bump := dig "bumpRevision" "auto" . -}}
+{{- if or (eq (toString $bump) "auto") (eq (int64 $bump) 1000000000) -}}
+auto
+{{- else -}}
+{{ int64 $bump }}
+{{- end -}}
+{{- end }}

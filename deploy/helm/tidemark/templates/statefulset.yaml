@@ -86,7 +86,7 @@ spec:
             - name: HAD_CLUSTER
               valueFrom:
                 configMapKeyRef: {name: {{ $name }}, key: formed, optional: true}
-            - {name: BUMP_REVISION, value: {{ int64 (dig "bumpRevision" 1000000000 $restore) | quote }}}
+            - {name: BUMP_REVISION, value: {{ include "tidemark.bumpRevision" $restore | quote }}}
           resources: {{ toJson .Values.resources }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/etcd}
@@ -109,7 +109,7 @@ spec:
               if [ "$POD_NAME" = {{ .Values.recovery.pod }} ] && [ -z "$RECOVERED" ] && [ ! -e "$marker" ]; then
                 touch "$marker"
                 sync "$marker" /var/lib/etcd
-                exec "$@" --force-new-cluster --force-new-cluster-bump-revision={{ int64 (dig "bumpRevision" 1000000000 .Values.recovery) }}
+                exec "$@" --force-new-cluster --force-new-cluster-bump-revision={{ include "tidemark.bumpRevision" .Values.recovery }}
               fi
               exec "$@"
             - recover
@@ -156,7 +156,9 @@ spec:
             - {{ print "--restore-url=" $restore.url | quote }}
             - --restore-timeline={{ $restore.timeline }}
             - --restore-to-revision={{ int64 $restore.toRevision }}
-            - --restore-bump-revision={{ int64 (dig "bumpRevision" 1000000000 $restore) }}
+            {{- if ne (include "tidemark.bumpRevision" $restore) "auto" }}
+            - --restore-bump-revision={{ include "tidemark.bumpRevision" $restore }}
+            {{- end }}
             {{- end }}
             {{- range $kind, $archive := $archives }}
             {{- if $archive.keySecret }}

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Offline operations on snapshot files, like {@code etcdutl snapshot}: status, verify, save, and
@@ -46,9 +47,15 @@ public final class SnapshotRestore {
    * @param verifyHash whether the file must end with a valid hash of its contents
    * @param bumpRevision the amount to add to the revision
    * @param markCompacted whether to mark all revisions up to the new one as compacted
+   * @param pendingBump the bump that the cluster makes when it starts, or null for none
    */
   public record RestoreOptions(
-      Path file, List<String> flags, boolean verifyHash, long bumpRevision, boolean markCompacted) {
+      Path file,
+      List<String> flags,
+      boolean verifyHash,
+      long bumpRevision,
+      boolean markCompacted,
+      @Nullable PendingBump pendingBump) {
     public RestoreOptions {
       flags = List.copyOf(flags);
     }
@@ -135,12 +142,12 @@ public final class SnapshotRestore {
   /**
    * Restores a snapshot file for a starting member whose data directory has no member yet.
    *
-   * @param bumpRevision unless 0, is added to the revision, which is then marked as compacted
+   * @param bump the bump that the cluster makes when it starts, or null to keep the history
    */
-  public static RestoreResult restore(Path file, RaftMemberConfig member, long bumpRevision)
-      throws IOException {
+  public static RestoreResult restore(
+      Path file, RaftMemberConfig member, @Nullable PendingBump bump) throws IOException {
     return restore(
-        new RestoreOptions(file, List.of(), true, bumpRevision, bumpRevision != 0),
+        new RestoreOptions(file, List.of(), true, 0, bump != null, bump),
         member,
         (bytes, remainingBytes) -> {});
   }
@@ -161,10 +168,12 @@ public final class SnapshotRestore {
           new SnapshotRestorer.Options(
               options.bumpRevision(),
               options.markCompacted(),
+              options.pendingBump(),
               bytes -> progress.advance(bytes, remaining.addAndGet(-bytes)));
       SnapshotRestorer.Result result =
           RestoredDataDir.create(
               raftConfig,
+              changes.level(),
               (store, initialCluster, contents) ->
                   SnapshotRestorer.restore(
                       file, store, raftConfig.mvccLimits(), initialCluster, changes, contents));

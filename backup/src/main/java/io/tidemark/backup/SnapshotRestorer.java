@@ -8,12 +8,17 @@ import io.tidemark.common.log.LogPosition;
 import io.tidemark.member.bootstrap.RestoredDataDir;
 import io.tidemark.mvcc.BulkLoader;
 import io.tidemark.mvcc.model.MvccLimits;
+import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.cluster.InitialCluster;
+import io.tidemark.statemachine.feature.ClusterVersion;
+import io.tidemark.statemachine.feature.FeatureLevel;
+import io.tidemark.statemachine.stamp.ClockBump;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.function.LongConsumer;
 import java.util.zip.Checksum;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates the initial store of a new cluster from a snapshot file, like {@code etcdutl snapshot
@@ -30,13 +35,23 @@ final class SnapshotRestorer {
    *     that clients of the old cluster may have seen; 0 for none
    * @param markCompacted whether to mark the new revision as compacted, which forces watchers of
    *     the old cluster to resynchronize
+   * @param pendingBump the bump that the cluster makes when it starts, or null for none
    * @param onRestored receives the size in bytes of each entry that has been restored
    */
-  record Options(long bumpRevision, boolean markCompacted, LongConsumer onRestored) {
+  record Options(
+      long bumpRevision,
+      boolean markCompacted,
+      @Nullable PendingBump pendingBump,
+      LongConsumer onRestored) {
     Options {
       if (bumpRevision < 0) {
         throw new IllegalArgumentException("the revision bump must not be negative");
       }
+    }
+
+    /** Returns the feature level of the restored store. */
+    FeatureLevel level() {
+      return pendingBump == null ? FeatureLevel.BASELINE : FeatureLevel.LEVEL_2;
     }
   }
 
@@ -76,6 +91,13 @@ final class SnapshotRestorer {
               contents.update(value.asReadOnlyByteBuffer());
             }
           });
+      PendingBump bump = options.pendingBump();
+      if (bump != null) {
+        loader.tablePut(SystemTable.META, ClockBump.KEY, bump.rule().encode());
+        loader.tablePut(
+            SystemTable.META, ClusterVersion.LEVEL_KEY, options.level().toRequest().toByteString());
+        contents.update(bump.rule().encode().asReadOnlyByteBuffer());
+      }
       RestoredDataDir.finishStore(loader, initialCluster, revision);
     }
     return new Result(revision, compactRevision);

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Checks that restoring a backup reproduces the store. */
 class BackupRestoreTest {
   private static final SnapshotRestorer.Options SAME_REVISIONS =
-      new SnapshotRestorer.Options(0, false, bytes -> {});
+      new SnapshotRestorer.Options(0, false, null, bytes -> {});
 
   @TempDir Path directory;
 
@@ -113,7 +113,7 @@ class BackupRestoreTest {
     }
     assertEquals(stamps, restoredStamps("b", SAME_REVISIONS));
     assertEquals(
-        List.of(), restoredStamps("c", new SnapshotRestorer.Options(100, true, bytes -> {})));
+        List.of(), restoredStamps("c", new SnapshotRestorer.Options(100, true, null, bytes -> {})));
   }
 
   private List<RevisionStamp> restoredStamps(String name, SnapshotRestorer.Options options)
@@ -237,7 +237,7 @@ class BackupRestoreTest {
         restore(
             directory.resolve("f"),
             directory.resolve("b"),
-            new SnapshotRestorer.Options(1_000, true, bytes -> {})));
+            new SnapshotRestorer.Options(1_000, true, null, bytes -> {})));
     try (MvccStore bumped = open(directory.resolve("b"))) {
       assertEquals(1_005, bumped.revision());
       assertEquals(1_005, bumped.compactRevision());

@@ -2,6 +2,9 @@ package io.tidemark.clusterconfig;
 
 import io.tidemark.clusterconfig.model.BackupConfig;
 import io.tidemark.clusterconfig.model.RestoreConfig;
+import io.tidemark.clusterconfig.model.RevisionBump;
+import io.tidemark.clusterconfig.types.GoInteger;
+import java.math.BigInteger;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
@@ -13,9 +16,23 @@ import org.jspecify.annotations.Nullable;
  */
 final class ArchiveConfigReader {
   /** Leaves room for many restores within the 18 digits of a revision in an archive. */
-  static final long MAX_BUMP_REVISION = 1_000_000_000_000_000L;
+  private static final long MAX_BUMP_REVISION = 1_000_000_000_000_000L;
 
   private ArchiveConfigReader() {}
+
+  /** Reads a flag whose value is {@code auto} or a number of revisions. */
+  static RevisionBump revisionBump(FlagValues flags, String name) {
+    String text = flags.string(name);
+    if (text.equals("auto")) {
+      return new RevisionBump.Auto();
+    }
+    BigInteger amount = GoInteger.parse(text).orElse(BigInteger.ONE.negate());
+    if (amount.signum() < 0 || amount.compareTo(BigInteger.valueOf(MAX_BUMP_REVISION)) > 0) {
+      flags.addInvalidValue(name, "give auto, or a whole number from 0 to " + MAX_BUMP_REVISION);
+      return RevisionBump.NONE;
+    }
+    return new RevisionBump.Amount(amount.longValue());
+  }
 
   /** Returns null if the continuous backup is disabled. */
   static @Nullable BackupConfig backup(FlagValues flags) {
@@ -43,7 +60,7 @@ final class ArchiveConfigReader {
         keyFile(flags, "restore-key-file"),
         timeline.isEmpty() ? null : timeline,
         flags.longInRange("restore-to-revision", 0, Long.MAX_VALUE),
-        flags.longInRange("restore-bump-revision", 0, MAX_BUMP_REVISION));
+        revisionBump(flags, "restore-bump-revision"));
   }
 
   /** Checks the syntax here, because the exception of {@link URI} repeats any credentials. */

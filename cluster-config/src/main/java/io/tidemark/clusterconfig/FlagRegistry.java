@@ -3,7 +3,6 @@ package io.tidemark.clusterconfig;
 import io.tidemark.clusterconfig.Flag.Kind;
 import io.tidemark.clusterconfig.Flag.Support;
 import io.tidemark.clusterconfig.model.MemberLimits;
-import io.tidemark.clusterconfig.model.RestoreConfig;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -206,7 +205,8 @@ final class FlagRegistry {
         "force-new-cluster-bump-revision",
         "0",
         "With --force-new-cluster, raise the revision by this amount and mark the earlier revisions"
-            + " as compacted, so that watchers reload. Given together on the command line, both"
+            + " as compacted, so that watchers reload. The value auto raises it above the revisions of"
+            + " earlier recoveries too. Given together on the command line, both"
             + " also apply with --config-file. Not an etcd flag.");
   }
 
@@ -621,8 +621,8 @@ final class FlagRegistry {
         "Revision to restore from --restore-url, or 0 for the latest state. Not an etcd flag.");
     integerFlag(
         "restore-bump-revision",
-        Long.toString(RestoreConfig.DEFAULT_BUMP_REVISION),
-        "Start at least this far above every revision in --restore-url, and mark the earlier revisions as compacted. 0 keeps the revision and the history. Not an etcd flag.");
+        "auto",
+        "With auto, start above every revision in --restore-url and above those of earlier restores, and mark the earlier revisions as compacted. A number is the least distance from the revisions in the archive. 0 keeps the revision and the history. Not an etcd flag.");
     textFlag(
         "restore-key-file",
         "",

@@ -213,8 +213,7 @@ final class MemberConfigFactory {
         flags.bool("read-replica"),
         flags.string("instance-id"),
         flags.bool("force-new-cluster"),
-        flags.longInRange(
-            "force-new-cluster-bump-revision", 0, ArchiveConfigReader.MAX_BUMP_REVISION),
+        ArchiveConfigReader.revisionBump(flags, "force-new-cluster-bump-revision"),
         flags.string("discovery-srv"),
         flags.string("discovery-srv-name"));
   }

@@ -13,6 +13,7 @@ import io.tidemark.clusterconfig.model.MemberLimits;
 import io.tidemark.clusterconfig.model.MemberUrls;
 import io.tidemark.clusterconfig.model.RaftConfig;
 import io.tidemark.clusterconfig.model.RestoreConfig;
+import io.tidemark.clusterconfig.model.RevisionBump;
 import io.tidemark.clusterconfig.model.SecurityConfig;
 import io.tidemark.clusterconfig.model.TlsInfo;
 import io.tidemark.clusterconfig.tls.TlsConfig;
@@ -34,7 +35,19 @@ class MemberConfigReaderTest {
   @Test
   void aRestoreBumpsTheRevisionByDefault() {
     RestoreConfig restore = ConfigTestUtils.config("--restore-url=/archive").restore();
-    assertEquals(1_000_000_000L, Objects.requireNonNull(restore).bumpRevision());
+    assertEquals(new RevisionBump.Auto(), Objects.requireNonNull(restore).bumpRevision());
+  }
+
+  @Test
+  void aRecoveryBumpsByAnAmountOrByTheClock() {
+    Map.of("auto", new RevisionBump.Auto(), "7", new RevisionBump.Amount(7))
+        .forEach((text, expected) ->
+            assertEquals(
+                expected,
+                ConfigTestUtils.config(
+                        "--force-new-cluster", "--force-new-cluster-bump-revision=" + text)
+                    .bootstrap()
+                    .bumpRevision()));
   }
 
   @Test
@@ -58,7 +71,7 @@ class MemberConfigReaderTest {
             false,
             "",
             false,
-            0,
+            RevisionBump.NONE,
             "",
             ""),
         config.bootstrap());

@@ -30,12 +30,14 @@ import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.lease.LeaseTable;
 import io.tidemark.statemachine.lease.LeaseTxn;
+import io.tidemark.statemachine.stamp.ClockBump;
 import io.tidemark.statemachine.stamp.LogDigest;
 import io.tidemark.statemachine.stamp.StampRecorder;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies committed Raft log entries to an MVCC store, like the apply path of etcd's {@code
@@ -66,6 +68,7 @@ public final class EntryApplier {
   private final LeaseTable leases;
   private LogDigest digest;
   private boolean needsBootstrap;
+  private @Nullable ClockBump pendingBump;
 
   /**
    * Creates a state machine. Blocks while loading users, roles, alarms and leases.
@@ -110,6 +113,7 @@ public final class EntryApplier {
       this.activeAlarms = ActiveAlarms.load(view);
       this.deduplicator = ProposalDeduplicator.load(view);
       this.digest = LogDigest.load(view);
+      this.pendingBump = ClockBump.load(view);
     }
     this.leases = LeaseTable.load(store);
     this.needsBootstrap = store.applied().equals(LogPosition.INITIAL);
@@ -144,6 +148,9 @@ public final class EntryApplier {
     AppliedEntry attempt = tryApply(term, index, entry, revision);
     if (store.applied().index() >= index) {
       return true;
+    }
+    if (attempt.results().isEmpty()) {
+      return false; // the entry bumps the revision before its first command
     }
     List<ByteString> commands =
         EntryCodec.decode(entry).commands().stream()
@@ -180,6 +187,7 @@ public final class EntryApplier {
     try (WriteTxn txn = store.begin(term, index, limits.maxSupersededBytes())) {
       bootstrapIfNeeded(txn);
       long timeMillis = EntryCodec.peekTimeMillis(entry) == 0 ? 0 : nextDigest.timeMillis();
+      long bumpedTo = bumpIfPending(txn, timeMillis);
 
       AuthApplier auth = new AuthApplier(txn, term, index, authStore.state());
       AlarmApplier alarmApplier = new AlarmApplier(txn, activeAlarms);
@@ -209,9 +217,25 @@ public final class EntryApplier {
       activeAlarms = alarmApplier.alarms();
       clusterVersion = versionApplier.version();
       needsBootstrap = false;
-      return new AppliedEntry(
-          id, results, batches, applier.compactRevision(), leaseTxn.publish(), membersChanged);
+      pendingBump = bumpedTo == 0 ? pendingBump : null;
+      long compacted = Math.max(bumpedTo, applier.compactRevision());
+      return new AppliedEntry(id, results, batches, compacted, leaseTxn.publish(), membersChanged);
     }
+  }
+
+  /**
+   * Makes the bump that a restore has left to the cluster, and returns the new revision, or else 0.
+   * No client sees the store before, because a member serves only after it has applied the entry
+   * that publishes it, which has a time.
+   */
+  private long bumpIfPending(WriteTxn txn, long timeMillis) {
+    if (pendingBump == null || timeMillis == 0) {
+      return 0;
+    }
+    txn.skipTo(pendingBump.target(txn.revision(), timeMillis));
+    txn.compact(txn.revision());
+    txn.tableDelete(SystemTable.META, ClockBump.KEY);
+    return txn.revision();
   }
 
   private void storeDigest(WriteTxn txn, LogDigest next) {

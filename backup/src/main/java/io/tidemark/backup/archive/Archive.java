@@ -1,10 +1,13 @@
 package io.tidemark.backup.archive;
 
+import io.tidemark.backup.PendingBump;
 import io.tidemark.backup.archive.ArchiveObject.Kind;
 import io.tidemark.backup.bbolt.CorruptFileException;
 import io.tidemark.backup.storage.ObjectStore;
+import io.tidemark.clusterconfig.model.RevisionBump;
 import io.tidemark.common.io.FastGzipOutputStream;
 import io.tidemark.statemachine.command.EntryFormatException;
+import io.tidemark.statemachine.stamp.ClockBump;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
@@ -83,12 +86,30 @@ public final class Archive implements Closeable {
   }
 
   /**
-   * Returns a revision at which a restored cluster can start: a multiple of {@code margin} that
-   * exceeds every revision in the archive by more than that. Clients may have seen any timeline,
-   * such as that of an earlier restore. Rounding lets members agree although the old cluster is
-   * still running.
+   * Returns the bump that takes a restored cluster above every revision in the archive, or null to
+   * keep the revision. Clients may have seen any timeline, such as that of an earlier restore.
+   * Rounding lets members agree although the old cluster is still running.
    */
-  public long unusedRevision(long margin) throws IOException {
+  public @Nullable PendingBump bumpFor(RevisionBump requested) throws IOException {
+    long margin =
+        switch (requested) {
+          case RevisionBump.Auto _ -> ClockBump.MARGIN;
+          case RevisionBump.Amount(long revisions) -> revisions;
+        };
+    if (margin == 0) {
+      return null;
+    }
+    long highest = highestRevision();
+    long rounded = highest / margin * margin;
+    long unused = rounded + 2 * margin;
+    // The clock needs no margin, and an archive that is behind it stays so.
+    boolean clockSuffices =
+        requested instanceof RevisionBump.Auto
+            && highest < ClockBump.revisionAt(System.currentTimeMillis());
+    return new PendingBump(new ClockBump(clockSuffices ? rounded : unused, unused));
+  }
+
+  private long highestRevision() throws IOException {
     long revision = 0;
     for (String timeline : timelines()) {
       Catalog catalog = new Catalog(this, timeline);
@@ -100,7 +121,7 @@ public final class Archive implements Closeable {
               .mapToLong(ArchiveObject::revision)
               .reduce(revision, Math::max);
     }
-    return (revision / margin + 2) * margin;
+    return revision;
   }
 
   /** Returns the ID of one of a cluster's timelines in the archive, which are numbered from 1. */

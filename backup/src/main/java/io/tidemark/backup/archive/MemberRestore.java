@@ -1,5 +1,6 @@
 package io.tidemark.backup.archive;
 
+import io.tidemark.backup.PendingBump;
 import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.clusterconfig.model.RestoreConfig;
 import io.tidemark.member.config.RaftMemberConfig;
@@ -7,6 +8,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,8 +36,8 @@ public final class MemberRestore {
   /** Objects that are uploaded after the point was chosen must not change it. */
   private final long lastIndex;
 
-  /** The revision at which the new cluster starts, or 0 to keep the restored one. */
-  private final long newRevision;
+  /** Null keeps the restored revision. */
+  private final @Nullable PendingBump bump;
 
   private MemberRestore(RestoreConfig config, Archive archive) throws IOException {
     this.config = config;
@@ -46,8 +48,7 @@ public final class MemberRestore {
     RestorePlan plan = RestorePlan.find(archive, catalog, point, WARNINGS);
     this.stateId = plan.stateId();
     this.lastIndex = plan.chain().end().lastIndex();
-    long step = config.bumpRevision();
-    this.newRevision = step == 0 ? 0 : archive.unusedRevision(step);
+    this.bump = archive.bumpFor(config.bumpRevision());
   }
 
   /** Lists the archive, and chooses the point to restore. */
@@ -61,7 +62,8 @@ public final class MemberRestore {
 
   /** Returns the configuration of a member that tells its peers which state it restores. */
   public RaftMemberConfig withOrigin(RaftMemberConfig member) {
-    return member.withDirectory(member.directory().restoredFrom(31 * stateId + newRevision));
+    long bumpId = bump == null ? 0 : 31 * bump.rule().known() + bump.rule().fallback();
+    return member.withDirectory(member.directory().restoredFrom(31 * stateId + bumpId));
   }
 
   /** Creates the data directory. Blocks for as long as that takes. */
@@ -82,12 +84,8 @@ public final class MemberRestore {
                 + point
                 + " is damaged, so the members could restore different states; delete it from the archive, or restore a snapshot file");
       }
-      long bump = newRevision == 0 ? 0 : newRevision - result.revision();
-      LOG.atInfo()
-          .addKeyValue("revision", result.revision())
-          .addKeyValue(
-              "new-revision", SnapshotRestore.restore(result.file(), member, bump).revision())
-          .log("restored from the archive");
+      SnapshotRestore.restore(result.file(), member, bump);
+      LOG.atInfo().addKeyValue("revision", result.revision()).log("restored from the archive");
     }
   }
 }

@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
  * @param readReplica whether this member joins as a read replica; requires {@code autopilot}
  * @param instanceId identifies the pod that runs this member; empty for none
  * @param forceNewCluster whether to restart as a single-member cluster, keeping the data
- * @param bumpRevision the amount by which {@code forceNewCluster} raises the revision
+ * @param bumpRevision how far {@code forceNewCluster} raises the revision
  * @param srvDomain the DNS domain whose SRV records list the initial cluster; empty for none
  * @param srvName the suffix of the service name in those records; empty for none
  */
@@ -37,7 +37,7 @@ public record BootstrapConfig(
     boolean readReplica,
     String instanceId,
     boolean forceNewCluster,
-    long bumpRevision,
+    RevisionBump bumpRevision,
     String srvDomain,
     String srvName) {
   public BootstrapConfig {

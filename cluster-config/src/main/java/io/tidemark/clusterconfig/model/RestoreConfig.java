@@ -10,15 +10,12 @@ import org.jspecify.annotations.Nullable;
  * @param keyFile the decryption keys, or null
  * @param timeline the ID of a timeline in the archive, or null for the only one
  * @param revision the revision to restore, or 0 for the latest state
- * @param bumpRevision the least amount by which the new cluster's revision exceeds all revisions in
- *     the archive, or 0 to keep the revision and the history
+ * @param bumpRevision how far, at least, the new cluster's revision exceeds all revisions in the
+ *     archive
  */
 public record RestoreConfig(
     String url,
     @Nullable Path keyFile,
     @Nullable String timeline,
     long revision,
-    long bumpRevision) {
-  /** More revisions than a cluster creates between its last backup and its loss. */
-  public static final long DEFAULT_BUMP_REVISION = 1_000_000_000;
-}
+    RevisionBump bumpRevision) {}

@@ -11,15 +11,18 @@ import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseTimeToLiveRequest;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.PutResponse;
+import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.it.backup.ArchiveFixture.Hash;
 import io.tidemark.it.backup.ArchiveFixture.Range;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.TidemarkctlRunner;
 import io.tidemark.tools.client.MemberClient;
+import io.tidemark.tools.client.WatchProbe;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.Directories;
 import io.tidemark.tools.process.ExternalCommand.Result;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -145,13 +148,47 @@ final class ContinuousBackupIT {
     assertEquals(0, verify.exitCode(), verify::describe);
   }
 
+  /** The archive has a cluster that was restored just now, and learns nothing of the later ones. */
   @Test
-  void dataDirectoryStartsAboveEveryArchivedRevision() {
-    Result restored =
-        archive.run("restore", "--to-revision=2", "--data-dir=" + directory.resolve("bumped"));
-    assertTrue(
-        restored.out().contains("revision 2000000000 (compacted up to 2000000000)"),
-        restored::describe);
+  void eachRestoreOfOneArchiveStartsAboveTheEarlierOnes() throws IOException {
+    ArchiveFixture copy = copyArchive("repeated");
+    String timeline = "--timeline=" + copy.ranges().get(0).timeline();
+    ProcessCluster archived =
+        CLUSTERS.startEmbedded(
+            ClusterSpec.of(1)
+                .flags(copy.memberFlags())
+                .flags("--restore-url=" + copy.url(), "--restore-key-file=" + copy.keyFile()));
+    long seen = archived.client(0).get("k").orThrow().getHeader().getRevision();
+    copy.awaitRevision(seen);
+    archived.kill(0);
+
+    ProcessCluster cluster = CLUSTERS.startEmbedded(ClusterSpec.of(3));
+    for (int round = 0; round < 2; round++) {
+      cluster.all().forEach(cluster::kill);
+      for (int member : cluster.all()) {
+        Directories.deleteRecursively(cluster.member(member).spec().dataDir());
+        List<String> flags = new ArrayList<>(cluster.member(member).spec().initialClusterFlags());
+        flags.addAll(List.of(timeline, "--to-revision=2"));
+        Result restored = copy.run("restore", flags.toArray(String[]::new));
+        assertTrue(restored.out().contains("revision 2 (bumped when"), restored::describe);
+      }
+      cluster.restartAll(cluster.all());
+      long start = cluster.client(0).get("leased").orThrow().getHeader().getRevision();
+      for (MemberClient client : cluster.clients()) {
+        try (WatchProbe resumed = client.watch()) {
+          resumed.create("k", "", seen + 1);
+          assertEquals(
+              start, resumed.await("the end", WatchResponse::getCanceled).getCompactRevision());
+        }
+      }
+      try (WatchProbe watch = cluster.client(1).watch()) {
+        watch.create("k", "", 0).awaitCreated(0);
+        seen = cluster.client(2).put("k", "new").orThrow().getHeader().getRevision();
+        assertEquals(start + 1, seen);
+        assertEquals(seen, watch.awaitEvents(0, 1).getFirst().getKv().getModRevision());
+      }
+    }
+    cluster.all().forEach(cluster::kill);
   }
 
   @Test
@@ -166,6 +203,7 @@ final class ContinuousBackupIT {
 
     Result forced = archive.run("restore", "--latest", "--output=" + file, "--force");
     assertEquals(0, forced.exitCode(), forced::describe);
+    assertTrue(forced.err().contains("with --bump-revision auto "), forced::describe);
     assertEquals(latest.revision(), SnapshotRestore.status(file).revision());
   }
 
@@ -212,13 +250,19 @@ final class ContinuousBackupIT {
             .flags("--restore-url=" + copy.url(), "--restore-key-file=" + copy.keyFile());
     String timeline = copy.ranges().get(0).timeline();
     // The second restore must also exceed the revisions of the first.
-    for (long revision : new long[] {2_000_000_000L, 4_000_000_000L}) {
+    long seen = latest.revision();
+    for (int round = 0; round < 2; round++) {
       ProcessCluster cluster = CLUSTERS.startEmbedded(spec);
       assertEquals("alice\nbob\n", ctl(cluster, "user", "list").out());
       Hash hash = Hash.of(cluster.client(0).hashKv(0).orThrow());
-      assertEquals(List.of(revision, revision), List.of(hash.revision(), hash.compactRevision()));
-      copy.awaitRevision(revision);
+      assertTrue(hash.revision() > seen, hash::toString);
+      assertEquals(hash.revision(), hash.compactRevision());
+      seen = cluster.client(0).put("k", "new").orThrow().getHeader().getRevision();
+      Hash written = Hash.of(cluster.client(0).hashKv(0).orThrow());
+      copy.awaitRevision(seen);
       cluster.kill(0);
+      String own = "--timeline=" + copy.ranges().getLast().timeline();
+      assertEquals(written, copy.restoreAndHash(own, "--latest"));
       spec =
           spec.flags(
               "--restore-timeline=" + timeline, "--restore-to-revision=" + latest.revision());

@@ -11,11 +11,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
 import io.tidemark.backup.archive.Archive;
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.it.backup.S3Server;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.RequiresEtcd37;
+import io.tidemark.statemachine.stamp.ClockBump;
 import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.EtcdBinaries;
 import io.tidemark.tools.process.ExternalCommand;
@@ -146,8 +148,7 @@ final class HelmChartIT {
         List.of(
             "--restore-url=s3://b/p",
             "--restore-timeline=0012e3",
-            "--restore-to-revision=12345678901",
-            "--restore-bump-revision=1000000000"),
+            "--restore-to-revision=12345678901"),
         Commands.strings(pod, "containers.0.command").stream()
             .filter(flag -> flag.matches("--(backup|restore).*"))
             .toList());
@@ -320,10 +321,14 @@ final class HelmChartIT {
 
     release.apply(values + ",replicas=0");
     IntStream.range(0, 3).forEach(release::deleteVolume);
+    long beforeRestore = System.currentTimeMillis();
     release.apply(values + "," + RESTORE + timeline);
     assertEquals("key\nkept\n", run(asRoot("get", "key", FIRST_POD)));
-    run(asRoot("put", "key", "new", FIRST_POD));
-    awaitArchived(archive, 1, 2_000_000_001);
+    JsonElement put =
+        JsonParser.parseString(run(asRoot("put", "key", "new", "-w", "json", FIRST_POD)));
+    long revision = Commands.at(put, "header.revision").getAsLong();
+    assertTrue(revision > ClockBump.revisionAt(beforeRestore), put::toString);
+    awaitArchived(archive, 1, revision);
 
     // The restore flags are still set, but a member that joins ignores them.
     loseVolume(0);

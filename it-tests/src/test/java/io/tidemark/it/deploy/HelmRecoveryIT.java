@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.RequiresEtcd37;
+import io.tidemark.statemachine.stamp.ClockBump;
 import io.tidemark.testkit.pki.TestCertificateAuthority;
 import io.tidemark.tools.process.EtcdBinaries;
 import io.tidemark.tools.process.ExternalCommand;
@@ -154,12 +155,14 @@ final class HelmRecoveryIT {
     release.apply("replicas=0");
     release.deleteVolume(0);
     release.deleteVolume(2);
+    long lowest = ClockBump.revisionAt(System.currentTimeMillis());
     release.applyWithoutWaiting("recovery.pod=db-tidemark-1,recovery.id=first");
     release.awaitReady();
     Set<String> ids = memberIds(3);
     assertValue("kept", 3);
     String fields = run(etcdctl(0, "get", "key", "-w", "fields"));
-    assertTrue(fields.contains("\"Revision\" : 1000000002"), fields);
+    long revision = Long.parseLong(fields.replaceFirst("(?s).*?\"Revision\" : (\\d+).*", "$1"));
+    assertTrue(revision >= lowest, fields);
 
     // Before the record job has run, only the file on the volume prevents a second recovery.
     release.restartContainer(1);

@@ -289,7 +289,7 @@ final class KubeadmIT {
           "--name=" + node.host.name(),
           "--initial-cluster=" + members,
           "--initial-advertise-peer-urls=" + node.url(2380),
-          "--bump-revision=1000000000",
+          "--bump-revision=auto",
           "--mark-compacted");
     }
     nodes.forEach(KubeadmNode::startPods);

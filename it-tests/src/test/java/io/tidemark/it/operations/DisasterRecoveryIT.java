@@ -12,6 +12,7 @@ import io.tidemark.api.etcdserverpb.PutResponse;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.it.support.ClustersExtension;
+import io.tidemark.statemachine.stamp.ClockBump;
 import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.harness.ReplicaStates;
@@ -215,18 +216,22 @@ class DisasterRecoveryIT {
         "data-dir:\t%s\t# comment\r\nlisten-client-urls: %s\r\nadvertise-client-urls: %2$s\r\nlisten-peer-urls: %s\r\ninitial-advertise-peer-urls: %3$s\r\n"
             .formatted(spec.dataDir(), spec.clientUrl(), spec.peerUrl());
     Path file = Files.writeString(spec.home().resolve("etcd.yml"), yaml, StandardCharsets.UTF_16);
+    long lowest = ClockBump.revisionAt(System.currentTimeMillis());
     assertSucceeds(
         ExternalCommand.of(Product.script("recover").toString(), "--config-file=" + file));
 
     cluster.restart(0);
     RangeResponse read = cluster.client(0).get("key").orThrow();
     assertEquals("value", read.getKvs(0).getValue().toStringUtf8());
-    assertEquals(1_000_000_002, read.getHeader().getRevision());
+    long revision = read.getHeader().getRevision();
+    // A recovery from another member can then only start higher.
+    long highest = ClockBump.revisionAt(System.currentTimeMillis());
+    assertTrue(lowest <= revision && revision < highest, read::toString);
     Result resumed =
         ctl("--endpoints=" + cluster.endpoint(0), "watch", "key", "--rev=4").run(TIMEOUT);
     assertTrue(resumed.err().contains("has been compacted"), resumed::describe);
     assertEquals(
-        1_000_000_003, cluster.client(0).put("key", "new").orThrow().getHeader().getRevision());
+        revision + 1, cluster.client(0).put("key", "new").orThrow().getHeader().getRevision());
   }
 
   /** Recovering an empty data directory would otherwise bootstrap an empty cluster. */
@@ -275,6 +280,17 @@ class DisasterRecoveryIT {
     assertEquals(
         revision + 1_000_001,
         lost.client(0).put("key", "next").orThrow().getHeader().getRevision());
+
+    lost.kill(0);
+    Directories.deleteRecursively(lost.member(0).spec().dataDir());
+    assertSucceeds(
+        ctl("snapshot", "restore", file.toString(), "--bump-revision=auto")
+            .withArgs(lost.member(0).spec().initialClusterFlags().toArray(String[]::new)));
+    long lowest = ClockBump.revisionAt(System.currentTimeMillis());
+    lost.restart(0);
+    long bumped = lost.client(0).get("key").orThrow().getHeader().getRevision();
+    assertTrue(bumped >= lowest, () -> bumped + " is below " + lowest);
+    assertFalse(ReplicaStates.isReadableLocally(lost.client(0), bumped - 1));
   }
 
   private static List<Integer> runningMembers(ProcessCluster cluster) {

@@ -116,7 +116,7 @@ public final class TidemarkCluster implements AutoCloseable {
       SnapshotRestore.status(snapshot); // verifies the hash, which a database file does not have
       for (TidemarkMember member : members()) {
         SnapshotRestore.restore(
-            new SnapshotRestore.RestoreOptions(snapshot, member.flags(), false, 0, false));
+            new SnapshotRestore.RestoreOptions(snapshot, member.flags(), false, 0, false, null));
       }
     } catch (IOException e) {
       throw new UncheckedIOException("failed to restore " + snapshot + ": " + e.getMessage(), e);

@@ -59,11 +59,18 @@ public final class MemberStateMachine implements ReplicatedStateMachine {
 
   private void applyAndNotify(long term, long index, ByteString bytes) {
     long startNanos = System.nanoTime();
+    long revisionBefore = store.revision();
     AppliedEntry entry = store.apply(term, index, bytes);
     Failpoint.AFTER_APPLY_ENTRY.hit();
     long endNanos = System.nanoTime();
 
-    if (!entry.batches().isEmpty()) {
+    if (store.revision() > revisionBefore + entry.batches().size()) {
+      // The first entry after a restore has skipped revisions, and notify needs consecutive ones.
+      watchableStore.restore();
+      LOG.atInfo()
+          .addKeyValue("revision", entry.compactRevision())
+          .log("bumped the revision of the restored store");
+    } else if (!entry.batches().isEmpty()) {
       watchableStore.notify(entry.batches());
     }
     for (ApplyListener listener : listeners) {

@@ -4,6 +4,7 @@ import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.api.peerpb.JoinRequest;
 import io.tidemark.api.peerpb.JoinResponse;
+import io.tidemark.clusterconfig.model.RevisionBump;
 import io.tidemark.common.io.DurableFiles;
 import io.tidemark.member.config.AutopilotConfig;
 import io.tidemark.member.config.DirectoryIdentity;
@@ -79,8 +80,7 @@ public final class ClusterBootstrap implements AutoCloseable {
    *     its IDs are computed as for a new cluster
    * @param mode how the member finds its cluster at its first start
    * @param force whether {@code --force-new-cluster} is set; it has no effect on an empty directory
-   * @param bumpRevision unless 0, is added to the revision of a forced member, which is then marked
-   *     as compacted
+   * @param bumpRevision how far a forced member raises its revision
    * @param addressMapper maps peer addresses to the addresses to dial
    * @throws IOException if the member cannot start; the message is etcd's where etcd has one
    */
@@ -88,7 +88,7 @@ public final class ClusterBootstrap implements AutoCloseable {
       RaftMemberConfig flags,
       StartupMode mode,
       boolean force,
-      long bumpRevision,
+      RevisionBump bumpRevision,
       PeerAddressMapper addressMapper)
       throws IOException {
     try (ClusterBootstrap bootstrap =
@@ -115,7 +115,7 @@ public final class ClusterBootstrap implements AutoCloseable {
     }
   }
 
-  private RaftMemberConfig run(long bumpRevision) throws IOException {
+  private RaftMemberConfig run(RevisionBump bumpRevision) throws IOException {
     PeerResponses peers = PeerResponses.NONE;
     while (true) {
       StartupDecision decision = policy.decide(metadata, peers, null);

@@ -1,6 +1,7 @@
 package io.tidemark.member.bootstrap;
 
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.clusterconfig.model.RevisionBump;
 import io.tidemark.common.log.LogPosition;
 import io.tidemark.member.config.DirectoryIdentity;
 import io.tidemark.member.config.RaftMemberConfig;
@@ -14,6 +15,7 @@ import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.node.OfflineLog;
 import io.tidemark.raftcore.transport.PeerTransport;
 import io.tidemark.statemachine.cluster.MemberTable;
+import io.tidemark.statemachine.stamp.ClockBump;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -42,11 +44,12 @@ final class ForceNewCluster {
    *
    * @param flags the configuration from the flags
    * @param metadata the record of the directory, which holds a member
-   * @param bumpRevision unless 0, is added to the revision, which is then marked as compacted
+   * @param bumpRevision how far to raise the revision, which is then marked as compacted
    * @return the configuration to start with
    * @throws IOException if the member is running or was removed, or if its files are unusable
    */
-  static RaftMemberConfig apply(RaftMemberConfig flags, MemberMetadata metadata, long bumpRevision)
+  static RaftMemberConfig apply(
+      RaftMemberConfig flags, MemberMetadata metadata, RevisionBump bumpRevision)
       throws IOException {
     Path directory = flags.memberDirectory();
     RaftMemberConfig stored = metadata.override(flags);
@@ -92,7 +95,7 @@ final class ForceNewCluster {
       RaftMemberConfig stored,
       RaftMemberConfig config,
       LocalReplica replica,
-      long bumpRevision)
+      RevisionBump bumpRevision)
       throws IOException {
     try {
       try (ReadView view = replica.view()) {
@@ -119,7 +122,10 @@ final class ForceNewCluster {
       log.deleteHistory();
       // Use at least term 1 and index 1, so that the position differs from that of a new store.
       replica.forceNewCluster(
-          Math.max(1, last.term()), Math.max(1, last.index() + 1), self, bumpRevision);
+          Math.max(1, last.term()),
+          Math.max(1, last.index() + 1),
+          self,
+          amount(bumpRevision, replica.revision()));
       LOG.warn(
           "{}: forced a new single-member cluster; applied {} more log entries, removed"
               + " members: {}",
@@ -135,6 +141,15 @@ final class ForceNewCluster {
     } finally {
       replica.close();
     }
+  }
+
+  /** This member is alone, so it needs no agreement on the time. */
+  private static long amount(RevisionBump bump, long revision) {
+    return switch (bump) {
+      case RevisionBump.Auto _ ->
+          ClockBump.DEFAULT.target(revision, System.currentTimeMillis()) - revision;
+      case RevisionBump.Amount(long revisions) -> revisions;
+    };
   }
 
   private static DirectoryIdentity fork(RaftMemberConfig stored, List<Member> members) {

@@ -17,6 +17,7 @@ import io.tidemark.mvcc.model.StorageException;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.cluster.InitialCluster;
 import io.tidemark.statemachine.cluster.MemberTable;
+import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.lease.LeaseSchema;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -66,10 +67,12 @@ public final class RestoredDataDir {
   /**
    * Creates the member directory atomically. Discards the files of an interrupted earlier attempt.
    *
+   * @param level the feature level of the store, which releases without it must refuse
    * @return the loader's result
    * @throws IOException if the data directory already holds a member, or the loader fails
    */
-  public static <T> T create(RaftMemberConfig config, StoreLoader<T> loader) throws IOException {
+  public static <T> T create(RaftMemberConfig config, FeatureLevel level, StoreLoader<T> loader)
+      throws IOException {
     Path data = config.dataDirectory();
     Path member = data.resolve("member");
     if (MetadataFile.read(member).filter(MemberMetadata::hasMember).isPresent()) {
@@ -92,6 +95,7 @@ public final class RestoredDataDir {
     MetadataFile.write(
         staging,
         MemberMetadata.of(config)
+            .withLevel(level)
             .withDirectory(
                 directory.origin() != 0 ? directory : directory.restoredFrom(contents.getValue())));
     EtcdPlaceholders.create(staging);

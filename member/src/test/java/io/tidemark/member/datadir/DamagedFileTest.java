@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.codahale.metrics.MetricRegistry;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.PutRequest;
+import io.tidemark.clusterconfig.model.RevisionBump;
 import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.RaftMember;
 import io.tidemark.member.bootstrap.ClusterBootstrap;
@@ -31,6 +32,7 @@ import io.tidemark.raftcore.fixtures.FreePorts;
 import io.tidemark.raftcore.snapshot.SnapshotFiles;
 import io.tidemark.statemachine.cluster.InitialCluster;
 import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.watch.model.WatchLimits;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -184,7 +186,9 @@ final class DamagedFileTest {
           directory,
           view ->
               RestoredDataDir.create(
-                  config, (store, cluster, contents) -> load(view, store, cluster)));
+                  config,
+                  FeatureLevel.BASELINE,
+                  (store, cluster, contents) -> load(view, store, cluster)));
       return writes;
     }
     int writes = 0;
@@ -248,7 +252,7 @@ final class DamagedFileTest {
   private RaftMember start(RaftMemberConfig config) throws IOException {
     return RaftMember.start(
         ClusterBootstrap.resolveConfig(
-            config, StartupMode.STATIC, false, 0, PeerAddressMapper.ofProcess()),
+            config, StartupMode.STATIC, false, RevisionBump.NONE, PeerAddressMapper.ofProcess()),
         TestCluster.ENVIRONMENT,
         (name, operation, cause) -> fatalErrors.add(cause),
         () -> {},

@@ -8,6 +8,7 @@ import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.PutResponse;
 import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.clusterconfig.model.RevisionBump;
 import io.tidemark.common.memory.MemoryBudget;
 import io.tidemark.member.FatalErrorHandler;
 import io.tidemark.member.RaftMember;
@@ -153,7 +154,8 @@ public final class TestCluster extends LocalCluster {
 
   private static RaftMemberConfig resolve(RaftMemberConfig flags, StartupMode mode, boolean force)
       throws IOException {
-    return ClusterBootstrap.resolveConfig(flags, mode, force, 0, ENVIRONMENT.addressMapper());
+    return ClusterBootstrap.resolveConfig(
+        flags, mode, force, RevisionBump.NONE, ENVIRONMENT.addressMapper());
   }
 
   public MetadataFile metadata(int i) throws IOException {

@@ -16,7 +16,7 @@ import io.tidemark.mvcc.model.SystemTable;
  */
 public record ClusterVersion(FeatureLevel level, DowngradeInfo downgrade) {
   /** The key of the command that last raised the level. The row is absent at the baseline. */
-  static final ByteString LEVEL_KEY = ByteString.copyFromUtf8("feature_level");
+  public static final ByteString LEVEL_KEY = ByteString.copyFromUtf8("feature_level");
 
   /** The key of the downgrade status. The row is absent if no downgrade was ever requested. */
   static final ByteString DOWNGRADE_KEY = ByteString.copyFromUtf8("downgrade");

@@ -19,8 +19,8 @@ import java.util.Set;
 public record FeatureLevel(
     int number, String release, Set<KindCase> commandKinds, ApplyLimits limits) {
   /**
-   * The level at which a new cluster starts, and one that was restored from a backup. Its limits
-   * let every entry fit into a member with 256 MiB, and admit one scan of a million keys.
+   * The level at which a new cluster starts, and one that a restore does not bump by the clock. Its
+   * limits let every entry fit into a member with 256 MiB, and admit one scan of a million keys.
    */
   public static final FeatureLevel BASELINE =
       new FeatureLevel(
@@ -38,7 +38,7 @@ public record FeatureLevel(
               AdmissionValidator.MAX_NESTED_OPERATIONS,
               /* maxVisitedKeys= */ 2048));
 
-  /** The level of release 0.6. It has the commands and limits of the baseline. */
+  /** The level of release 0.6, from which on a restored store may have a pending revision bump. */
   public static final FeatureLevel LEVEL_2 =
       new FeatureLevel(2, "0.6", BASELINE.commandKinds(), BASELINE.limits());
 

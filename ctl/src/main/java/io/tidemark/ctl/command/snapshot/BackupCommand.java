@@ -1,5 +1,6 @@
 package io.tidemark.ctl.command.snapshot;
 
+import io.tidemark.backup.PendingBump;
 import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.backup.archive.Archive;
 import io.tidemark.backup.archive.ArchiveListener;
@@ -7,7 +8,7 @@ import io.tidemark.backup.archive.ArchiveRestorer;
 import io.tidemark.backup.archive.ArchiveVerifier;
 import io.tidemark.backup.archive.Catalog;
 import io.tidemark.backup.archive.RestorePoint;
-import io.tidemark.clusterconfig.model.RestoreConfig;
+import io.tidemark.clusterconfig.model.RevisionBump;
 import io.tidemark.common.io.JsonText;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
@@ -210,7 +211,7 @@ public final class BackupCommand {
       name = "restore",
       description = {
         "Create a data directory for a new cluster, or a snapshot file, from a point in a timeline.",
-        "A data directory starts at least a billion revisions above all in the archive, without"
+        "A data directory starts above the revisions of the archive and of earlier restores, without"
             + " history, so that watchers reload. --bump-revision=0 keeps the revision and the"
             + " history."
       })
@@ -262,11 +263,9 @@ public final class BackupCommand {
           bar().finish();
         }
         if (file == null) {
-          if (!initialCluster.hasBump()) {
-            initialCluster.bumpBy(
-                archive.unusedRevision(RestoreConfig.DEFAULT_BUMP_REVISION) - result.revision());
-          }
-          initialCluster.restore(context(), result.file(), true, "timeline " + catalog.timeline());
+          PendingBump bump = initialCluster.hasAmount() ? null : automaticBump(archive);
+          initialCluster.restore(
+              context(), result.file(), true, "timeline " + catalog.timeline(), bump);
           SnapshotRestore.recordArchive(target, url, catalog.timeline());
         } else {
           Files.setPosixFilePermissions(
@@ -283,15 +282,17 @@ public final class BackupCommand {
           err()
               .print(
                   "So that no revision is used twice, restore it with --bump-revision %s --mark-compacted\n"
-                      .formatted(
-                          archive.unusedRevision(RestoreConfig.DEFAULT_BUMP_REVISION)
-                              - result.revision()));
+                      .formatted(automaticBump(archive).toFlagValue(result.revision())));
         }
       }
     }
 
+    private static PendingBump automaticBump(Archive archive) throws IOException {
+      return Objects.requireNonNull(archive.bumpFor(new RevisionBump.Auto()));
+    }
+
     private void checkOutput(Path file) throws IOException {
-      if (initialCluster.hasBump() || initialCluster.markCompacted) {
+      if (initialCluster.bumpRevision != null || initialCluster.markCompacted) {
         throw CommandException.badArguments(
             "--output writes the revisions unchanged; give --bump-revision and --mark-compacted to"
                 + " `snapshot restore` instead");

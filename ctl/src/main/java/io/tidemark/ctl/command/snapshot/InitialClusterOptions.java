@@ -1,5 +1,6 @@
 package io.tidemark.ctl.command.snapshot;
 
+import io.tidemark.backup.PendingBump;
 import io.tidemark.backup.SnapshotRestore;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
@@ -59,8 +60,10 @@ final class InitialClusterOptions {
 
   @Option(
       names = "--bump-revision",
-      description = "Amount by which to increase the revision; requires --mark-compacted.")
-  @Nullable Long bumpRevision;
+      description =
+          "Amount by which to increase the revision; requires --mark-compacted. With auto, the cluster"
+              + " starts above the revisions of earlier restores too, and without history.")
+  @Nullable String bumpRevision;
 
   @Option(
       names = "--mark-compacted",
@@ -69,23 +72,25 @@ final class InitialClusterOptions {
   boolean markCompacted;
 
   /** Returns whether the user has chosen an amount, which may be 0. */
-  boolean hasBump() {
-    return bumpRevision != null;
+  boolean hasAmount() {
+    return bumpRevision != null && !isAuto();
   }
 
-  /** Bumps the revision as if the user had asked for it. */
-  void bumpBy(long amount) {
-    bumpRevision = amount;
-    markCompacted = true;
+  private boolean isAuto() {
+    return "auto".equals(bumpRevision);
   }
 
   private long bump() {
-    return bumpRevision == null ? 0 : bumpRevision;
+    try {
+      return bumpRevision == null || isAuto() ? 0 : Long.parseLong(bumpRevision);
+    } catch (NumberFormatException e) {
+      throw CommandException.badArguments("--bump-revision must be auto or a whole number");
+    }
   }
 
   /** Restores {@code file} into the data directory and prints a summary. */
   void restore(CliContext context, Path file, boolean verifyHash) {
-    restore(context, file, verifyHash, file.toString());
+    restore(context, file, verifyHash, file.toString(), isAuto() ? PendingBump.OF_FILE : null);
   }
 
   /** Checks these options, and returns the data directory, which is absent or empty. */
@@ -94,7 +99,7 @@ final class InitialClusterOptions {
   }
 
   private Path checkDataDirectory(int exitCodeForInvalidFlags) throws IOException {
-    if (markCompacted != (bump() != 0)) {
+    if (!isAuto() && markCompacted != (bump() != 0)) {
       throw CommandException.badArguments(
           "if any flags in the group [bump-revision mark-compacted] are set they must all be set;"
               + " missing ["
@@ -114,8 +119,15 @@ final class InitialClusterOptions {
   /**
    * Like {@link #restore(CliContext, Path, boolean)}, but the summary calls the file {@code
    * source}.
+   *
+   * @param pendingBump the bump that the cluster makes when it starts, or null for none
    */
-  void restore(CliContext context, Path file, boolean verifyHash, String source) {
+  void restore(
+      CliContext context,
+      Path file,
+      boolean verifyHash,
+      String source,
+      @Nullable PendingBump pendingBump) {
     SnapshotRestore.RestoreResult result;
     ProgressBar bar = new ProgressBar(context.err(), GoFormat::formatSize);
     try {
@@ -124,7 +136,12 @@ final class InitialClusterOptions {
       result =
           SnapshotRestore.restore(
               new SnapshotRestore.RestoreOptions(
-                  file, memberFlags(), verifyHash, bump(), markCompacted),
+                  file,
+                  memberFlags(),
+                  verifyHash,
+                  bump(),
+                  markCompacted || pendingBump != null,
+                  pendingBump),
               bar::advance);
     } catch (IllegalArgumentException e) {
       throw CommandException.badArguments(String.valueOf(e.getMessage()));
@@ -133,6 +150,8 @@ final class InitialClusterOptions {
     } finally {
       bar.finish();
     }
+    String compaction =
+        result.compactRevision() < 0 ? "" : " (compacted up to " + result.compactRevision() + ")";
     // etcdutl only logs.
     (context.options().etcdutl ? context.err() : context.out())
         .printf(
@@ -140,9 +159,7 @@ final class InitialClusterOptions {
             source,
             result.dataDirectory(),
             result.revision(),
-            result.compactRevision() < 0
-                ? ""
-                : " (compacted up to " + result.compactRevision() + ")",
+            pendingBump != null ? " (bumped when the cluster starts)" : compaction,
             result.memberId(),
             result.clusterId());
   }

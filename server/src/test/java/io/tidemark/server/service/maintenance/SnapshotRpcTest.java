@@ -94,7 +94,12 @@ final class SnapshotRpcTest {
         () ->
             SnapshotRestore.restore(
                 new SnapshotRestore.RestoreOptions(
-                    file, List.of("--name=a", "--initial-cluster=b=http://x:1"), true, 0, false)));
+                    file,
+                    List.of("--name=a", "--initial-cluster=b=http://x:1"),
+                    true,
+                    0,
+                    false,
+                    null)));
   }
 
   @Test
