@@ -48,6 +48,9 @@ final class StalledDiskTest {
     try (ToyCluster cluster = new ToyCluster(directory, 3).startAll();
         Stall stall = new Stall()) {
       int leader = cluster.awaitLeader(-1);
+      // Early in a term, the check of the quorum waits as long as Ratis's own, which does not log.
+      long end = System.nanoTime() + 2 * ToyCluster.ELECTION_TIMEOUT.toNanos();
+      ToyCluster.await("the term to age", () -> System.nanoTime() - end > 0);
       cluster.isolate(leader);
       stall.awaitBlocked();
 
