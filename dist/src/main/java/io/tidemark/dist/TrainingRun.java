@@ -182,6 +182,9 @@ public final class TrainingRun {
     TrainingLoad load = new TrainingLoad(channels);
     load.run(1, WRITES); // one command in most Raft entries, as under a modest load
     load.run(8, WRITES);
+    if (!tls) {
+      new BulkTrainingLoad(channels.getFirst()).run(4 * WRITES);
+    }
     channels.forEach(ManagedChannel::shutdownNow);
   }
 
