@@ -256,14 +256,76 @@ tests:
       - {series: 'tidemark_build_info{job="a", instance="1"}', values: '1x30'}
       - {series: 'tidemark_build_info{job="a", instance="2"}', values: '1x30'}
     alert_rule_test:
-      - {alertname: TidemarkQuotaAlmostFull, eval_time: 9m, exp_alerts: []}
       - alertname: TidemarkQuotaAlmostFull
         eval_time: 10m
         exp_alerts:
           - exp_labels: {severity: warning, job: a, instance: '1'}
             exp_annotations:
-              summary: The database of member 1 is above 80% of its quota.
+              summary: The database of member 1 is above 80% of its quota, or will be full within minutes.
               runbook: docs/operations/monitoring.md#tidemarkquotaalmostfull
+
+  # The first member fills up in ten minutes. The second is compacted every five, and the third has a peak.
+  - interval: 1m
+    input_series:
+      - {series: 'etcd_server_quota_backend_bytes{job="a", instance="1"}', values: '100x10'}
+      - {series: 'etcd_server_quota_backend_bytes{job="a", instance="2"}', values: '100x10'}
+      - {series: 'etcd_server_quota_backend_bytes{job="a", instance="3"}', values: '100x10'}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="a", instance="1"}', values: '0+10x10'}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="a", instance="2"}', values: '0+12x4 0+12x4'}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="a", instance="3"}', values: '78+1x10'}
+      - {series: 'tidemark_build_info{job="a", instance="1"}', values: '1x10'}
+      - {series: 'tidemark_build_info{job="a", instance="2"}', values: '1x10'}
+      - {series: 'tidemark_build_info{job="a", instance="3"}', values: '1x10'}
+    alert_rule_test:
+      - {alertname: TidemarkQuotaAlmostFull, eval_time: 4m, exp_alerts: []}
+      - alertname: TidemarkQuotaAlmostFull
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, instance: '1'}
+            exp_annotations:
+              summary: The database of member 1 is above 80% of its quota, or will be full within minutes.
+              runbook: docs/operations/monitoring.md#tidemarkquotaalmostfull
+
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_prefix_quota_bytes{job="a", instance="1", prefix="/bytes/"}', values: '100x5'}
+      - {series: 'tidemark_prefix_used_bytes{job="a", instance="1", prefix="/bytes/"}', values: '81x5'}
+      - {series: 'tidemark_prefix_quota_bytes{job="a", instance="1", prefix="/keys/"}', values: '100x5'}
+      - {series: 'tidemark_prefix_used_bytes{job="a", instance="1", prefix="/keys/"}', values: '10x5'}
+      - {series: 'tidemark_prefix_quota_keys{job="a", instance="1", prefix="/keys/"}', values: '10x5'}
+      - {series: 'tidemark_prefix_keys{job="a", instance="1", prefix="/keys/"}', values: '9x5'}
+      - {series: 'tidemark_prefix_quota_bytes{job="a", instance="1", prefix="/fine/"}', values: '100x5'}
+      - {series: 'tidemark_prefix_used_bytes{job="a", instance="1", prefix="/fine/"}', values: '80x5'}
+      - {series: 'tidemark_prefix_keys{job="a", instance="1", prefix="/fine/"}', values: '1000x5'}
+    alert_rule_test:
+      - {alertname: TidemarkPrefixQuotaAlmostFull, eval_time: 0m, exp_alerts: []}
+      - alertname: TidemarkPrefixQuotaAlmostFull
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, prefix: /bytes/}
+            exp_annotations:
+              summary: The prefix /bytes/ of a is above 80% of its quota.
+              runbook: docs/operations/monitoring.md#tidemarkprefixquotaalmostfull
+          - exp_labels: {severity: warning, job: a, prefix: /keys/}
+            exp_annotations:
+              summary: The prefix /keys/ of a is above 80% of its quota.
+              runbook: docs/operations/monitoring.md#tidemarkprefixquotaalmostfull
+
+  # The first replica is down. The second is far away, and always a second behind.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_commit_index{job="a", instance="1"}', values: '0+6000x10'}
+      - {series: 'tidemark_read_replica_lag_entries{job="a", instance="1", member_id="f1"}', values: '0+6000x10'}
+      - {series: 'tidemark_read_replica_lag_entries{job="a", instance="1", member_id="f2"}', values: '100x10'}
+    alert_rule_test:
+      - {alertname: TidemarkReadReplicaLagging, eval_time: 6m, exp_alerts: []}
+      - alertname: TidemarkReadReplicaLagging
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, instance: '1', member_id: f1}
+            exp_annotations:
+              summary: Read replica f1 of a is more than a minute behind the leader.
+              runbook: docs/operations/monitoring.md#tidemarkreadreplicalagging
 
   - interval: 1m
     input_series:

@@ -69,6 +69,17 @@ groups:
           summary: Member {{ $labels.instance }} is more than a minute behind the leader.
           runbook: docs/operations/monitoring.md#tidemarkmemberlagging
 
+      - alert: TidemarkReadReplicaLagging
+        # The replica still lacks an entry that was committed a minute ago.
+        expr: |
+          tidemark_read_replica_lag_entries > on (cluster, namespace, job, instance) group_left ()
+          tidemark_commit_index - tidemark_commit_index offset 1m
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Read replica {{ $labels.member_id }} of {{ $labels.job }} is more than a minute behind the leader.
+          runbook: docs/operations/monitoring.md#tidemarkreadreplicalagging
+
   - name: tidemark-requests
     rules:
       - alert: TidemarkRequestsFailing
@@ -143,14 +154,29 @@ groups:
           runbook: docs/operations/monitoring.md#tidemarkalarmactive
 
       - alert: TidemarkQuotaAlmostFull
+        # A store that is compacted grows fast between compactions, so only a half-full one is extrapolated.
         expr: |
-          etcd_mvcc_db_total_size_in_use_in_bytes / etcd_server_quota_backend_bytes > 0.8
-          and on (cluster, namespace, job, instance) tidemark_build_info
-        for: 10m
+          (
+            min_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[10m]) / etcd_server_quota_backend_bytes > 0.8
+            or predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[2m], 300) / etcd_server_quota_backend_bytes > 1
+              and etcd_mvcc_db_total_size_in_use_in_bytes / etcd_server_quota_backend_bytes > 0.5
+          ) and on (cluster, namespace, job, instance) tidemark_build_info
         labels: {severity: warning}
         annotations:
-          summary: The database of member {{ $labels.instance }} is above 80% of its quota.
+          summary: The database of member {{ $labels.instance }} is above 80% of its quota, or will be full within minutes.
           runbook: docs/operations/monitoring.md#tidemarkquotaalmostfull
+
+      - alert: TidemarkPrefixQuotaAlmostFull
+        expr: |
+          max by (cluster, namespace, job, prefix) (
+            tidemark_prefix_used_bytes / tidemark_prefix_quota_bytes > 0.8
+            or tidemark_prefix_keys / tidemark_prefix_quota_keys > 0.8
+          )
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The prefix {{ $labels.prefix }} of {{ $labels.job }} is above 80% of its quota.
+          runbook: docs/operations/monitoring.md#tidemarkprefixquotaalmostfull
 
       - alert: TidemarkDiskAlmostFull
         expr: |
