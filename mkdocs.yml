@@ -63,6 +63,7 @@ nav:
           - guides/list-watch-cache.md
           - guides/embedding.md
       - guides/kubernetes.md
+      - guides/tenants.md
       - guides/migrating-from-etcd.md
       - guides/watch-options.md
       - guides/history.md

@@ -21,6 +21,8 @@ import io.tidemark.statemachine.cluster.ActiveAlarms;
 import io.tidemark.statemachine.cluster.MemberTable;
 import io.tidemark.statemachine.lease.Lease;
 import io.tidemark.statemachine.lease.LeaseSchema;
+import io.tidemark.statemachine.quota.PrefixQuota;
+import io.tidemark.statemachine.quota.QuotaTable;
 import io.tidemark.statemachine.stamp.RevisionStamp;
 import io.tidemark.statemachine.stamp.StampTable;
 import java.io.IOException;
@@ -38,6 +40,7 @@ import java.util.function.Predicate;
  * in {@link KeyBucket}, {@link MetaBucket} and {@link StateBucket}.
  */
 final class Buckets {
+  static final String QUOTAS = "tidemark_quotas";
   private static final String REVISIONS = "tidemark_revisions";
   private static final ByteString AUTH_ENABLED = ByteString.copyFromUtf8("authEnabled");
   private static final ByteString AUTH_REVISION = ByteString.copyFromUtf8("authRevision");
@@ -117,6 +120,11 @@ final class Buckets {
         new Bucket("members", Buckets::exportMembers, SKIP),
         new Bucket("members_removed", (view, sink) -> {}, SKIP),
         new Bucket(MetaBucket.NAME, MetaBucket::export, SKIP),
+        new Bucket(
+            QUOTAS,
+            (view, sink) -> view.tableScan(SystemTable.QUOTA, sink),
+            Buckets::restoreQuota,
+            view -> !QuotaTable.read(view).isEmpty()),
         new Bucket(
             REVISIONS,
             Buckets::exportStamps,
@@ -248,6 +256,17 @@ final class Buckets {
     if (member.getClientURLsCount() > 0) {
       JsonText.writeStrings(json.name("clientURLs"), member.getClientURLsList());
     }
+  }
+
+  private static void restoreQuota(ByteString key, ByteString value, BulkLoader loader)
+      throws CorruptFileException {
+    PrefixQuota quota;
+    try {
+      quota = PrefixQuota.decode(key, value);
+    } catch (IllegalArgumentException e) {
+      throw new CorruptFileException("malformed entry in the " + QUOTAS + " bucket");
+    }
+    loader.tablePut(SystemTable.QUOTA, quota.prefix(), quota.restored().encode());
   }
 
   private static void exportStamps(ReadView view, EntrySink sink) {

@@ -173,7 +173,7 @@ public final class SnapshotRestore {
       SnapshotRestorer.Result result =
           RestoredDataDir.create(
               raftConfig,
-              changes.level(),
+              changes.level(file),
               (store, initialCluster, contents) ->
                   SnapshotRestorer.restore(
                       file, store, raftConfig.mvccLimits(), initialCluster, changes, contents));

@@ -50,8 +50,10 @@ final class SnapshotRestorer {
     }
 
     /** Returns the feature level of the restored store. */
-    FeatureLevel level() {
-      return pendingBump == null ? FeatureLevel.BASELINE : FeatureLevel.LEVEL_2;
+    FeatureLevel level(SnapshotFileReader file) throws IOException {
+      return pendingBump == null && file.bbolt().lastKey(Buckets.QUOTAS) == null
+          ? FeatureLevel.BASELINE
+          : FeatureLevel.LEVEL_2;
     }
   }
 
@@ -94,9 +96,12 @@ final class SnapshotRestorer {
       PendingBump bump = options.pendingBump();
       if (bump != null) {
         loader.tablePut(SystemTable.META, ClockBump.KEY, bump.rule().encode());
-        loader.tablePut(
-            SystemTable.META, ClusterVersion.LEVEL_KEY, options.level().toRequest().toByteString());
         contents.update(bump.rule().encode().asReadOnlyByteBuffer());
+      }
+      FeatureLevel level = options.level(file);
+      if (!level.equals(FeatureLevel.BASELINE)) {
+        ByteString row = level.toRequest().toByteString();
+        loader.tablePut(SystemTable.META, ClusterVersion.LEVEL_KEY, row);
       }
       RestoredDataDir.finishStore(loader, initialCluster, revision);
     }
@@ -144,7 +149,7 @@ final class SnapshotRestorer {
     }
   }
 
-  private static long lastRevision(BboltReader bbolt, long compacted) throws IOException {
+  static long lastRevision(BboltReader bbolt, long compacted) throws IOException {
     ByteString last = bbolt.lastKey(KeyBucket.NAME);
     long newest = last == null ? 1 : KeyBucket.mainRevision(last);
     return Math.max(newest, compacted);

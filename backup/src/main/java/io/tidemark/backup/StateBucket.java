@@ -15,8 +15,8 @@ import java.util.List;
 /**
  * Codec for the {@code tidemark_state} bucket of an archived snapshot. It holds the rows that a new
  * cluster does not inherit, but that decide how the log after the snapshot is applied: members,
- * alarms, the exact rows of leases, the feature level and the deduplication state. etcd and an
- * ordinary restore ignore it.
+ * alarms, the exact rows of leases and quotas, the feature level and the deduplication state. etcd
+ * and an ordinary restore ignore it.
  */
 final class StateBucket {
   static final String NAME = "tidemark_state";
@@ -37,7 +37,8 @@ final class StateBucket {
           SystemTable.ALARM,
           SystemTable.META,
           SystemTable.BATCH,
-          SystemTable.REMOVED_MEMBER);
+          SystemTable.REMOVED_MEMBER,
+          SystemTable.QUOTA);
 
   private StateBucket() {}
 

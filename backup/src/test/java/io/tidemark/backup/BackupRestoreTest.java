@@ -26,9 +26,15 @@ import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.auth.AuthSchema;
 import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.cluster.MemberTable;
+import io.tidemark.statemachine.feature.ClusterVersion;
+import io.tidemark.statemachine.feature.FeatureLevel;
+import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.lease.Lease;
 import io.tidemark.statemachine.lease.LeaseReader;
 import io.tidemark.statemachine.lease.LeaseSchema;
+import io.tidemark.statemachine.quota.PrefixQuota;
+import io.tidemark.statemachine.quota.QuotaTable;
+import io.tidemark.statemachine.quota.QuotaUsage;
 import io.tidemark.statemachine.stamp.RevisionStamp;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -126,6 +132,25 @@ class BackupRestoreTest {
           SystemTable.REVISION, (key, value) -> stamps.add(RevisionStamp.decode(key, value)));
     }
     return stamps;
+  }
+
+  @Test
+  void quotasReturnAtTheirLevelAndAreCountedAgain() throws IOException {
+    PrefixQuota quota = new PrefixQuota(utf8("a/"), 1000, 10, new QuotaUsage(1, 2, 3, 4), 5, 6, 7);
+    try (MvccStore store = open(directory.resolve("a"))) {
+      applyCommand(
+          store, batch -> batch.tablePut(SystemTable.QUOTA, quota.prefix(), quota.encode()));
+      backup(store, directory.resolve("f"));
+    }
+    restore(directory.resolve("f"), directory.resolve("b"), SAME_REVISIONS);
+
+    try (MvccStore store = open(directory.resolve("b"));
+        ReadView view = store.view()) {
+      assertEquals(List.of(quota.restored()), QuotaTable.read(view));
+      assertTrue(QuotaTable.load(view).hasUncounted());
+      assertEquals(
+          FeatureLevel.LEVEL_2, ClusterVersion.load(view, SupportedLevels.IMPLEMENTED).level());
+    }
   }
 
   @Test

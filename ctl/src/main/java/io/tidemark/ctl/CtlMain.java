@@ -31,6 +31,7 @@ import io.tidemark.ctl.command.kv.DeleteCommand;
 import io.tidemark.ctl.command.kv.DiskUsageCommand;
 import io.tidemark.ctl.command.kv.GetCommand;
 import io.tidemark.ctl.command.kv.PutCommand;
+import io.tidemark.ctl.command.kv.QuotaCommand;
 import io.tidemark.ctl.command.kv.TxnCommand;
 import io.tidemark.ctl.command.kv.WatchCommand;
 import io.tidemark.ctl.command.lease.ElectCommand;
@@ -295,6 +296,7 @@ public final class CtlMain {
     commands.put("move-leader", MoveLeaderCommand::new);
     commands.put("downgrade", DowngradeCommand::new);
     commands.put("du", DiskUsageCommand::new);
+    commands.put("quota", group(QuotaCommand::new, "set", "list", "delete"));
     commands.put("top", TopCommand::new);
     commands.put("watchers", WatchersCommand::new);
     commands.put("patch-configmap", PatchConfigMapCommand::new);

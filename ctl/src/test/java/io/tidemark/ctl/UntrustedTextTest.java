@@ -58,6 +58,8 @@ final class UntrustedTextTest {
           "role revoke-permission $ $",
           "watchers",
           "du",
+          "quota list",
+          "quota delete $",
           "top --once --interval=1ms",
           "history k");
 

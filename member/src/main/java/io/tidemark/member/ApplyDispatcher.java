@@ -55,6 +55,9 @@ record ApplyDispatcher(
     }
 
     backgroundTasks.watchAlarms();
+    if (entry.compactRevision() != 0 || context.replica().quotas().hasUncounted()) {
+      backgroundTasks.countQuotas();
+    }
     flusher.onApplied(bytes.size(), endNanos);
   }
 

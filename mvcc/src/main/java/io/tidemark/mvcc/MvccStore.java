@@ -49,8 +49,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class MvccStore implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MvccStore.class);
-  // Added to the reported database size so that it is never zero, because clients divide by it.
-  private static final long EMPTY_STORE_BYTES = 16 * 1024;
+
+  /** Added to the reported database size so that it is never zero, because clients divide by it. */
+  public static final long EMPTY_STORE_BYTES = 16 * 1024;
 
   private static final long DELETION_BATCH_BYTES = 1 << 20;
 

@@ -306,6 +306,11 @@ public final class ReadView implements AutoCloseable {
     return UsageScanner.scan(checkedReader(), range, before, visitor);
   }
 
+  /** See {@link UsageScanner#scanChangedKeys}. */
+  public boolean scanUsageOfChangedKeys(KeyRange range, UsageScanner.Visitor visitor) {
+    return UsageScanner.scanChangedKeys(checkedReader(), range, visitor);
+  }
+
   /** Returns the number of keys in {@code range} at {@code revision}. */
   public long count(KeyRange range, long revision) {
     StoreReader storeReader = checkedReader();

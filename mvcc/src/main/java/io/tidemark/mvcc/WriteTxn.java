@@ -11,12 +11,14 @@ import io.tidemark.mvcc.model.LeaseAttachments;
 import io.tidemark.mvcc.model.RangeQuery;
 import io.tidemark.mvcc.model.RangeResult;
 import io.tidemark.mvcc.model.RevisionBatch;
+import io.tidemark.mvcc.model.SizeListener;
 import io.tidemark.mvcc.model.StoredRecord;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.mvcc.read.EarlierWrites;
 import io.tidemark.mvcc.read.KeyValueCursor;
 import io.tidemark.mvcc.read.RangeScan;
 import io.tidemark.mvcc.read.StoreReader;
+import io.tidemark.mvcc.schema.RevisionRow;
 import io.tidemark.mvcc.schema.StoreState;
 import io.tidemark.mvcc.schema.VersionChain;
 import io.tidemark.mvcc.schema.VersionedValue;
@@ -30,6 +32,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -71,6 +74,7 @@ public final class WriteTxn implements AutoCloseable {
   /** The last range that was deleted, unless any key has been put since. */
   private @Nullable KeyRange emptied;
 
+  private @Nullable SizeListener sizeListener;
   private long supersededBytes;
   private int nextSub;
   private int commands;
@@ -89,6 +93,16 @@ public final class WriteTxn implements AutoCloseable {
     this.index = index;
     this.keys = new KeyOverlay(base, store.recentWrites(), store.heap());
     this.tables = new SystemTableOverlay(base);
+  }
+
+  /** Returns what a version adds to the logical size of the store. A deletion has no value. */
+  public static int logicalBytes(ByteString key, int valueBytes) {
+    return RevisionRow.accountedBytes(key, valueBytes);
+  }
+
+  /** Reports all further changes of keys, also deferred deletions, as they are made. */
+  public void setSizeListener(SizeListener listener) {
+    sizeListener = listener;
   }
 
   /** Returns the current revision, including the finished commands of this transaction. */
@@ -127,6 +141,23 @@ public final class WriteTxn implements AutoCloseable {
       return KeyVersionScanner.deletionRevision(base, key, compactRevision());
     }
     return own > compactRevision() ? own : 0;
+  }
+
+  /**
+   * Returns how often an existing key has been put after a revision that is not compacted. If the
+   * key has been created since, the puts before that do not count.
+   */
+  public long putsAfter(ByteString key, long revision) {
+    VersionChain chain = keys.chain(key);
+    VersionedValue newest = Objects.requireNonNull(chain.newest());
+    if (newest.createRevision() > revision) {
+      return newest.version();
+    }
+    VersionedValue earlier = chain.visibleAt(revision);
+    if (earlier == null || earlier.modRevision() > revision) {
+      earlier = base.findRow(key, revision);
+    }
+    return newest.version() - (earlier == null ? 0 : earlier.version());
   }
 
   /** Returns the size of the value that {@link #get} would read, or 0. */
@@ -265,6 +296,7 @@ public final class WriteTxn implements AutoCloseable {
             deleter.skipTo(parts.removeFirst().key());
           }
           deleter.defer(key);
+          reportChange(key, cursor.version, null);
         } else {
           deleter.delete(key, keys.chain(key, cursor));
         }
@@ -290,6 +322,10 @@ public final class WriteTxn implements AutoCloseable {
         key -> {
           if (isFull() && !keys.isChanged(key)) {
             deleter.defer(key);
+            if (sizeListener != null) {
+              // The overlay would keep each key in memory.
+              reportChange(key, base.findRow(key, Long.MAX_VALUE), null);
+            }
           } else {
             deleter.delete(key, keys.chain(key));
           }
@@ -480,6 +516,17 @@ public final class WriteTxn implements AutoCloseable {
     commandEvents.add(event);
     nextSub++;
     keys.add(chain, version);
+    reportChange(key, newest, version.tombstone() ? null : version);
+  }
+
+  private void reportChange(
+      ByteString key, @Nullable VersionedValue before, @Nullable VersionedValue after) {
+    if (sizeListener != null) {
+      sizeListener.onChange(
+          key,
+          before == null ? SizeListener.ABSENT : before.valueBytes(),
+          after == null ? SizeListener.ABSENT : after.valueBytes());
+    }
   }
 
   /**

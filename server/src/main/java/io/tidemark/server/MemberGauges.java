@@ -1,5 +1,6 @@
 package io.tidemark.server;
 
+import com.google.protobuf.TextFormat;
 import io.tidemark.clusterconfig.MemberConfig;
 import io.tidemark.clusterconfig.TidemarkVersion;
 import io.tidemark.clusterconfig.types.MemberIds;
@@ -8,6 +9,7 @@ import io.tidemark.member.monitor.StatusReporter;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.server.metrics.Scrape;
 import io.tidemark.statemachine.feature.SupportedLevels;
+import io.tidemark.statemachine.quota.PrefixQuota;
 import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.model.WatchStats;
 import java.util.function.BooleanSupplier;
@@ -74,6 +76,7 @@ record MemberGauges(
     scrape.add("tidemark_watch_disk_revisions_total", watchStats.revisionsReadFromDisk());
     scrape.add("tidemark_watch_progress_responses_total", watchStats.progressAllSent());
     scrape.add("tidemark_watch_progress_skipped_total", watchStats.progressAllSkipped());
+    store.quotas().all().forEach(quota -> addQuota(scrape, quota));
     // Omit revisions until the member has caught up, because they may be lower than those it
     // reported before a restart.
     if (ready.getAsBoolean()) {
@@ -82,6 +85,22 @@ record MemberGauges(
       scrape.add("etcd_debugging_auth_revision", store.authStore().state().revision());
       scrape.add("tidemark_applied_revision", status.appliedRevision());
       scrape.add("tidemark_watch_dispatched_revision", status.dispatchedRevision());
+    }
+  }
+
+  /** A prefix may be any bytes, so its label is escaped as in the errors of its quota. */
+  private static void addQuota(Scrape scrape, PrefixQuota quota) {
+    String prefix = TextFormat.escapeBytes(quota.prefix());
+    if (quota.isCounted()) {
+      scrape.add("tidemark_prefix_used_bytes", quota.usage().bytes(), "prefix", prefix);
+      scrape.add("tidemark_prefix_history_bytes", quota.usage().historyBytes(), "prefix", prefix);
+      scrape.add("tidemark_prefix_keys", quota.usage().keys(), "prefix", prefix);
+    }
+    if (quota.maxBytes() > 0) {
+      scrape.add("tidemark_prefix_quota_bytes", quota.maxBytes(), "prefix", prefix);
+    }
+    if (quota.maxKeys() > 0) {
+      scrape.add("tidemark_prefix_quota_keys", quota.maxKeys(), "prefix", prefix);
     }
   }
 

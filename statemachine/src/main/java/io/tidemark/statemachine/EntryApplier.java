@@ -30,6 +30,8 @@ import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.lease.LeaseTable;
 import io.tidemark.statemachine.lease.LeaseTxn;
+import io.tidemark.statemachine.quota.QuotaTable;
+import io.tidemark.statemachine.quota.QuotaTxn;
 import io.tidemark.statemachine.stamp.ClockBump;
 import io.tidemark.statemachine.stamp.LogDigest;
 import io.tidemark.statemachine.stamp.StampRecorder;
@@ -48,10 +50,10 @@ import org.jspecify.annotations.Nullable;
  * in the store. An entry's changes and the applied index (etcd's consistent index) are written in
  * one atomic batch, so replay after a crash neither repeats nor skips an entry.
  *
- * <p>Confined to the apply thread, except for {@link #alarms}, {@link #clusterVersion} and {@link
- * #leases}. Blocks on disk reads and on one write per entry. Any exception is fatal: the failed
- * entry has not changed the store, and this instance must not be used again. After a snapshot
- * replaces the store, create a new instance, which reloads the leases.
+ * <p>Confined to the apply thread, except for {@link #alarms}, {@link #clusterVersion}, {@link
+ * #quotas} and {@link #leases}. Blocks on disk reads and on one write per entry. Any exception is
+ * fatal: the failed entry has not changed the store, and this instance must not be used again.
+ * After a snapshot replaces the store, create a new instance, which reloads the leases.
  *
  * <p>See also etcd's {@code applyEntryNormal} and {@code consistentIndex}.
  */
@@ -66,6 +68,7 @@ public final class EntryApplier {
   private final SupportedLevels supportedLevels;
   private volatile ClusterVersion clusterVersion;
   private final LeaseTable leases;
+  private final QuotaTable quotas;
   private LogDigest digest;
   private boolean needsBootstrap;
   private @Nullable ClockBump pendingBump;
@@ -114,6 +117,7 @@ public final class EntryApplier {
       this.deduplicator = ProposalDeduplicator.load(view);
       this.digest = LogDigest.load(view);
       this.pendingBump = ClockBump.load(view);
+      this.quotas = QuotaTable.load(view);
     }
     this.leases = LeaseTable.load(store);
     this.needsBootstrap = store.applied().equals(LogPosition.INITIAL);
@@ -122,6 +126,11 @@ public final class EntryApplier {
   /** Returns the leases as of the last applied entry. */
   public LeaseTable leases() {
     return leases;
+  }
+
+  /** Returns the quotas of prefixes as of the last applied entry. */
+  public QuotaTable quotas() {
+    return quotas;
   }
 
   /**
@@ -192,10 +201,12 @@ public final class EntryApplier {
       AuthApplier auth = new AuthApplier(txn, term, index, authStore.state());
       AlarmApplier alarmApplier = new AlarmApplier(txn, activeAlarms);
       LeaseTxn leaseTxn = new LeaseTxn(txn, index, leases);
+      QuotaTxn quotaTxn = new QuotaTxn(txn, index, quotas);
       ClusterVersionApplier versionApplier =
           new ClusterVersionApplier(txn, supportedLevels, clusterVersion);
       CommandApplier applier =
-          new CommandApplier(term, txn, leaseTxn, auth, alarmApplier, versionApplier, counters);
+          new CommandApplier(
+              term, txn, leaseTxn, quotaTxn, auth, alarmApplier, versionApplier, counters);
       List<CommandResult> results =
           applyCommands(txn, applier, decoded.commands(), timeMillis, revision);
       if (txn.revision() > revision) {
@@ -206,6 +217,7 @@ public final class EntryApplier {
       ProposalDeduplicator.persist(txn, id, results, limits);
       removed.forEach(member -> ProposalDeduplicator.deleteMemberRows(txn, member));
       storeDigest(txn, nextDigest);
+      quotaTxn.flush();
       auth.publish(authStore);
       boolean membersChanged =
           needsBootstrap
@@ -214,6 +226,7 @@ public final class EntryApplier {
       List<RevisionBatch> batches = txn.commit();
       deduplicator.markApplied(id);
       removed.forEach(deduplicator::markRemoved);
+      quotaTxn.publish();
       activeAlarms = alarmApplier.alarms();
       clusterVersion = versionApplier.version();
       needsBootstrap = false;

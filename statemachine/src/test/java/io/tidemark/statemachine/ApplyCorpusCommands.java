@@ -108,6 +108,7 @@ final class ApplyCorpusCommands {
           "members", ApplyCorpusCommands::members,
           "alarms", ApplyCorpusCommands::alarms,
           "auth", ApplyCorpusCommands::auth,
+          "quotas", ApplyCorpusQuotas::quotas,
           "cluster-version", ApplyCorpusCommands::clusterVersion);
 
   private ApplyCorpusCommands() {}

@@ -71,6 +71,10 @@ final class ApplyCorpusSection {
     return Objects.requireNonNull(fixture.stateMachine().leases().find(lease)).grantIndex();
   }
 
+  Command count() {
+    return QuotaCommands.count(fixture.store());
+  }
+
   long authRevision() {
     return fixture.authStore().state().revision();
   }

@@ -29,6 +29,7 @@ import io.tidemark.statemachine.command.EntryCodec;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.kv.WriteResponse;
+import io.tidemark.statemachine.quota.QuotaRejection;
 import io.tidemark.statemachine.testing.TestRequests;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -230,6 +231,9 @@ final class StateMachineFixture implements AutoCloseable {
   }
 
   static EtcdError error(CommandResult result) {
+    if (result instanceof CommandResult.RejectedByQuota(QuotaRejection rejection)) {
+      return rejection.error();
+    }
     return assertInstanceOf(CommandResult.Rejected.class, result, result::toString).error();
   }
 

@@ -136,7 +136,19 @@ public enum EtcdError {
   LONG_KEY_QUOTA_EXCEEDED(
       73,
       Code.RESOURCE_EXHAUSTED,
-      "etcdserver: memory quota for keys above 1 KiB exceeded; delete some, compact and defragment, or give the members more memory");
+      "etcdserver: memory quota for keys above 1 KiB exceeded; delete some, compact and defragment, or give the members more memory"),
+  PREFIX_BYTES_EXCEEDED(74, Code.RESOURCE_EXHAUSTED, "etcdserver: quota of a prefix exceeded"),
+  PREFIX_KEYS_EXCEEDED(75, Code.RESOURCE_EXHAUSTED, "etcdserver: key quota of a prefix exceeded"),
+  QUOTA_NESTED(76, Code.FAILED_PRECONDITION, "etcdserver: quotas cannot nest"),
+  QUOTA_NOT_FOUND(77, Code.NOT_FOUND, "etcdserver: the prefix has no quota"),
+  INVALID_QUOTA(
+      78,
+      Code.INVALID_ARGUMENT,
+      "etcdserver: a quota needs a prefix of 1 to 256 bytes, and a limit on bytes or keys from 1 to 2^60"),
+  TOO_MANY_QUOTAS(
+      79,
+      Code.RESOURCE_EXHAUSTED,
+      "etcdserver: a cluster has at most 10,000 quotas; delete one, or let tenants share a prefix");
 
   private static final Map<Integer, EtcdError> BY_ID =
       Arrays.stream(values()).collect(Collectors.toUnmodifiableMap(EtcdError::id, error -> error));

@@ -15,6 +15,9 @@ public enum Limit {
   MEMORY_QUOTA("delete what the client's error names, or give the members more memory"),
   /** The size of the database. */
   STORAGE_QUOTA("delete keys and compact, or raise --quota-backend-bytes"),
+  /** The size or the number of the keys below one prefix. */
+  PREFIX_QUOTA(
+      "delete keys below the prefix and compact, or raise its quota with `tidemarkctl quota set`"),
   /** Work that continues after its call has ended. */
   PENDING_WORK("check the leader and the disks, or make the client cancel fewer calls");
 

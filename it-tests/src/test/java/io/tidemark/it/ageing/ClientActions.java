@@ -32,6 +32,9 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.SnapshotRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.tidemarkpb.ConsoleGrpc;
+import io.tidemark.api.tidemarkpb.DeleteQuotaRequest;
+import io.tidemark.api.tidemarkpb.SetQuotaRequest;
 import io.tidemark.it.security.rpc.RpcExerciser;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.client.WatchProbe;
@@ -146,6 +149,14 @@ final class ClientActions {
         AuthRoleRevokePermissionRequest.newBuilder().setRole(name).setKey(key).build());
     auth.roleDelete(AuthRoleDeleteRequest.newBuilder().setRole(name).build());
     auth.userDelete(AuthUserDeleteRequest.newBuilder().setName(name).build());
+  }
+
+  static void setAndDeleteQuota(AgeingCluster cluster, long number) {
+    var prefix = copyFromUtf8(key(number));
+    var console = ConsoleGrpc.newBlockingStub(cluster.root(0).interceptedChannel());
+    console.setQuota(SetQuotaRequest.newBuilder().setPrefix(prefix).setMaxKeys(10).build());
+    createAndDeleteKey(cluster, number);
+    console.deleteQuota(DeleteQuotaRequest.newBuilder().setPrefix(prefix).build());
   }
 
   static void callEveryRpc(AgeingCluster cluster, long number) {

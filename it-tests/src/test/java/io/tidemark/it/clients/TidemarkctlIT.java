@@ -237,6 +237,24 @@ class TidemarkctlIT {
   }
 
   @Test
+  void aQuotaCountsWhatIsThereAndHoldsOnEveryMember() {
+    cluster.client(0).put("quota/old", "x".repeat(1916)).orThrow();
+    List<String> table =
+        List.of(
+            "PREFIX    USED   LIMIT    HISTORY  KEYS  KEY LIMIT",
+            "\"quota/\"  2 KiB  2.5 KiB  0 B      1     10");
+    Result set = ctl(1, "quota", "set", "quota/", "--bytes=2.5Ki", "--keys=10").run();
+    assertEquals(table, set.out().lines().toList(), set::describe);
+    assertTrue(ctl(1, "du", "quota/old").run().out().endsWith(String.join("\n", table) + "\n"));
+
+    Result full = ctl(2, "put", "quota/new", "x".repeat(400)).run();
+    assertTrue(full.err().contains("\"quota/\" uses 2048 bytes of 2560 bytes"), full::describe);
+    assertEquals(
+        "Deleted the quota of \"quota/\"\n", ctl(0, "quota", "delete", "quota/").run().out());
+    cluster.client(2).put("quota/new", "x".repeat(400)).orThrow();
+  }
+
+  @Test
   void watchersBoundsItsOutput() {
     try (WatchProbe watch = cluster.client(1).watch()) {
       for (int i = 0; i < 101; i++) {

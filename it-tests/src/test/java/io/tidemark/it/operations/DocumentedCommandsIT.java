@@ -56,6 +56,7 @@ class DocumentedCommandsIT {
           Map.entry("getting-started/quick-start.md", "\nstill here\n"),
           Map.entry("getting-started/tour.md", "holding the lock\n"),
           Map.entry("operations/maintenance.md", "Snapshot saved at backup.db\n"),
+          Map.entry("guides/tenants.md", "\"max_keys\":100000"),
           Map.entry("guides/watch-options.md", "\n/pods/a\nrunning\n"),
           Map.entry("operations/upgrading.md", "Downgrade cancel success"),
           Map.entry("operations/audit-log.md", "\"result\":\"denied\""));
@@ -63,6 +64,7 @@ class DocumentedCommandsIT {
   /** The options of {@code scripts/cluster up} for the documents that assume a running cluster. */
   private static final Map<String, String> CLUSTER_OPTIONS =
       Map.of(
+          "guides/tenants.md", "-n 1",
           "operations/maintenance.md", "-n 3",
           "operations/upgrading.md", "-n 3",
           "operations/audit-log.md",

@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
  * its tasks must not block. {@code proposer} sends the entries that had to wait. {@code lease} runs
  * the {@code Lessor}; its queue holds one task per request and per applied entry that changes
  * leases. {@code background} runs long tasks one at a time. {@code hash} hashes the store in
- * slices; its queue holds one task. {@code prober} probes the peers, and may fsync the timeline
- * that they agree on.
+ * slices, and counts the usage of quotas; its queue holds one task for each. {@code prober} probes
+ * the peers, and may fsync the timeline that they agree on.
  *
  * <p>An {@link Error} thrown by a task is passed to the error handler, because it would otherwise
  * go unnoticed and silently cancel a periodic task. Any other exception is logged as an error.

@@ -44,8 +44,8 @@ import java.util.function.Consumer;
 
 /**
  * Runs a member's periodic maintenance: auto-compaction, KV hashing, the corruption check,
- * disarming NOSPACE, automatic membership changes and raising the feature level. Also runs
- * maintenance on request. Thread-safe.
+ * disarming NOSPACE, counting the usage of quotas, automatic membership changes and raising the
+ * feature level. Also runs maintenance on request. Thread-safe.
  */
 public final class BackgroundTasks implements AutoCloseable {
   private static final long PROMOTION_CHECK_MILLIS = 1_000;
@@ -67,6 +67,7 @@ public final class BackgroundTasks implements AutoCloseable {
   private final OnDemandTimer corruptionTimer;
   private final QuotaAlarmMonitor quotaAlarms;
   private final OnDemandTimer quotaTimer;
+  private final QuotaCountMonitor quotaCounts;
   private final JoinCoordinator joinCoordinator;
   private final HashCheckContext hashCheckContext = new MemberHashCheckContext();
 
@@ -113,6 +114,9 @@ public final class BackgroundTasks implements AutoCloseable {
             replica::alarms, statusReporter::clusterStatus, this::proposeAsRoot, executors.timer);
     this.quotaTimer =
         new OnDemandTimer(executors.timer, QUOTA_CHECK_INTERVAL, this::tickQuotaAlarms);
+    this.quotaCounts =
+        new QuotaCountMonitor(
+            replica, log.leadership()::isLeader, proposer::propose, executors.hash);
   }
 
   public void start() {
@@ -135,6 +139,12 @@ public final class BackgroundTasks implements AutoCloseable {
     levelTimer.arm();
     corruptionTimer.arm();
     watchAlarms();
+    countQuotas();
+  }
+
+  /** Starts the leader's count of the quotas that are new, or that a compaction has changed. */
+  public void countQuotas() {
+    quotaCounts.wakeUp();
   }
 
   /** Starts the leader's checks for the end of a NOSPACE alarm, if there is one. Does not block. */
@@ -226,6 +236,7 @@ public final class BackgroundTasks implements AutoCloseable {
 
   @Override
   public void close() {
+    quotaCounts.close();
     hasher.close();
   }
 

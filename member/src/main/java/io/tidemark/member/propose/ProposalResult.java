@@ -2,6 +2,7 @@ package io.tidemark.member.propose;
 
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.quota.QuotaRejection;
 import java.util.Optional;
 
 /** The outcome of a proposal. */
@@ -12,6 +13,8 @@ public sealed interface ProposalResult {
     return switch (this) {
       case Applied(CommandResult.Success _, _) -> Optional.empty();
       case Applied(CommandResult.Rejected(EtcdError error), _) -> Optional.of(error);
+      case Applied(CommandResult.RejectedByQuota(QuotaRejection rejection), _) ->
+          Optional.of(rejection.error());
       case NotStarted(EtcdError error) -> Optional.of(error);
       case Unknown(EtcdError error) -> Optional.of(error);
     };

@@ -35,6 +35,7 @@ import io.tidemark.statemachine.feature.ClusterVersion;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.lease.LeaseTable;
+import io.tidemark.statemachine.quota.QuotaTable;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -275,6 +276,11 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
     try (ReadView view = view()) {
       return ProposalDeduplicator.results(view, id);
     }
+  }
+
+  @Override
+  public QuotaTable quotas() {
+    return stateMachine.quotas();
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.tidemark.statemachine.cluster.ActiveAlarms;
 import io.tidemark.statemachine.feature.ClusterVersion;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.lease.LeaseTable;
+import io.tidemark.statemachine.quota.QuotaTable;
 import io.tidemark.watch.history.HistorySource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -35,6 +36,9 @@ public interface LocalStore extends HistorySource {
 
   /** Returns the leases as of the last applied entry. */
   LeaseTable leases();
+
+  /** Returns the quotas of prefixes as of the last applied entry. */
+  QuotaTable quotas();
 
   /** Returns the members as of the last applied entry. */
   List<Member> members();

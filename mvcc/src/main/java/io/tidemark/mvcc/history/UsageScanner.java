@@ -47,6 +47,19 @@ public final class UsageScanner {
    *     key
    */
   public static boolean scan(StoreReader reader, KeyRange range, long before, Visitor visitor) {
+    return scan(reader, range, before, visitor, false);
+  }
+
+  /**
+   * Like {@link #scan}, but leaves out the keys that have only their current version, in a time
+   * that does not depend on their number.
+   */
+  public static boolean scanChangedKeys(StoreReader reader, KeyRange range, Visitor visitor) {
+    return scan(reader, range, Long.MAX_VALUE, visitor, true);
+  }
+
+  private static boolean scan(
+      StoreReader reader, KeyRange range, long before, Visitor visitor, boolean onlyChanged) {
     byte[] end = range.isUnbounded() ? null : range.rangeEnd().toByteArray();
     byte[] historyStart = KeyCodec.historyKey(range.key(), before - 1);
     byte[] historyEnd = end == null ? null : KeyCodec.historyPrefix(range.rangeEnd());
@@ -54,9 +67,28 @@ public final class UsageScanner {
             reader.newIterator(ColumnFamily.KEYS, range.key().toByteArray(), end, false);
         RowIterator history =
             reader.newIterator(ColumnFamily.HISTORY, historyStart, historyEnd, false)) {
-      return new UsageScanner(reader.state().compactRevision(), range.key(), before, visitor)
-          .merge(keys, history);
+      UsageScanner scanner =
+          new UsageScanner(reader.state().compactRevision(), range.key(), before, visitor);
+      return onlyChanged ? scanner.followHistory(keys, history) : scanner.merge(keys, history);
     }
+  }
+
+  private boolean followHistory(RowIterator keys, RowIterator history) {
+    for (; history.isValid(); history.next()) {
+      byte[] row = history.value();
+      if (VersionedValue.supersededAt(row) <= compactRevision) {
+        continue;
+      }
+      byte[] key = KeyCodec.historyUserKey(history.key());
+      if (keys.isValid() && Arrays.compareUnsigned(keys.key(), key) < 0) {
+        keys.seek(key);
+      }
+      if ((keys.isAt(key) && !visitCurrent(keys))
+          || !visitSuperseded(UnsafeByteOperations.unsafeWrap(key), row)) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private boolean merge(RowIterator keys, RowIterator history) {

@@ -17,7 +17,9 @@ public enum SystemTable {
    * The time and user of revisions. A row's key is the last revision that it describes (8 bytes,
    * big-endian), and physical compaction deletes the rows below the compact revision.
    */
-  REVISION(10);
+  REVISION(10),
+  /** The limits and the usage of each prefix that has a quota. */
+  QUOTA(11);
 
   private final byte code;
 

@@ -17,7 +17,9 @@ import io.tidemark.member.monitor.ClusterMemory;
 import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.member.propose.Proposals;
 import io.tidemark.member.store.LocalStore;
+import io.tidemark.mvcc.MvccStore;
 import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.quota.PrefixQuota;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +31,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -103,8 +106,11 @@ public final class BackendQuota implements Proposals {
    *     alarm, called after that proposal completes
    */
   boolean checkAvailable(Command command, Consumer<EtcdError> onRejected) {
-    long cost = cost(command.toMessage());
-    if (cost == 0 || quotaBytes < 0 || store.logicalBytes() + cost < quotaBytes) {
+    long cost = cost(command.toMessage(), BackendQuota::cost);
+    if (cost == 0
+        || quotaBytes < 0
+        || store.logicalBytes() + cost < quotaBytes
+        || fitsBesideTenants(command.toMessage())) {
       return true;
     }
     if (readReplica.getAsBoolean()
@@ -125,6 +131,31 @@ public final class BackendQuota implements Proposals {
           onRejected.accept(EtcdError.NO_SPACE);
         });
     return false;
+  }
+
+  /**
+   * Tenants whose quotas add up to less than the store's must not raise the alarm. Three things are
+   * therefore left to their own quotas: their headroom, their next write, and history that they may
+   * replace because the leader has removed it sooner than this member.
+   */
+  private boolean fitsBesideTenants(InternalRaftRequest command) {
+    if (store.quotas().isEmpty() || store.alarms().isActive(AlarmType.NOSPACE)) {
+      return false;
+    }
+    long headroom = store.quotas().all().stream().mapToLong(BackendQuota::usedHeadroom).sum();
+    long cost = cost(command, put -> hasByteQuota(put) ? 0 : cost(put));
+    return store.logicalBytes() - MvccStore.EMPTY_STORE_BYTES - headroom + cost < quotaBytes
+        || (cost == 0 && !store.physicalCompaction(store.compactRevision()).isDone());
+  }
+
+  private boolean hasByteQuota(PutRequest put) {
+    PrefixQuota quota = store.quotas().find(put.getKey());
+    return quota != null && quota.maxBytes() > 0;
+  }
+
+  private static long usedHeadroom(PrefixQuota quota) {
+    long stored = quota.usage().bytes() - quota.usage().reservedBytes();
+    return Math.clamp(stored - quota.maxBytes(), 0, quota.headroomBytes());
   }
 
   /** Returns the cost in bytes of the request that last raised the alarm, or 0 if none has. */
@@ -223,10 +254,10 @@ public final class BackendQuota implements Proposals {
     }
   }
 
-  private static long cost(InternalRaftRequest command) {
+  private static long cost(InternalRaftRequest command, ToLongFunction<PutRequest> ofPut) {
     return switch (command.getKindCase()) {
-      case PUT -> cost(command.getPut());
-      case TXN -> cost(command.getTxn());
+      case PUT -> ofPut.applyAsLong(command.getPut());
+      case TXN -> cost(command.getTxn(), ofPut);
       case LEASE_GRANT -> LEASE_COST;
       default -> 0;
     };
@@ -240,17 +271,17 @@ public final class BackendQuota implements Proposals {
    * Estimates the bytes that a transaction adds to the store: the puts of its success or its
    * failure branch, whichever are larger.
    */
-  private static long cost(TxnRequest request) {
-    return Math.max(cost(request.getSuccessList()), cost(request.getFailureList()));
+  private static long cost(TxnRequest request, ToLongFunction<PutRequest> ofPut) {
+    return Math.max(cost(request.getSuccessList(), ofPut), cost(request.getFailureList(), ofPut));
   }
 
-  private static long cost(List<RequestOp> operations) {
+  private static long cost(List<RequestOp> operations, ToLongFunction<PutRequest> ofPut) {
     long cost = 0;
     for (RequestOp operation : operations) {
       cost +=
           switch (operation.getRequestCase()) {
-            case REQUEST_PUT -> cost(operation.getRequestPut());
-            case REQUEST_TXN -> cost(operation.getRequestTxn());
+            case REQUEST_PUT -> ofPut.applyAsLong(operation.getRequestPut());
+            case REQUEST_TXN -> cost(operation.getRequestTxn(), ofPut);
             case REQUEST_RANGE, REQUEST_DELETE_RANGE, REQUEST_NOT_SET -> 0;
           };
     }

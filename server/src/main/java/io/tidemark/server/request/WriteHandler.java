@@ -14,10 +14,12 @@ import io.tidemark.server.flow.Charge;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallStage;
 import io.tidemark.server.rpc.Responder;
+import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.kv.WriteResponse;
+import io.tidemark.statemachine.quota.QuotaRejection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
@@ -221,6 +223,10 @@ public record WriteHandler(
           switch (outcome) {
             case CommandResult.Success success -> onSuccess.accept(success);
             case CommandResult.Rejected(EtcdError error) -> onRejected.accept(error);
+            case CommandResult.RejectedByQuota(QuotaRejection rejection) ->
+                responder.fail(
+                    rejection.error(),
+                    RpcStatus.of(rejection.error()).withDescription(rejection.message()));
           }
         }
         case ProposalResult.NotStarted(EtcdError error) -> responder.fail(error);

@@ -37,6 +37,7 @@ public final class RpcStatus {
     return switch (error) {
       case TOO_MANY_REQUESTS -> Limit.PENDING_WORK;
       case NO_SPACE -> Limit.STORAGE_QUOTA;
+      case PREFIX_BYTES_EXCEEDED, PREFIX_KEYS_EXCEEDED -> Limit.PREFIX_QUOTA;
       case LEASE_QUOTA_EXCEEDED,
           AUTH_QUOTA_EXCEEDED,
           MEMBER_QUOTA_EXCEEDED,

@@ -72,6 +72,7 @@ public record ConsoleService(
         .add(ConsoleGrpc.getChangesMethod(), this::changes)
         .add(ConsoleGrpc.getFormatMethod(), this::format)
         .add(ConsoleGrpc.getRevisionTimeMethod(), this::revisionTime);
+    new QuotaRpcs(context).register(methodRegistry);
   }
 
   /**

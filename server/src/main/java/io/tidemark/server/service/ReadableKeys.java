@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
 final class ReadableKeys implements RequiredPermission {
   private final KeyRange range;
 
-  /** The whole range until a check, which is skipped while authentication is disabled. */
+  /** All keys until a check, which is skipped while authentication is disabled. */
   private KeyRangeSet readable = new KeyRangeSet();
 
   ReadableKeys(KeyRange range) {
     this.range = range;
-    readable.add(range);
+    readable.add(KeyRange.ALL);
   }
 
   @Override
@@ -36,5 +36,10 @@ final class ReadableKeys implements RequiredPermission {
   /** Returns the readable parts of a range, in ascending order. */
   List<KeyRange> within(KeyRange keys) {
     return readable.intersection(keys);
+  }
+
+  /** Returns whether all keys of a range are readable. */
+  boolean encloses(KeyRange keys) {
+    return readable.complementIn(keys).isEmpty();
   }
 }

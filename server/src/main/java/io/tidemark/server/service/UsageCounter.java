@@ -49,6 +49,7 @@ final class UsageCounter {
       counter.response.setCount(
           readable.within(range).stream().mapToLong(part -> view.count(part, 0)).sum());
       counter.findRecentPeriod(nowMillis);
+      counter.response.addAllQuotas(QuotaRpcs.find(view, request.getPrefix(), readable));
     }
     UsageCursor start = counter.cursor.build();
     for (KeyRange part : readable.within(new KeyRange(start.getKey(), range.rangeEnd()))) {

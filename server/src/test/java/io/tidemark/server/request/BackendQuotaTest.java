@@ -31,6 +31,10 @@ import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.StatusRequest;
 import io.tidemark.api.etcdserverpb.StatusResponse;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.tidemarkpb.ConsoleGrpc;
+import io.tidemark.api.tidemarkpb.ListQuotasRequest;
+import io.tidemark.api.tidemarkpb.Quota;
+import io.tidemark.api.tidemarkpb.SetQuotaRequest;
 import io.tidemark.api.v3electionpb.CampaignRequest;
 import io.tidemark.api.v3electionpb.ElectionGrpc;
 import io.tidemark.api.v3lockpb.LockGrpc;
@@ -39,6 +43,7 @@ import io.tidemark.server.testing.Conditions;
 import io.tidemark.server.testing.SingleMemberCluster;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -127,6 +132,61 @@ final class BackendQuotaTest {
     assertTrue(status().getDbSize() < 50_000, () -> "size " + status().getDbSize());
     Conditions.await(() -> alarms(AlarmAction.GET, 0, AlarmType.NONE).isEmpty());
     assertEquals(revision + 2, put("k", 1).getHeader().getRevision());
+  }
+
+  /** Their quotas leave the store 2,000 bytes, which is less than a write or their headroom. */
+  @Test
+  void tenantsWhoseQuotasFitIntoTheStoreRaiseNoAlarm() throws InterruptedException {
+    var console = ConsoleGrpc.newBlockingStub(server.channel);
+    List<String> tenants = List.of("a/", "b/");
+    for (String tenant : tenants) {
+      console.setQuota(
+          SetQuotaRequest.newBuilder().setPrefix(bytes(tenant)).setMaxBytes(99_000).build());
+      put(tenant + "large", 97_000);
+    }
+    for (String tenant : tenants) {
+      StatusRuntimeException full =
+          assertThrows(
+              StatusRuntimeException.class,
+              () -> IntStream.range(0, 100).forEach(_ -> put(tenant + "churn", 900)));
+      assertEquals(Status.Code.RESOURCE_EXHAUSTED, full.getStatus().getCode());
+      assertTrue(full.toString().contains('"' + tenant + "\" uses 10"), full::toString);
+    }
+    StatusRuntimeException locked =
+        assertThrows(
+            StatusRuntimeException.class,
+            () ->
+                LockGrpc.newBlockingStub(server.channel)
+                    .lock(
+                        LockRequest.newBuilder()
+                            .setName(bytes("a/l"))
+                            .setLease(grantedLease())
+                            .build()));
+    assertTrue(
+        locked
+            .toString()
+            .contains("RESOURCE_EXHAUSTED: etcdserver: quota of a prefix exceeded: \"a/\""),
+        locked::toString);
+    assertTrue(status().getDbSizeInUse() > 200_000);
+    assertEquals(List.of(), alarms(AlarmAction.GET, 0, AlarmType.NONE));
+
+    long deleted =
+        kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(bytes("a/large")).build())
+            .getHeader()
+            .getRevision();
+    kv.compact(CompactionRequest.newBuilder().setRevision(deleted).build());
+    Conditions.await(() ->
+        console.listQuotas(ListQuotasRequest.getDefaultInstance()).getQuotasList().stream()
+            .map(Quota::getHistoryBytes)
+            .toList()
+            .equals(List.of(0L, 0L)));
+    assertEquals(deleted + 1, put("a/large", 97_000).getHeader().getRevision());
+  }
+
+  private long grantedLease() {
+    return LeaseGrpc.newBlockingStub(server.channel)
+        .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build())
+        .getID();
   }
 
   @Test

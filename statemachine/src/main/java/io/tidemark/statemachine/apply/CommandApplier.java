@@ -12,6 +12,7 @@ import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.logpb.InternalRaftRequest;
 import io.tidemark.api.logpb.InternalRaftRequest.KindCase;
+import io.tidemark.api.logpb.SetQuotaCommand;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.statemachine.auth.AuthApplier;
@@ -32,6 +33,7 @@ import io.tidemark.statemachine.kv.ResponseEncoder;
 import io.tidemark.statemachine.kv.TxnPlan;
 import io.tidemark.statemachine.kv.TxnValidator;
 import io.tidemark.statemachine.lease.LeaseTxn;
+import io.tidemark.statemachine.quota.QuotaTxn;
 import io.tidemark.statemachine.request.RequestValidator;
 import java.util.List;
 import java.util.Optional;
@@ -55,6 +57,8 @@ public final class CommandApplier {
   private final ApplyBudget budget;
   private final LeaseTxn leases;
   private final LeaseApplier leaseApplier;
+  private final QuotaTxn quotas;
+  private final QuotaGuard quotaGuard;
   private final AuthApplier auth;
   private final AlarmApplier alarms;
   private final ClusterVersionApplier clusterVersion;
@@ -68,6 +72,7 @@ public final class CommandApplier {
       long term,
       WriteTxn txn,
       LeaseTxn leases,
+      QuotaTxn quotas,
       AuthApplier auth,
       AlarmApplier alarms,
       ClusterVersionApplier clusterVersion,
@@ -80,6 +85,8 @@ public final class CommandApplier {
     this.kvView = new WriteTxnKvView(txn);
     this.leases = leases;
     this.leaseApplier = new LeaseApplier(term, limits, leases, kvView, counters, budget);
+    this.quotas = quotas;
+    this.quotaGuard = new QuotaGuard(txn, quotas);
     this.auth = auth;
     this.alarms = alarms;
     this.members = new MemberApplier(txn);
@@ -163,6 +170,13 @@ public final class CommandApplier {
       case ROLE_REVOKE_PERMISSION ->
           result(auth.roleRevokePermission(m.getRoleRevokePermission()), this::header);
       case ISSUE_TOKEN -> result(auth.issueToken(m.getIssueToken()), this::tokenResponse);
+
+      case SET_QUOTA -> setQuota(m.getSetQuota());
+      case DELETE_QUOTA -> result(quotas.delete(m.getDeleteQuota().getPrefix()), this::header);
+      case COUNT_QUOTAS -> {
+        quotas.correct(m.getCountQuotas());
+        yield success(ByteString.EMPTY);
+      }
       case KIND_NOT_SET -> throw new IllegalArgumentException("a command has no kind");
     };
   }
@@ -205,6 +219,10 @@ public final class CommandApplier {
     if (error != null) {
       return rejected(error);
     }
+    CommandResult overQuota = quotaGuard.check(request);
+    if (overQuota != null) {
+      return overQuota;
+    }
     counters.countPut(request);
     return kvApplier.finish(kvApplier.applyPut(request));
   }
@@ -231,6 +249,10 @@ public final class CommandApplier {
     if (error != null) {
       return rejected(error);
     }
+    CommandResult overQuota = quotaGuard.check(plan);
+    if (overQuota != null) {
+      return overQuota;
+    }
     counters.countTxn(request, plan, /* readOnly= */ false);
     List<ByteString> operations = kvApplier.execute(plan);
     return kvApplier.finish(ResponseEncoder.txn(kvView.revision(), plan.succeeded(), operations));
@@ -246,6 +268,13 @@ public final class CommandApplier {
     txn.compact(revision);
     compactRevision = revision;
     return success(header());
+  }
+
+  private CommandResult setQuota(SetQuotaCommand request) {
+    return quotas
+        .checkNesting(request.getPrefix())
+        .<CommandResult>map(CommandResult.RejectedByQuota::new)
+        .orElseGet(() -> result(quotas.set(request), this::header));
   }
 
   private CommandResult revoke(long lease) {

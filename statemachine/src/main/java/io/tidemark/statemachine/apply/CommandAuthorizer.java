@@ -28,6 +28,7 @@ public final class CommandAuthorizer {
       // Only members propose these.
       case AUTO_COMPACT,
           CHECKPOINT_LEASES,
+          COUNT_QUOTAS,
           EXPIRE_LEASE,
           RAISE_ALARM,
           RAISE_FEATURE_LEVEL,

@@ -2,6 +2,7 @@ package io.tidemark.statemachine.command;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.statemachine.quota.QuotaRejection;
 
 /** The result of applying one command. Identical on every member. */
 public sealed interface CommandResult {
@@ -23,4 +24,7 @@ public sealed interface CommandResult {
 
   /** The command was rejected and changed nothing. */
   record Rejected(EtcdError error) implements CommandResult {}
+
+  /** Like {@link Rejected}, with the quota that was in the way. */
+  record RejectedByQuota(QuotaRejection rejection) implements CommandResult {}
 }

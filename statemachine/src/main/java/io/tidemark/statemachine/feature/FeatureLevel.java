@@ -19,7 +19,7 @@ import java.util.Set;
 public record FeatureLevel(
     int number, String release, Set<KindCase> commandKinds, ApplyLimits limits) {
   /**
-   * The level at which a new cluster starts, and one that a restore does not bump by the clock. Its
+   * The level at which a new cluster starts, and a restored one that needs no later level. Its
    * limits let every entry fit into a member with 256 MiB, and admit one scan of a million keys.
    */
   public static final FeatureLevel BASELINE =
@@ -38,9 +38,10 @@ public record FeatureLevel(
               AdmissionValidator.MAX_NESTED_OPERATIONS,
               /* maxVisitedKeys= */ 2048));
 
-  /** The level of release 0.6, from which on a restored store may have a pending revision bump. */
+  /** The level of release 0.6, which adds the quotas of prefixes and a pending revision bump. */
   public static final FeatureLevel LEVEL_2 =
-      new FeatureLevel(2, "0.6", BASELINE.commandKinds(), BASELINE.limits());
+      new FeatureLevel(
+          2, "0.6", EnumSet.range(KindCase.PUT, KindCase.COUNT_QUOTAS), BASELINE.limits());
 
   public FeatureLevel {
     commandKinds = Sets.immutableEnumSet(commandKinds);

@@ -15,6 +15,8 @@ import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.logpb.CheckpointLeasesRequest;
+import io.tidemark.api.logpb.CountQuotasRequest;
+import io.tidemark.api.logpb.DeleteQuotaCommand;
 import io.tidemark.api.logpb.ExpireLeaseRequest;
 import io.tidemark.api.logpb.HoldFeatureLevelRequest;
 import io.tidemark.api.logpb.InternalRaftRequest;
@@ -22,6 +24,7 @@ import io.tidemark.api.logpb.InternalRaftRequest.KindCase;
 import io.tidemark.api.logpb.LogEntry;
 import io.tidemark.api.logpb.LogProto;
 import io.tidemark.api.logpb.RaiseFeatureLevelRequest;
+import io.tidemark.api.logpb.SetQuotaCommand;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.cluster.MemberChanges;
 import io.tidemark.statemachine.testing.TestAuthCommands;
@@ -90,6 +93,17 @@ final class EntryCodecTest {
           Command.of(m ->
               m.setRaiseFeatureLevel(
                   RaiseFeatureLevelRequest.newBuilder().setLevel(0x102).setRelease("99.0"))),
+          Command.of(
+              m -> m.setSetQuota(SetQuotaCommand.newBuilder().setMaxBytes(0x101).setMaxKeys(0))),
+          Command.of(m ->
+              m.setDeleteQuota(
+                  DeleteQuotaCommand.newBuilder().setPrefix(ByteString.copyFromUtf8("p")))),
+          Command.of(m ->
+              m.setCountQuotas(
+                  CountQuotasRequest.newBuilder()
+                      .setCompactRevision(-1)
+                      .addCorrections(
+                          CountQuotasRequest.Correction.newBuilder().setHistoryBytes(-2)))),
           TestAuthCommands.enable(),
           TestAuthCommands.disable(),
           TestAuthCommands.userAdd("u", "h"),

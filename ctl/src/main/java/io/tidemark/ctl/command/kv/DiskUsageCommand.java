@@ -58,6 +58,9 @@ public final class DiskUsageCommand extends CliCommand implements Runnable {
     sum.getChildrenList().forEach(child -> rows.add(row(GoFormat.quote(child.getKey()), child)));
     rows.add(row("total", sum.getTotal()));
     String note = "Recent writes are those of the last " + GoFormat.formatDuration(recent) + ".\n";
+    if (sum.getQuotasCount() > 0) {
+      note += "\nQuotas:\n" + QuotaCommand.render(sum.getQuotasList(), context().format());
+    }
     if (context().format().equals("table")) {
       out().print(TextTable.render(headings, rows) + note);
     } else {
@@ -88,6 +91,7 @@ public final class DiskUsageCommand extends CliCommand implements Runnable {
         if (!request.hasCursor()) {
           sum.setHeader(page.getHeader())
               .setCount(page.getCount())
+              .addAllQuotas(page.getQuotasList())
               .setRecentMillis(page.getRecentMillis());
         }
         page.getChildrenList()

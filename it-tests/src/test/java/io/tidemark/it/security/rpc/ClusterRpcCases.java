@@ -26,10 +26,13 @@ import io.tidemark.api.healthpb.HealthGrpc;
 import io.tidemark.api.tidemarkpb.ChangesRequest;
 import io.tidemark.api.tidemarkpb.ChildrenRequest;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
+import io.tidemark.api.tidemarkpb.DeleteQuotaRequest;
 import io.tidemark.api.tidemarkpb.FormatRequest;
 import io.tidemark.api.tidemarkpb.HistoryRequest;
+import io.tidemark.api.tidemarkpb.ListQuotasRequest;
 import io.tidemark.api.tidemarkpb.MembersRequest;
 import io.tidemark.api.tidemarkpb.RevisionTimeRequest;
+import io.tidemark.api.tidemarkpb.SetQuotaRequest;
 import io.tidemark.api.tidemarkpb.UsageRequest;
 import io.tidemark.api.tidemarkpb.WatcherQuery;
 import io.tidemark.it.security.rpc.RpcCases.RequiredAccess;
@@ -180,6 +183,24 @@ final class ClusterRpcCases {
             ConsoleGrpc.getUsageMethod(),
             UsageRequest.newBuilder().setPrefix(bytes("n")).setSeparator(bytes("/")).build(),
             RequiredAccess.ROOT,
+            OK),
+        new RpcCase(
+            "SetQuota",
+            ConsoleGrpc.getSetQuotaMethod(),
+            SetQuotaRequest.getDefaultInstance(),
+            RequiredAccess.ROOT,
+            statusText(EtcdError.INVALID_QUOTA)),
+        new RpcCase(
+            "DeleteQuota",
+            ConsoleGrpc.getDeleteQuotaMethod(),
+            DeleteQuotaRequest.getDefaultInstance(),
+            RequiredAccess.ROOT,
+            statusText(EtcdError.QUOTA_NOT_FOUND)),
+        new RpcCase(
+            "ListQuotas",
+            ConsoleGrpc.getListQuotasMethod(),
+            ListQuotasRequest.newBuilder().setPrefix(bytes("k")).build(),
+            RequiredAccess.KEYS,
             OK),
         new RpcCase(
             "History",

@@ -5,12 +5,13 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.rpc.RpcStatus;
+import io.tidemark.statemachine.quota.QuotaRejection;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fails a Lock or Election call. The status code is UNKNOWN, except for "too many requests", and
- * the message gives the cause.
+ * Fails a Lock or Election call. The status code is UNKNOWN, except for "too many requests" and
+ * quotas, and the message gives the cause.
  */
 final class CallRejectedException extends RuntimeException {
   private static final long serialVersionUID = 1;
@@ -27,6 +28,11 @@ final class CallRejectedException extends RuntimeException {
     this.error = error;
   }
 
+  CallRejectedException(QuotaRejection rejection) {
+    super(rejection.message(), null, false, false);
+    this.error = rejection.error();
+  }
+
   /**
    * Fails the call with the exception's message, or with an internal error if the exception is of
    * another type.
@@ -40,7 +46,10 @@ final class CallRejectedException extends RuntimeException {
           message.startsWith("etcdserver: too many requests")
               ? overload
               : Status.UNKNOWN.withDescription(message);
-      if (rejected.error != null) {
+      if (rejected.error == EtcdError.PREFIX_BYTES_EXCEEDED
+          || rejected.error == EtcdError.PREFIX_KEYS_EXCEEDED) {
+        responder.fail(rejected.error, RpcStatus.of(rejected.error).withDescription(message));
+      } else if (rejected.error != null) {
         responder.fail(rejected.error, status);
       } else {
         responder.fail(status);

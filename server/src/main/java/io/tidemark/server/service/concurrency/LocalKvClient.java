@@ -34,6 +34,7 @@ import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.kv.KvReader;
 import io.tidemark.statemachine.kv.WriteResponse;
+import io.tidemark.statemachine.quota.QuotaRejection;
 import io.tidemark.watch.WatchStream;
 import io.tidemark.watch.WatchableStore;
 import io.tidemark.watch.model.WatchAuthorizer;
@@ -350,11 +351,14 @@ final class LocalKvClient {
 
           @Override
           public void onResult(ProposalResult result) {
-            if (result instanceof ProposalResult.Applied(CommandResult.Success success, _)) {
-              written.complete(success);
-            } else {
-              written.completeExceptionally(
-                  new CallRejectedException(result.failure().orElseThrow()));
+            switch (result) {
+              case ProposalResult.Applied(CommandResult.Success success, _) ->
+                  written.complete(success);
+              case ProposalResult.Applied(CommandResult.RejectedByQuota(QuotaRejection cause), _) ->
+                  written.completeExceptionally(new CallRejectedException(cause));
+              default ->
+                  written.completeExceptionally(
+                      new CallRejectedException(result.failure().orElseThrow()));
             }
           }
         };

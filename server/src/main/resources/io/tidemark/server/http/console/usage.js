@@ -30,7 +30,7 @@ async function scan(prefix, separator, signal, report) {
     report(`Scanning: ${count(total.keys)} of ${count(first.count ?? 0)} keys, ${size(bytes(total))}`);
   } while (request.cursor);
   const note = `${sums.size > LIMIT ? `The ${LIMIT} largest. ` : ""}Revision ${count(first.header.revision)}, with the writes of the ${Math.ceil((first.recent_millis ?? 0) / 1000)} s before.`;
-  return { startedAt, total, note, children: [...sums.values()].sort((a, b) => bytes(b) - bytes(a)).slice(0, LIMIT) };
+  return { startedAt, total, note, quotas: first.quotas ?? [], children: [...sums.values()].sort((a, b) => bytes(b) - bytes(a)).slice(0, LIMIT) };
 }
 
 export class UsageTree {
@@ -50,7 +50,7 @@ export class UsageTree {
     // The sizes do not follow the store, and exist only for the current revision.
     const status = data ? `Sizes from ${age(data.startedAt)} ago${revision ? `, not of revision ${count(revision)}` : ""}` : "";
     const rows = [data && row("total", h("td", {}, "Total"), data.total), ...this.rows(prefix, separator, 0)];
-    return h("div", { class: "usage" }, h("div", { class: "toolbar" }, h("span", {}, status), button("Measure again", null, again)), table("", ["Prefix", "Keys", "Current", "History", "Recent writes"], rows));
+    return h("div", { class: "usage" }, h("div", { class: "toolbar" }, h("span", {}, status), button("Measure again", null, again)), table("", ["Prefix", "Keys", "Current", "History", "Recent writes"], rows), data?.quotas.length ? quotaTable(data.quotas) : null);
   }
 
   ask(prefix, separator) {
@@ -78,6 +78,15 @@ export class UsageTree {
     const note = data?.note ?? (failure ? `The scan failed: ${failure.message}` : progress ?? "Scanning…");
     return [...rows, h("tr", { key: `note ${toBase64(prefix)}`, class: "note" }, h("td", { colspan: "5", class: "muted", style }, note))];
   }
+}
+
+function quotaTable(quotas) {
+  const rows = quotas.map((quota) => {
+    const usage = (format, used, limit) => `${quota.counting ? "counting" : format(Number(used ?? 0))}${Number(limit ?? 0) ? ` of ${format(Number(limit))}` : ""}`;
+    const cells = [usage(count, quota.keys, quota.max_keys), usage(size, quota.used_bytes, quota.max_bytes)];
+    return h("tr", { key: quota.prefix }, h("td", { class: "key" }, renderName(fromBase64(quota.prefix), 300)), cells.map((cell) => h("td", { class: "number" }, cell)));
+  });
+  return table("quotas", ["Quota", "Keys", "Size"], rows);
 }
 
 function row(key, name, usage) {
