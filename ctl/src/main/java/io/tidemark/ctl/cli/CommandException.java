@@ -1,5 +1,9 @@
 package io.tidemark.ctl.cli;
 
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+
 /**
  * Terminates a command with an error message and an exit code. The exit codes are those of etcdctl.
  */
@@ -40,5 +44,17 @@ public final class CommandException extends RuntimeException {
 
   public int exitCode() {
     return exitCode;
+  }
+
+  /**
+   * Converts an I/O error to a command error. Includes the exception class for errors such as
+   * {@code AccessDeniedException}, whose message is only a path.
+   */
+  public static CommandException of(IOException e) {
+    if (e instanceof NoSuchFileException) {
+      return failure(e.getMessage() + ": no such file or directory");
+    }
+    String message = e.getMessage();
+    return failure(e instanceof FileSystemException || message == null ? e.toString() : message);
   }
 }

@@ -41,6 +41,11 @@ public final class ProgressBar {
     out.flush();
   }
 
+  /** Records that {@code amount} of {@code total} is done. */
+  public void advanceTo(long amount, long total) {
+    advance(amount - done, total - amount);
+  }
+
   /** Ends the progress line, if there is one, with a newline. */
   public void finish() {
     if (shownPercent >= 0) {

@@ -47,6 +47,7 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -344,6 +345,66 @@ final class HistoryIT {
         assertEquals(expected, contents(""), "seed " + seed + ": " + selection);
       }
     }
+  }
+
+  @Test
+  void revertTakesACompactedStateFromABackup() throws IOException {
+    Path archive = directory.resolve("archive");
+    try (TidemarkCluster cluster =
+        TidemarkCluster.builder()
+            .withNodes(1)
+            .withAdditionalArgs("--backup-url=" + archive, "--backup-interval=100ms")
+            .start()) {
+      MemberClient client = use(cluster.member(0));
+      Await.until("the first backup", TIMEOUT, () -> run("backup list " + archive).exitCode() == 0);
+      // More than a page of the snapshot's keys.
+      List.of("a/1", "a/2", "a/3", "b/1")
+          .forEach(key -> client.put(key, key.repeat(200_000)).orThrow());
+      String before = mark();
+      ctl("put a/4 later");
+      Path file = directory.resolve("snapshot.db");
+      ctl("snapshot save " + file);
+      ctl("del a/1");
+      ctl("put a/3 changed");
+      ctl("put a/5 new");
+      ctl("del b/1");
+      ctl("compaction 10");
+      Await.until(
+          "the backup",
+          TIMEOUT,
+          () -> ctl("backup list -w json " + archive).contains("\"to_revision\":10"));
+
+      String snapshot = "revert --prefix a/ --from-snapshot " + file;
+      assertEquals(
+          List.of("create a/1", "update a/3", "delete a/5"), actions(snapshot + " --dry-run"));
+      assertEquals(List.of("create a/1"), actions(snapshot + " --dry-run --deleted"));
+      assertEquals(
+          List.of("delete a/5"), actions(snapshot + " --dry-run --exclude a/1 --match [15]"));
+      assertEquals(
+          "1 Error: the snapshot has the revisions from 1 to 6, but not 7",
+          error(snapshot + " --to-revision 7"));
+      assertEquals(
+          List.of("delete a/4"),
+          actions("revert a/4 --dry-run --to-revision 5 --from-snapshot " + file));
+
+      assertEquals(
+          List.of("create a/1", "update a/3", "delete a/4", "delete a/5"),
+          actions("revert --prefix a/ --from-backup " + archive + " --to-time " + before));
+      assertEquals(List.of(), actions(snapshot + " --to-revision 5"));
+      assertEquals("a/1".repeat(200_000) + "\n", ctl("get a/1 --print-value-only"));
+      assertEquals("", ctl("get b/1"));
+      try (Stream<Path> left = Files.list(directory.resolve("plans"))) {
+        assertEquals(List.of(), left.toList());
+      }
+    }
+  }
+
+  private List<String> actions(String revert) {
+    return ctl(revert)
+        .lines()
+        .filter(line -> line.matches("[a-z]+ \".*"))
+        .map(line -> line.replace("\"", ""))
+        .toList();
   }
 
   private Map<String, String> contents(String options) {

@@ -150,4 +150,11 @@ final class ChangeSelection {
   boolean matches(ByteString changedKey) {
     return pattern == null || pattern.matcher(changedKey.toStringUtf8()).find();
   }
+
+  /** Applies the filters to a key for which no member has done so. */
+  boolean includes(KeyRevert change) {
+    return matches(change.key())
+        && (!deleted || change.current() == null)
+        && excluded.stream().noneMatch(text -> change.key().startsWith(ArgumentBytes.encode(text)));
+  }
 }

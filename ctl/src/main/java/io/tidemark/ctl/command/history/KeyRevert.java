@@ -12,6 +12,7 @@ import io.tidemark.values.Dependent;
 import io.tidemark.values.Meter;
 import io.tidemark.values.Values;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,24 +36,30 @@ record KeyRevert(
     return new KeyRevert(key, current, target, -1);
   }
 
-  /** Visits the keys whose value or lease differs between two revisions, in ascending order. */
-  static void forEach(RangePager currentKeys, RangePager targetKeys, Consumer<KeyRevert> visitor) {
-    KeyValue current = currentKeys.next();
-    KeyValue target = targetKeys.next();
+  /**
+   * Visits the keys whose value or lease differs between two states, which come in ascending order
+   * and end with null.
+   */
+  static void forEach(
+      Supplier<@Nullable KeyValue> currentKeys,
+      Supplier<@Nullable KeyValue> targetKeys,
+      Consumer<KeyRevert> visitor) {
+    KeyValue current = currentKeys.get();
+    KeyValue target = targetKeys.get();
     while (current != null || target != null) {
       if (current != null
           && (target == null || KeyComparator.compare(current.getKey(), target.getKey()) < 0)) {
         visitor.accept(new KeyRevert(current.getKey(), current, null));
-        current = currentKeys.next();
+        current = currentKeys.get();
       } else if (target != null && (current == null || !current.getKey().equals(target.getKey()))) {
         visitor.accept(new KeyRevert(target.getKey(), null, target));
-        target = targetKeys.next();
+        target = targetKeys.get();
       } else if (current != null && target != null) {
         if (!isSame(current, target)) {
           visitor.accept(new KeyRevert(current.getKey(), current, target));
         }
-        current = currentKeys.next();
-        target = targetKeys.next();
+        current = currentKeys.get();
+        target = targetKeys.get();
       }
     }
   }

@@ -10,12 +10,14 @@ import io.tidemark.api.etcdserverpb.LeaseTimeToLiveRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.tidemarkpb.RevisionTimeRequest;
+import io.tidemark.backup.SnapshotKeys;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.cli.RpcErrorFormatter;
 import io.tidemark.ctl.cli.TimeArgument;
 import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.ctl.command.CliCommand;
+import io.tidemark.ctl.output.ProgressBar;
 import io.tidemark.mvcc.model.KeyRange;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -25,6 +27,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -40,7 +43,8 @@ import picocli.CommandLine.Option;
     description = {
       "Undo the changes that history lists with the same options, by writing new revisions.",
       "Each key returns to its state before its first selected change. --revision skips a key that"
-          + " has changed since. The exit status is 0 only if no key was skipped."
+          + " has changed since. The exit status is 0 only if no key was skipped.",
+      "With --from-snapshot or --from-backup, the earlier state comes from there instead of the history."
     })
 public final class RevertCommand extends CliCommand implements Runnable {
   private static final int MAX_CACHED_LEASES = 100_000;
@@ -48,6 +52,7 @@ public final class RevertCommand extends CliCommand implements Runnable {
   private final Map<Long, Boolean> leaseExists = new HashMap<>();
 
   @Mixin ChangeSelection selection = new ChangeSelection();
+  @Mixin BackupSource backup = new BackupSource();
   @Mixin DiffPrinter diffs = new DiffPrinter();
 
   @Option(
@@ -97,7 +102,11 @@ public final class RevertCommand extends CliCommand implements Runnable {
           until == null
               ? selection.lastRevision()
               : HistoryClient.lastRevisionUpTo(connection, until);
-      revert(connection, time, directory.toAbsolutePath());
+      if (backup.isGiven()) {
+        revertToBackup(connection, time, directory.toAbsolutePath());
+      } else {
+        revert(connection, time, directory.toAbsolutePath());
+      }
     } catch (IOException | UncheckedIOException e) {
       throw CommandException.failure(
           "cannot keep the changes in "
@@ -112,11 +121,13 @@ public final class RevertCommand extends CliCommand implements Runnable {
     long starts =
         ChangeSelection.countGiven(
             toRevision, toTime, selection.revision, selection.fromRevision, selection.since);
-    if (starts != 1 || (toRevision != null && toRevision <= 0)) {
+    boolean hasStart = starts == 1 || (starts == 0 && backup.snapshot != null);
+    if (!hasStart || (toRevision != null && toRevision <= 0)) {
       throw CommandException.badArguments(
           "give one of --since, --to-time, or a positive --from-revision, --to-revision or --revision");
     }
     selection.validate();
+    backup.validate(selection, toTime != null || selection.since != null);
     if (context().format().equals("json") && !dryRun) {
       throw CommandException.badArguments("revert prints JSON only with --dry-run");
     }
@@ -127,7 +138,8 @@ public final class RevertCommand extends CliCommand implements Runnable {
 
   /** Without a filter or an end, two reads of the range suffice, which etcd serves too. */
   private boolean needsListing() {
-    return lastRevision != Long.MAX_VALUE || !selection.describeFilters().isEmpty();
+    return !backup.isGiven()
+        && (lastRevision != Long.MAX_VALUE || !selection.describeFilters().isEmpty());
   }
 
   private void revert(ClusterConnection connection, @Nullable Instant time, Path directory)
@@ -146,10 +158,7 @@ public final class RevertCommand extends CliCommand implements Runnable {
     RevertPlan saved =
         unfinished.stream().filter(other -> other.target() == target).findAny().orElse(null);
     RevertPreview preview = new RevertPreview(out(), diffs, context().format().equals("json"));
-    boolean needsNoPlanDir = dryRun && planDir == null;
-    try (RevertOrder changes =
-        new RevertOrder(
-            needsNoPlanDir ? Path.of(System.getProperty("java.io.tmpdir")) : directory)) {
+    try (RevertOrder changes = new RevertOrder(scratchIn(directory))) {
       readChanges(connection, plan, saved, changes, preview);
       if (dryRun) {
         changes.forEach(change -> print(connection, change, preview));
@@ -177,6 +186,63 @@ public final class RevertCommand extends CliCommand implements Runnable {
     RevertWriter writer =
         new RevertWriter(connection, timeline.isEmpty() ? 0 : plan.from(), force, out());
     execute(connection, plan, writer, preview, saved == null);
+  }
+
+  private Path scratchIn(Path planDirectory) {
+    return dryRun && planDir == null
+        ? Path.of(System.getProperty("java.io.tmpdir"))
+        : planDirectory;
+  }
+
+  /** No compaction affects a backup, so a second run compares again and needs no saved plan. */
+  private void revertToBackup(ClusterConnection connection, @Nullable Instant time, Path directory)
+      throws IOException {
+    var unused = currentHeader(connection); // a wrong endpoint or user fails before the long part
+    long revision =
+        selection.fromRevision != null
+            ? Math.max(1, selection.fromRevision - 1)
+            : Objects.requireNonNullElse(toRevision, 0L);
+    backup.read(
+        selection.range(),
+        revision,
+        time,
+        scratchIn(directory),
+        err(),
+        keys -> revertTo(connection, keys, directory));
+  }
+
+  private void revertTo(ClusterConnection connection, SnapshotKeys keys, Path directory)
+      throws IOException {
+    ResponseHeader header = currentHeader(connection);
+    String timeline = HistoryClient.timeline(connection);
+    ByteString scope = ByteString.copyFromUtf8("backup ").concat(scope());
+    Path stem = RevertPlan.stem(directory, header.getClusterId(), timeline, scope);
+    RevertPlan plan =
+        new RevertPlan(
+            Path.of(stem.toString() + keys.revision() + ".plan"),
+            header.getRevision(),
+            keys.revision(),
+            0);
+    RevertPreview preview = new RevertPreview(out(), diffs, context().format().equals("json"));
+    try (RevertOrder changes = new RevertOrder(scratchIn(directory))) {
+      KeyRevert.forEach(
+          new RangePager(connection, selection.range(), plan.from())::next,
+          keys::next,
+          change -> {
+            if (selection.includes(change)) {
+              changes.add(change);
+            }
+          });
+      if (dryRun) {
+        changes.forEach(change -> print(connection, change, preview));
+        printSummary(plan, preview);
+        return;
+      }
+      plan.save(changes::forEach, List.of());
+    }
+    RevertWriter writer =
+        new RevertWriter(connection, timeline.isEmpty() ? 0 : plan.from(), force, out());
+    execute(connection, plan, writer, preview, true);
   }
 
   /** Tells apart the commands that must not finish each other's plans. */
@@ -235,8 +301,8 @@ public final class RevertCommand extends CliCommand implements Runnable {
     }
     if (!needsListing()) {
       KeyRevert.forEach(
-          new RangePager(connection, selection.range(), plan.from()),
-          new RangePager(connection, selection.range(), plan.target()),
+          new RangePager(connection, selection.range(), plan.from())::next,
+          new RangePager(connection, selection.range(), plan.target())::next,
           changes::add);
       return;
     }
@@ -301,21 +367,29 @@ public final class RevertCommand extends CliCommand implements Runnable {
       throws IOException {
     String rerun = "run the command again with " + optionsFor(plan) + describeReplacedOptions();
     long[] skipped = {preview.skipped()};
+    ProgressBar progress = new ProgressBar(err(), RevertPreview::keys);
     try {
       plan.forEach((change, number) -> print(connection, change, preview));
       printSummary(plan, preview);
       if (dryRun) {
         return;
       }
+      long planned = preview.changes() + preview.skipped() - skipped[0];
       plan.forEach((change, number) -> {
         if (!isPossible(connection, change)) {
           skipped[0]++;
         } else if (writer.add(change)) {
           plan.markDone(number);
         }
+        // A revert that fits into one transaction has no progress to show.
+        if (writer.reverted() > 0) {
+          progress.advanceTo(number + 1, planned);
+        }
       });
       writer.flush();
+      progress.finish();
     } catch (StatusRuntimeException e) {
+      progress.finish();
       boolean isDenied = e.getStatus().getCode() == Status.Code.PERMISSION_DENIED;
       if (isDenied && isNew && writer.reverted() == 0) {
         plan.delete(); // Nothing has been written, so nothing is left to finish.

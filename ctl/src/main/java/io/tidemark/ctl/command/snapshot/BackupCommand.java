@@ -92,9 +92,9 @@ public final class BackupCommand {
         run(archive);
         return 0;
       } catch (IOException e) {
-        throw SnapshotCommand.toCommandException(e);
+        throw CommandException.of(e);
       } catch (UncheckedIOException e) {
-        throw SnapshotCommand.toCommandException(Objects.requireNonNull(e.getCause()));
+        throw CommandException.of(Objects.requireNonNull(e.getCause()));
       }
     }
 

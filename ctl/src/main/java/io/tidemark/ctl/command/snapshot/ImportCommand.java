@@ -1,6 +1,7 @@
 package io.tidemark.ctl.command.snapshot;
 
 import io.tidemark.backup.EtcdDatabase;
+import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.command.CliCommand;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,7 +41,7 @@ public final class ImportCommand extends CliCommand implements Runnable {
     try (EtcdDatabase database = EtcdDatabase.open(path, etcdWalDir)) {
       initialCluster.restore(context(), database.file(), false);
     } catch (IOException e) {
-      throw SnapshotCommand.toCommandException(e);
+      throw CommandException.of(e);
     }
   }
 }

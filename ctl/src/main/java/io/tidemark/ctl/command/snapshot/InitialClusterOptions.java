@@ -146,7 +146,7 @@ final class InitialClusterOptions {
     } catch (IllegalArgumentException e) {
       throw CommandException.badArguments(String.valueOf(e.getMessage()));
     } catch (IOException e) {
-      throw SnapshotCommand.toCommandException(e);
+      throw CommandException.of(e);
     } finally {
       bar.finish();
     }

@@ -3,6 +3,7 @@ package io.tidemark.ctl.command.snapshot;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.metadatapb.MetadataRecord;
 import io.tidemark.api.peerpb.DataDirectory;
+import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.Escapes;
 import io.tidemark.ctl.command.CliCommand;
 import io.tidemark.member.datadir.MetadataFile;
@@ -38,7 +39,7 @@ public final class MetadataCommand extends CliCommand {
       MetadataRecord fields = MetadataFile.open(dataDir.member()).get().fields();
       context().printMessage(fields, format(fields));
     } catch (IOException e) {
-      throw SnapshotCommand.toCommandException(e);
+      throw CommandException.of(e);
     }
   }
 
@@ -50,7 +51,7 @@ public final class MetadataCommand extends CliCommand {
       MetadataFile.open(dataDir.member()).update(stored -> stored.withFenced(false));
       out().print("The member in " + dataDir.path + " is no longer fenced\n");
     } catch (IOException e) {
-      throw SnapshotCommand.toCommandException(e);
+      throw CommandException.of(e);
     }
   }
 
@@ -67,7 +68,7 @@ public final class MetadataCommand extends CliCommand {
                   + dataDir.path
                   + ", or force a new cluster from it\n");
     } catch (IOException e) {
-      throw SnapshotCommand.toCommandException(e);
+      throw CommandException.of(e);
     }
   }
 

@@ -15,9 +15,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -67,7 +65,7 @@ public final class SnapshotCommand extends CliCommand {
         context().printer().snapshotStatus(status);
       }
     } catch (IOException e) {
-      throw toCommandException(e);
+      throw CommandException.of(e);
     }
   }
 
@@ -112,22 +110,9 @@ public final class SnapshotCommand extends CliCommand {
       SnapshotRestore.verify(partFile);
       moveDurably(partFile, file);
     } catch (IOException e) {
-      throw toCommandException(e);
+      throw CommandException.of(e);
     }
     out().println("Snapshot saved at " + name);
-  }
-
-  /**
-   * Converts an I/O error to a command error. Includes the exception class for errors such as
-   * {@code AccessDeniedException}, whose message is only a path.
-   */
-  static CommandException toCommandException(IOException e) {
-    if (e instanceof NoSuchFileException) {
-      return CommandException.failure(e.getMessage() + ": no such file or directory");
-    }
-    String message = e.getMessage();
-    return CommandException.failure(
-        e instanceof FileSystemException || message == null ? e.toString() : message);
   }
 
   /** Renames an fsynced file, so that a power failure cannot undo what the command has reported. */
