@@ -6,7 +6,6 @@ import static io.tidemark.it.deploy.Commands.run;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.testkit.pki.TestCertificateAuthority;
 import io.tidemark.tools.harness.ClusterSpec;
-import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.PortAllocator;
@@ -14,6 +13,7 @@ import io.tidemark.tools.process.Product;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 
 /** A real API server with RBAC, and the namespace {@code apps} under restricted pod security. */
@@ -25,10 +25,20 @@ final class KubeControlPlane {
   private final Path directory;
   private String server = "";
 
+  /** Starts it on a member of its own. */
   KubeControlPlane(ClustersExtension clustersExtension, Path directory) throws IOException {
+    this(
+        clustersExtension,
+        directory,
+        List.of("--etcd-servers=http://" + clustersExtension.start(ClusterSpec.of(1)).endpoint(0)));
+  }
+
+  /** Starts it on the store that the API server's flags name. */
+  KubeControlPlane(ClustersExtension clustersExtension, Path directory, List<String> storeFlags)
+      throws IOException {
     this.clustersExtension = clustersExtension;
     this.directory = directory;
-    Map<String, String> environment = startApiserver();
+    Map<String, String> environment = startApiserver(storeFlags);
     kubectl = ExternalCommand.of(kubernetes("kubectl"), "--namespace=apps").env(environment);
     helm = ExternalCommand.of(kubernetes("helm"), "--namespace=apps").env(environment);
     Await.until(
@@ -70,15 +80,13 @@ final class KubeControlPlane {
   }
 
   /** Returns the environment of its clients. */
-  private Map<String, String> startApiserver() throws IOException {
-    ProcessCluster store = clustersExtension.start(ClusterSpec.of(1));
+  private Map<String, String> startApiserver(List<String> storeFlags) throws IOException {
     TestCertificateAuthority ca = new TestCertificateAuthority(directory.resolve("ca"), "ca");
     TestCertificateAuthority.Identity identity = ca.issue("apiserver");
     int port = PortAllocator.allocate();
     clustersExtension.register(
         ExternalCommand.of(
                 kubernetes("kube-apiserver"),
-                "--etcd-servers=http://" + store.endpoint(0),
                 "--bind-address=127.0.0.1",
                 "--advertise-address=10.0.0.1",
                 "--secure-port=" + port,
@@ -90,6 +98,7 @@ final class KubeControlPlane {
                 "--service-account-issuer=https://localhost",
                 "--service-account-key-file=" + identity.certificate(),
                 "--service-account-signing-key-file=" + identity.key())
+            .withArgs(storeFlags.toArray(String[]::new))
             .start(directory.resolve("apiserver.log")));
     server = "https://127.0.0.1:" + port;
     Files.copy(
