@@ -108,6 +108,22 @@ tests:
               summary: Member 1 is more than a minute behind the leader.
               runbook: docs/operations/monitoring.md#tidemarkmemberlagging
 
+  # The first replica is down. The second is far away, and always a second behind.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_commit_index{job="a", instance="1"}', values: '0+6000x10'}
+      - {series: 'tidemark_read_replica_lag_entries{job="a", instance="1", member_id="f1"}', values: '0+6000x10'}
+      - {series: 'tidemark_read_replica_lag_entries{job="a", instance="1", member_id="f2"}', values: '100x10'}
+    alert_rule_test:
+      - {alertname: TidemarkReadReplicaLagging, eval_time: 6m, exp_alerts: []}
+      - alertname: TidemarkReadReplicaLagging
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a, instance: '1', member_id: f1}
+            exp_annotations:
+              summary: Read replica f1 of a is more than a minute behind the leader.
+              runbook: docs/operations/monitoring.md#tidemarkreadreplicalagging
+
   - interval: 1m
     input_series:
       - {series: 'grpc_server_handled_total{job="a", instance="1", grpc_type="unary", grpc_code="OK"}', values: '0+90x30'}
@@ -310,22 +326,6 @@ tests:
             exp_annotations:
               summary: The prefix /keys/ of a is above 80% of its quota.
               runbook: docs/operations/monitoring.md#tidemarkprefixquotaalmostfull
-
-  # The first replica is down. The second is far away, and always a second behind.
-  - interval: 1m
-    input_series:
-      - {series: 'tidemark_commit_index{job="a", instance="1"}', values: '0+6000x10'}
-      - {series: 'tidemark_read_replica_lag_entries{job="a", instance="1", member_id="f1"}', values: '0+6000x10'}
-      - {series: 'tidemark_read_replica_lag_entries{job="a", instance="1", member_id="f2"}', values: '100x10'}
-    alert_rule_test:
-      - {alertname: TidemarkReadReplicaLagging, eval_time: 6m, exp_alerts: []}
-      - alertname: TidemarkReadReplicaLagging
-        eval_time: 7m
-        exp_alerts:
-          - exp_labels: {severity: warning, job: a, instance: '1', member_id: f1}
-            exp_annotations:
-              summary: Read replica f1 of a is more than a minute behind the leader.
-              runbook: docs/operations/monitoring.md#tidemarkreadreplicalagging
 
   - interval: 1m
     input_series:

@@ -91,6 +91,9 @@ final class UnimplementedRpcsTest {
           "tidemarkpb.Console/Changes",
           "tidemarkpb.Console/Format",
           "tidemarkpb.Console/Usage",
+          "tidemarkpb.Console/SetQuota",
+          "tidemarkpb.Console/DeleteQuota",
+          "tidemarkpb.Console/ListQuotas",
           "tidemarkpb.Console/RevisionTime",
           "grpc.health.v1.Health/Check",
           "grpc.health.v1.Health/Watch");

@@ -12,7 +12,6 @@ enum Action {
   LEASE_EXPIRY(1_500, 1_000_000, 32, ClientActions::abandonLease),
   STREAM(600, 300_000, 8, ClientActions::useStreams),
   USER(150, 30_000, 1, ClientActions::addAndDeleteUser),
-  QUOTA(90, 30_000, 1, ClientActions::setAndDeleteQuota),
   EVERY_RPC(15, 10_000, 1, ClientActions::callEveryRpc),
   BACKUP(30, 10_000, 1, ClientActions::saveSnapshot),
   CONNECTION(750, 300_000, 8, ClientActions::connectFromNewAddress),
@@ -54,7 +53,7 @@ enum Action {
           case USER_ADD, USER_DELETE, USER_CHANGE_PASSWORD, ISSUE_TOKEN -> USER;
           case USER_GRANT_ROLE, USER_REVOKE_ROLE, ROLE_ADD, ROLE_DELETE -> USER;
           case ROLE_GRANT_PERMISSION, ROLE_REVOKE_PERMISSION -> USER;
-          case SET_QUOTA, DELETE_QUOTA, COUNT_QUOTAS -> QUOTA;
+          case SET_QUOTA, DELETE_QUOTA, COUNT_QUOTAS -> USER;
           case RAISE_FEATURE_LEVEL -> null; // once for each release
           case KIND_NOT_SET -> null;
         });

@@ -142,21 +142,16 @@ final class ClientActions {
         AuthRoleGrantPermissionRequest.newBuilder().setName(name).setPerm(permission).build());
     auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(name).build());
 
+    var console = ConsoleGrpc.newBlockingStub(cluster.root(0).interceptedChannel());
+    console.setQuota(SetQuotaRequest.newBuilder().setPrefix(key).setMaxKeys(10).build());
     cluster.client(number).login(name, "new").delete(key(number)).orThrow();
+    console.deleteQuota(DeleteQuotaRequest.newBuilder().setPrefix(key).build());
 
     auth.userRevokeRole(AuthUserRevokeRoleRequest.newBuilder().setName(name).setRole(name).build());
     auth.roleRevokePermission(
         AuthRoleRevokePermissionRequest.newBuilder().setRole(name).setKey(key).build());
     auth.roleDelete(AuthRoleDeleteRequest.newBuilder().setRole(name).build());
     auth.userDelete(AuthUserDeleteRequest.newBuilder().setName(name).build());
-  }
-
-  static void setAndDeleteQuota(AgeingCluster cluster, long number) {
-    var prefix = copyFromUtf8(key(number));
-    var console = ConsoleGrpc.newBlockingStub(cluster.root(0).interceptedChannel());
-    console.setQuota(SetQuotaRequest.newBuilder().setPrefix(prefix).setMaxKeys(10).build());
-    createAndDeleteKey(cluster, number);
-    console.deleteQuota(DeleteQuotaRequest.newBuilder().setPrefix(prefix).build());
   }
 
   static void callEveryRpc(AgeingCluster cluster, long number) {

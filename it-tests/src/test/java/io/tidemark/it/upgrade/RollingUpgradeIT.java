@@ -11,15 +11,18 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseTimeToLiveRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.StatusResponse;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
+import io.tidemark.api.tidemarkpb.ListQuotasRequest;
 import io.tidemark.api.tidemarkpb.MemberStatus;
 import io.tidemark.api.tidemarkpb.MemberView;
 import io.tidemark.api.tidemarkpb.MembersRequest;
+import io.tidemark.api.tidemarkpb.SetQuotaRequest;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.it.support.TidemarkctlRunner;
 import io.tidemark.statemachine.feature.FeatureLevel;
@@ -150,6 +153,7 @@ class RollingUpgradeIT {
     restart(third, newBuild);
     awaitLog(leader, "a downgrade to " + oldLevel.release() + ".0 is enabled");
     grantLongLease(leader);
+    assertQuotasNeedTheirLevel(oldLevel);
     assertLevel(oldLevel);
 
     boolean differentCode = !oldBuild.root().equals(newBuild.root());
@@ -173,6 +177,7 @@ class RollingUpgradeIT {
 
     start(third, newBuild);
     awaitLevel(newLevel);
+    assertQuotasNeedTheirLevel(newLevel);
     putLargeValue();
     load.awaitWrites();
     assertLevel(newLevel);
@@ -190,6 +195,33 @@ class RollingUpgradeIT {
     assertDowngradeIsRejected();
     assertOldBuildDoesNotJoin();
     assertOldBuildRejectsTheDataDirectories();
+  }
+
+  /** A member of 0.5 would stop at the command. The keys that it wrote count afterwards. */
+  private void assertQuotasNeedTheirLevel(FeatureLevel level) {
+    var console = ConsoleGrpc.newBlockingStub(cluster.client(leader).channel());
+    SetQuotaRequest request =
+        SetQuotaRequest.newBuilder()
+            .setPrefix(ByteString.copyFromUtf8("bulk"))
+            .setMaxKeys(1)
+            .build();
+    if (level.equals(FeatureLevel.BASELINE)) {
+      StatusRuntimeException refused =
+          assertThrows(StatusRuntimeException.class, () -> console.setQuota(request));
+      assertEquals(Status.Code.FAILED_PRECONDITION, refused.getStatus().getCode());
+    } else {
+      var unused = console.setQuota(request);
+      Await.until(
+          "the count of the old key",
+          TIMEOUT,
+          () ->
+              !console
+                  .listQuotas(ListQuotasRequest.getDefaultInstance())
+                  .getQuotas(0)
+                  .getCounting());
+      assertEquals(
+          1, console.listQuotas(ListQuotasRequest.getDefaultInstance()).getQuotas(0).getKeys());
+    }
   }
 
   /** Overwrites a value that is large enough to be stored separately. */

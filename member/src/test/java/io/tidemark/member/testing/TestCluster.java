@@ -36,6 +36,7 @@ import io.tidemark.raftcore.fixtures.LocalCluster;
 import io.tidemark.statemachine.cluster.MemberTable;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
+import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.watch.model.WatchLimits;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -128,7 +129,20 @@ public final class TestCluster extends LocalCluster {
         throw new AssertionError("not ready: " + member.statusReporter().status());
       }
     }
+    // A new cluster raises its level by itself, which must not happen in the middle of a test.
+    long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
+    while (!runningMembers().stream().allMatch(TestCluster::isAtHighestLevel)) {
+      if (System.nanoTime() - deadline > 0) {
+        close();
+        throw new AssertionError("the feature level was not raised");
+      }
+      Thread.sleep(1);
+    }
     return this;
+  }
+
+  private static boolean isAtHighestLevel(RaftMember member) {
+    return member.store().clusterVersion().level().equals(SupportedLevels.OF_PROCESS.max());
   }
 
   public RaftMember start(int i) {

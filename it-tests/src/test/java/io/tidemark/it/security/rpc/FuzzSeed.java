@@ -111,6 +111,9 @@ record FuzzSeed(
       Console/Format /console/api/format
       Console/RevisionTime /console/api/revision-time
       Console/Usage /console/api/usage
+      Console/SetQuota /console/api/quota/set
+      Console/DeleteQuota /console/api/quota/delete
+      Console/ListQuotas /console/api/quota/list
       """;
 
   String name() {
