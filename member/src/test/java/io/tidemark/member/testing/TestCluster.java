@@ -1,6 +1,7 @@
 package io.tidemark.member.testing;
 
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -130,13 +131,16 @@ public final class TestCluster extends LocalCluster {
       }
     }
     // A new cluster raises its level by itself, which must not happen in the middle of a test.
-    long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
-    while (!runningMembers().stream().allMatch(TestCluster::isAtHighestLevel)) {
-      if (System.nanoTime() - deadline > 0) {
-        close();
-        throw new AssertionError("the feature level was not raised");
-      }
-      Thread.sleep(1);
+    try {
+      assertTimeoutPreemptively(
+          Duration.ofSeconds(30),
+          () ->
+              await(
+                  "the highest feature level",
+                  () -> runningMembers().stream().allMatch(TestCluster::isAtHighestLevel)));
+    } catch (AssertionError e) {
+      close();
+      throw e;
     }
     return this;
   }

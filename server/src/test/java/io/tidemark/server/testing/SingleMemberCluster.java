@@ -1,5 +1,7 @@
 package io.tidemark.server.testing;
 
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
@@ -20,6 +22,7 @@ import io.tidemark.server.EmbeddingOptions;
 import io.tidemark.server.Member;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -57,15 +60,16 @@ public final class SingleMemberCluster implements AutoCloseable {
   }
 
   /** A new cluster raises its level by itself, which must not happen in the middle of a test. */
-  private static void awaitHighestLevel(Member member) throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (!member.raft().store().clusterVersion().level().equals(SupportedLevels.OF_PROCESS.max())
-        || member.raft().statusReporter().status().appliedIndex() < appliedByStore(member)) {
-      if (System.nanoTime() - deadline > 0) {
-        throw new AssertionError("the feature level was not raised");
-      }
-      Thread.sleep(1);
-    }
+  private static void awaitHighestLevel(Member member) {
+    assertTimeoutPreemptively(
+        Duration.ofSeconds(60),
+        () -> Conditions.await(() -> isAtHighestLevel(member)),
+        "the feature level was not raised");
+  }
+
+  private static boolean isAtHighestLevel(Member member) {
+    return member.raft().store().clusterVersion().level().equals(SupportedLevels.OF_PROCESS.max())
+        && member.raft().statusReporter().status().appliedIndex() >= appliedByStore(member);
   }
 
   private static long appliedByStore(Member member) {

@@ -8,11 +8,13 @@ import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.mvcc.model.SizeListener;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * Decides whether the quotas admit the puts of one command, before it writes anything. Confined to
@@ -68,19 +70,10 @@ public final class QuotaCheck {
 
   /** Returns the rejection by the first quota that has no room, if any. */
   public Optional<QuotaRejection> rejection() {
-    List<Put> ofQuota = new ArrayList<>();
-    for (Map.Entry<ByteString, Put> entry : puts.entrySet()) {
-      Put put = entry.getValue();
-      if (!ofQuota.isEmpty() && !put.key().startsWith(ofQuota.getFirst().quota().prefix())) {
-        Optional<QuotaRejection> rejection = rejection(ofQuota);
-        if (rejection.isPresent()) {
-          return rejection;
-        }
-        ofQuota.clear();
-      }
-      ofQuota.add(put);
-    }
-    return ofQuota.isEmpty() ? Optional.empty() : rejection(ofQuota);
+    Map<PrefixQuota, List<Put>> byQuota =
+        puts.values().stream()
+            .collect(Collectors.groupingBy(Put::quota, LinkedHashMap::new, Collectors.toList()));
+    return byQuota.values().stream().map(this::rejection).flatMap(Optional::stream).findFirst();
   }
 
   private Optional<QuotaRejection> rejection(List<Put> ofQuota) {
