@@ -178,6 +178,11 @@ final class BenchCluster implements Closeable {
         .reduce(new ProcessUsage(0, 0), ProcessUsage::plus);
   }
 
+  /** Returns the part of the members' CPU time that has gone into compiling, in seconds. */
+  double compilerSeconds() {
+    return members.stream().mapToDouble(member -> ProcessUsage.compilerSeconds(member.pid())).sum();
+  }
+
   /** Returns the mean resident memory of a member, in bytes. */
   long memberRssBytes() {
     return usage().rssBytes() / size();

@@ -117,8 +117,8 @@ final class CompareCommand implements Callable<Integer> {
 
   @Option(
       names = "--jit-warmup",
-      defaultValue = "36s",
-      description = "Time of Tidemark's warm-up with a load (default: ${DEFAULT-VALUE}).")
+      defaultValue = "150s",
+      description = "Longest time of Tidemark's warm-up with a load (default: ${DEFAULT-VALUE}).")
   private Duration jitWarmup = Duration.ZERO;
 
   @Option(

@@ -23,12 +23,14 @@ record Comparison(
     Results results) {
   private static final Duration LOAD_TIMEOUT = Duration.ofMinutes(30);
 
+  private static final double WARM_COMPILER_SHARE = 0.03;
+
   /**
    * How often and how long a row is measured.
    *
    * @param pairs the number of runs of each system
    * @param duration the time of one run, unless the row does a fixed amount of work
-   * @param jitWarmup the time for which Tidemark takes a load before it is measured
+   * @param jitWarmup the longest time for which Tidemark takes a load before it is measured
    */
   record Schedule(int pairs, Duration duration, Duration jitWarmup) {}
 
@@ -44,6 +46,21 @@ record Comparison(
       all.addAll(perSystem);
     }
     return all;
+  }
+
+  /**
+   * Repeats a load until the members have all but stopped compiling. A fixed time would measure the
+   * compiler on a slow machine. Runs the load at least once. Blocks.
+   */
+  void warmUp(BenchCluster cluster, Runnable load) {
+    long end = System.nanoTime() + schedule.jitWarmup.toNanos();
+    double share;
+    do {
+      double total = cluster.usage().cpuSeconds();
+      double compiling = cluster.compilerSeconds();
+      load.run();
+      share = (cluster.compilerSeconds() - compiling) / (cluster.usage().cpuSeconds() - total);
+    } while (share > WARM_COMPILER_SHARE && System.nanoTime() - end < 0);
   }
 
   /** Starts a cluster, and blocks until it is ready. */

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.Stream;
 
 /**
  * The resource usage of a process, read from {@code /proc}.
@@ -27,6 +28,17 @@ record ProcessUsage(double cpuSeconds, long rssBytes) {
   static ProcessUsage of(long pid) {
     String stat = read(pid, "stat");
     return stat.isEmpty() ? new ProcessUsage(0, 0) : parse(stat, read(pid, "status"));
+  }
+
+  /** Returns the CPU time of a JVM's compiler threads in seconds; 0 for any other process. */
+  static double compilerSeconds(long pid) {
+    String[] threads = Path.of("/proc", Long.toString(pid), "task").toFile().list();
+    return Stream.ofNullable(threads)
+        .flatMap(Stream::of)
+        .map(thread -> read(Long.parseLong(thread), "task/" + thread + "/stat"))
+        .filter(stat -> stat.contains(" CompilerThre")) // the kernel cuts the name
+        .mapToDouble(stat -> parse(stat, "").cpuSeconds())
+        .sum();
   }
 
   /** Returns the resident memory of a process that no file backs, or 0 if it has exited. */

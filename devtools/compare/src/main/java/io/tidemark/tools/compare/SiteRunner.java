@@ -46,10 +46,9 @@ record SiteRunner(Comparison comparison, Site site) {
   /** The first run of a row also finds the number of requests for the next. */
   private void warmUp(SiteCluster cluster, Puts puts, boolean first) {
     if (first && !cluster.members().system().isEtcd()) {
-      long end = System.nanoTime() + comparison.schedule().jitWarmup().toNanos();
-      while (System.nanoTime() - end < 0) {
-        var unused = put(cluster, Puts.MANY) + put(cluster, Puts.MANY.viaFollower());
-      }
+      comparison.warmUp(
+          cluster.members(),
+          () -> List.of(Puts.MANY, Puts.MANY.viaFollower()).forEach(many -> put(cluster, many)));
     }
     var unused = put(cluster, puts) + put(cluster, puts);
   }

@@ -46,7 +46,6 @@ record ThroughputRunner(Comparison comparison, BenchClusterConfig config) {
   }
 
   void run() throws IOException, InterruptedException {
-    Duration warmup = comparison.schedule().jitWarmup();
     try (Closer closer = Closer.create()) {
       List<BenchCluster> clusters = new ArrayList<>();
       for (SystemUnderTest system : comparison.systems()) {
@@ -54,12 +53,11 @@ record ThroughputRunner(Comparison comparison, BenchClusterConfig config) {
         cluster.put(READ_KEY, "v".repeat(VALUE_BYTES));
         clusters.add(cluster);
       }
-      measure(MANY_PUTS, clusters, warmup, c -> timed(puts(all(c), VALUE_BYTES), MANY_CLIENTS));
-      measure(SINGLE_PUTS, clusters, warmup, c -> timed(puts(leader(c), VALUE_BYTES), 1));
-      measure(GETS, clusters, warmup, c -> timed(List.of("range", READ_KEY, all(c)), MANY_CLIENTS));
-      // Most of the code of the remaining rows is compiled by now.
-      measure(KUBERNETES, clusters, warmup.dividedBy(2), this::kubernetes);
-      measure(LARGE_PUTS, clusters, warmup.dividedBy(4), c -> timed(puts(all(c), 1_000_000), 16));
+      measure(MANY_PUTS, clusters, c -> timed(puts(all(c), VALUE_BYTES), MANY_CLIENTS));
+      measure(SINGLE_PUTS, clusters, c -> timed(puts(leader(c), VALUE_BYTES), 1));
+      measure(GETS, clusters, c -> timed(List.of("range", READ_KEY, all(c)), MANY_CLIENTS));
+      measure(KUBERNETES, clusters, this::kubernetes);
+      measure(LARGE_PUTS, clusters, c -> timed(puts(all(c), 1_000_000), 16));
     }
     for (SystemUnderTest system : comparison.runs()) {
       try (BenchCluster cluster = comparison.start(system, config)) {
@@ -68,15 +66,12 @@ record ThroughputRunner(Comparison comparison, BenchClusterConfig config) {
     }
   }
 
-  private void measure(String title, List<BenchCluster> clusters, Duration warmup, Load load)
+  private void measure(String title, List<BenchCluster> clusters, Load load)
       throws InterruptedException {
     for (BenchCluster cluster : clusters) {
       // No row pays for the history of the previous ones.
       cluster.compact();
-      long end = System.nanoTime() + (cluster.system().isEtcd() ? 0 : warmup.toNanos());
-      for (int runs = 0; runs < 2 || System.nanoTime() - end < 0; runs++) {
-        var unused = load.run(cluster);
-      }
+      comparison.warmUp(cluster, () -> List.of(load, load).forEach(run -> run.run(cluster)));
     }
     for (BenchCluster cluster : comparison.inTurns(clusters)) {
       BenchCluster.awaitIdle(clusters);

@@ -69,12 +69,7 @@ record WatchRunner(Comparison comparison) {
   }
 
   private void warmUp(BenchCluster cluster) {
-    long end = System.nanoTime() + comparison.schedule().jitWarmup().toNanos();
-    while (System.nanoTime() - end < 0) {
-      for (Row row : ROWS) {
-        var unused = execute(cluster, row);
-      }
-    }
+    comparison.warmUp(cluster, () -> ROWS.forEach(row -> execute(cluster, row)));
   }
 
   private void measure(BenchCluster cluster, Row row) {
