@@ -163,12 +163,18 @@ public final class SnapshotRestore {
     AtomicLong remaining = new AtomicLong(size);
     progress.advance(0, size);
     try (SnapshotFileReader file = SnapshotFileReader.open(options.file(), hashMode)) {
+      PendingBump bump = options.pendingBump();
+      if (bump != null) {
+        long compacted = MetaBucket.compactRevision(file.bbolt());
+        bump.check(
+            SnapshotRestorer.lastRevision(file.bbolt(), compacted), System.currentTimeMillis());
+      }
       RocksDbLibrary.load(dataDir);
       SnapshotRestorer.Options changes =
           new SnapshotRestorer.Options(
               options.bumpRevision(),
               options.markCompacted(),
-              options.pendingBump(),
+              bump,
               bytes -> progress.advance(bytes, remaining.addAndGet(-bytes)));
       SnapshotRestorer.Result result =
           RestoredDataDir.create(

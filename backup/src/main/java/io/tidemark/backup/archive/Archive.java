@@ -102,11 +102,8 @@ public final class Archive implements Closeable {
     long highest = highestRevision();
     long rounded = highest / margin * margin;
     long unused = rounded + 2 * margin;
-    // The clock needs no margin, and an archive that is behind it stays so.
-    boolean clockSuffices =
-        requested instanceof RevisionBump.Auto
-            && highest < ClockBump.revisionAt(System.currentTimeMillis());
-    return new PendingBump(new ClockBump(clockSuffices ? rounded : unused, unused));
+    long known = requested instanceof RevisionBump.Auto ? rounded : unused;
+    return new PendingBump(new ClockBump(known, unused), highest);
   }
 
   private long highestRevision() throws IOException {

@@ -293,6 +293,39 @@ class DisasterRecoveryIT {
     assertFalse(ReplicaStates.isReadableLocally(lost.client(0), bumped - 1));
   }
 
+  /** Without the clock, every restore or recovery of the same data would use the same revisions. */
+  @Test
+  void anAutomaticBumpIsRefusedIfTheRevisionIsAheadOfTheClock() {
+    assumeTrue(Product.underTest() == Product.TIDEMARK, "applies only to Tidemark");
+    ProcessCluster cluster = clustersExtension.startEmbedded(ClusterSpec.of(1));
+    MemberSpec spec = cluster.member(0).spec();
+    cluster.client(0).put("key", "value").orThrow();
+    cluster.kill(0);
+    ExternalCommand recover =
+        ExternalCommand.of(Product.script("recover").toString())
+            .withArgs(spec.allFlags().toArray(String[]::new));
+    assertSucceeds(recover.withArgs("--force-new-cluster-bump-revision=1000000000000000"));
+
+    Result recovery = recover.run(TIMEOUT);
+    assertEquals(1, recovery.exitCode(), recovery::describe);
+    assertTrue(
+        recovery.err().contains("give --force-new-cluster-bump-revision=1000000000"),
+        recovery::describe);
+
+    cluster.restart(0);
+    assertEquals(1, cluster.client(0).get("key").orThrow().getCount());
+    Path file = cluster.directory().resolve("backup.db");
+    assertSucceeds(ctl("--endpoints=" + cluster.endpoint(0), "snapshot", "save", file.toString()));
+    Path target = cluster.directory().resolve("restored");
+    Result restore =
+        ctl("snapshot", "restore", file.toString(), "--bump-revision=auto", "--data-dir=" + target)
+            .run(TIMEOUT);
+    assertEquals(1, restore.exitCode(), restore::describe);
+    assertTrue(
+        restore.err().contains("--bump-revision 1000000000 --mark-compacted"), restore::describe);
+    assertFalse(Files.exists(target));
+  }
+
   private static List<Integer> runningMembers(ProcessCluster cluster) {
     return Stream.of(0, 1, 2).filter(i -> cluster.member(i).isAlive()).toList();
   }

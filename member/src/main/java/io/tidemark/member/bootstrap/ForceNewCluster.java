@@ -103,11 +103,13 @@ final class ForceNewCluster {
           throw new IOException(ForceRules.removed(config.memberId()));
         }
       }
+      requireClock(bumpRevision, replica.revision());
       Path directory = config.memberDirectory();
       // The store is about to hold entries that the old cluster may never commit.
       MetadataFile.open(directory).update(old -> old.withForceRequired(true));
       LogPosition before = replica.applied();
       LogReplayer.replay(log, replica, config.memberId());
+      requireClock(bumpRevision, replica.revision()); // the log may have raised the revision
       LogPosition last = replica.applied();
       List<Member> members = members(replica);
       Member self =
@@ -140,6 +142,15 @@ final class ForceNewCluster {
       throw new IOException(e.getMessage(), e);
     } finally {
       replica.close();
+    }
+  }
+
+  private static void requireClock(RevisionBump bump, long revision) throws IOException {
+    if (bump instanceof RevisionBump.Auto) {
+      ClockBump.requireClock(
+          revision,
+          System.currentTimeMillis(),
+          "give --force-new-cluster-bump-revision=" + ClockBump.MARGIN);
     }
   }
 

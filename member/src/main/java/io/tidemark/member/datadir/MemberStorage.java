@@ -1,5 +1,7 @@
 package io.tidemark.member.datadir;
 
+import io.tidemark.statemachine.stamp.ClockBump;
+import io.tidemark.mvcc.ReadView;
 import io.tidemark.api.metadatapb.MetadataRecord;
 import io.tidemark.common.io.DurableFiles;
 import io.tidemark.common.io.ResourceCloser;
@@ -50,6 +52,7 @@ public final class MemberStorage implements AutoCloseable {
       EtcdPlaceholders.create(member);
       this.replica = openStore(member, config, metrics);
       opened.add("store", this::closeStore);
+      checkPendingBump(replica);
       // Only the store's lock proves that no other member runs in this directory.
       this.metadata = MetadataFile.open(member);
       metadata.update(latest -> latest.withNextIncarnation(System.currentTimeMillis()));
@@ -61,6 +64,19 @@ public final class MemberStorage implements AutoCloseable {
       throw e;
     }
     metrics.registerStoreGauges(replica::memoryBytes);
+  }
+
+  /** Any member may become the leader whose clock a restored cluster uses for its revision. */
+  private static void checkPendingBump(LocalReplica replica) throws IOException {
+    try (ReadView view = replica.view()) {
+      ClockBump bump = ClockBump.load(view);
+      if (bump != null && bump.needsClock()) {
+        ClockBump.requireClock(
+            Math.max(bump.known(), view.revision()),
+            System.currentTimeMillis(),
+            "restore all members again, with a bump of " + ClockBump.MARGIN);
+      }
+    }
   }
 
   /** Under other IDs, a member would mix two logs in one store, and could vote twice in a term. */

@@ -1,5 +1,6 @@
 package io.tidemark.statemachine.stamp;
 
+import java.io.IOException;
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.SystemTable;
@@ -17,7 +18,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param known the clock is used only if it is above this revision
  * @param fallback the revision to start at otherwise. It is no lower bound, because a cluster that
- *     starts ahead of the clock would share its revisions with the next restore.
+ *     starts ahead of the clock would share its revisions with the next restore. It equals a {@code
+ *     known} above 0 if the user has chosen it. Otherwise, callers check the clock with {@link
+ *     #requireClock}, and the fallback only keeps apply defined if that clock is then set back.
  */
 public record ClockBump(long known, long fallback) {
   /** More revisions than a cluster creates between its last backup and its loss. */
@@ -53,6 +56,30 @@ public record ClockBump(long known, long fallback) {
     return clock > Math.max(known, revision)
         ? clock
         : Math.max(fallback, Math.addExact(revision, MARGIN));
+  }
+
+  /** Returns whether the bump relies on the clock, because the user has chosen no amount. */
+  public boolean needsClock() {
+    return known == 0 || known < fallback;
+  }
+
+  /**
+   * Refuses an automatic bump that could not use the clock. Every restore of the same data would
+   * then start at the same revision.
+   *
+   * @param highest the highest revision that clients may have seen
+   * @param remedy how to choose an amount instead
+   * @throws IOException with a user-facing message
+   */
+  public static void requireClock(long highest, long timeMillis, String remedy) throws IOException {
+    if (revisionAt(timeMillis) <= highest) {
+      throw new IOException(
+          ("cannot bump the revision automatically: the clock (%s) stands for revision %d, which is"
+                  + " not above %d. Correct the clock if it is wrong. Otherwise %s, or more if"
+                  + " this data has been restored or recovered before")
+              .formatted(
+                  Instant.ofEpochMilli(timeMillis), revisionAt(timeMillis), highest, remedy));
+    }
   }
 
   /** Returns the bump that a store has yet to make, or null. Blocks on disk I/O. */
