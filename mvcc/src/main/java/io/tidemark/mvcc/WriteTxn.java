@@ -235,26 +235,31 @@ public final class WriteTxn implements AutoCloseable {
    * Writes the records of a backup with their own revisions and versions. The first record may
    * continue the store's current revision.
    */
-  void load(List<StoredRecord> records) {
+  public void load(List<StoredRecord> records) {
     loadsBackup = true;
     for (StoredRecord record : records) {
       if (record.main() != keys.revision() + 1) {
         skipTo(record.main() - 1);
       }
       nextSub = record.sub();
-      KeyValue kv = record.kv();
-      recordWrite(
-          keys.chain(kv.getKey()),
-          record.tombstone()
-              ? VersionedValue.newTombstone(record.main(), nextSub)
-              : newVersion(
-                  record.main(),
-                  kv.getCreateRevision(),
-                  kv.getVersion(),
-                  kv.getLease(),
-                  kv.getValue()));
+      copy(record.tombstone(), record.kv());
     }
     finishCommand();
+  }
+
+  /**
+   * Writes a change that another store has made, with its create revision and its version, as part
+   * of the current command.
+   */
+  public void copy(boolean tombstone, KeyValue kv) {
+    ensureKeysWritable();
+    long main = keys.revision() + 1;
+    recordWrite(
+        keys.chain(kv.getKey()),
+        tombstone
+            ? VersionedValue.newTombstone(main, nextSub)
+            : newVersion(
+                main, kv.getCreateRevision(), kv.getVersion(), kv.getLease(), kv.getValue()));
   }
 
   /** Ends the current command and sets the revision, for a history that has gaps. */

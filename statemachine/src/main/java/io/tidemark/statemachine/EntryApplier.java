@@ -3,6 +3,8 @@ package io.tidemark.statemachine;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.Member;
 import io.tidemark.api.etcdserverpb.MemberListResponse;
+import io.tidemark.api.logpb.StandbyCommand;
+import io.tidemark.api.mvccpb.Event;
 import io.tidemark.common.log.LogPosition;
 import io.tidemark.mvcc.MvccStore;
 import io.tidemark.mvcc.ReadView;
@@ -35,10 +37,14 @@ import io.tidemark.statemachine.quota.QuotaTxn;
 import io.tidemark.statemachine.stamp.ClockBump;
 import io.tidemark.statemachine.stamp.LogDigest;
 import io.tidemark.statemachine.stamp.StampRecorder;
+import io.tidemark.statemachine.standby.Standby;
+import io.tidemark.statemachine.standby.StandbyApplier;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,9 +57,9 @@ import org.jspecify.annotations.Nullable;
  * one atomic batch, so replay after a crash neither repeats nor skips an entry.
  *
  * <p>Confined to the apply thread, except for {@link #alarms}, {@link #clusterVersion}, {@link
- * #quotas} and {@link #leases}. Blocks on disk reads and on one write per entry. Any exception is
- * fatal: the failed entry has not changed the store, and this instance must not be used again.
- * After a snapshot replaces the store, create a new instance, which reloads the leases.
+ * #standby}, {@link #quotas} and {@link #leases}. Blocks on disk reads and on one write per entry.
+ * Any exception is fatal: the failed entry has not changed the store, and this instance must not be
+ * used again. After a snapshot replaces the store, create a new instance, which reloads the leases.
  *
  * <p>See also etcd's {@code applyEntryNormal} and {@code consistentIndex}.
  */
@@ -67,6 +73,7 @@ public final class EntryApplier {
   private volatile ActiveAlarms activeAlarms;
   private final SupportedLevels supportedLevels;
   private volatile ClusterVersion clusterVersion;
+  private volatile Standby standby;
   private final LeaseTable leases;
   private final QuotaTable quotas;
   private LogDigest digest;
@@ -118,6 +125,7 @@ public final class EntryApplier {
       this.digest = LogDigest.load(view);
       this.pendingBump = ClockBump.load(view);
       this.quotas = QuotaTable.load(view);
+      this.standby = Standby.load(view);
     }
     this.leases = LeaseTable.load(store);
     this.needsBootstrap = store.applied().equals(LogPosition.INITIAL);
@@ -161,13 +169,30 @@ public final class EntryApplier {
     if (attempt.results().isEmpty()) {
       return false; // the entry bumps the revision before its first command
     }
+    List<Command> attempted =
+        EntryCodec.decode(entry).commands().subList(0, attempt.results().size());
     List<ByteString> commands =
-        EntryCodec.decode(entry).commands().stream()
-            .limit(attempt.results().size() - 1L)
+        Stream.concat(
+                attempted.stream().limit(attempted.size() - 1L),
+                partUpTo(attempted.getLast(), revision).stream())
             .map(Command::encode)
             .toList();
     apply(term, index, EntryCodec.encode(attempt.id(), EntryCodec.peekTimeMillis(entry), commands));
     return false;
+  }
+
+  /** Of all commands, only that of a standby has several revisions. */
+  private static Optional<Command> partUpTo(Command command, long revision) {
+    if (!command.toMessage().getStandby().hasFollow()) {
+      return Optional.empty();
+    }
+    StandbyCommand.Builder part = command.toMessage().getStandby().toBuilder();
+    List<Event> events =
+        part.getFollow().getEventsList().stream()
+            .filter(event -> event.getKv().getModRevision() <= revision)
+            .toList();
+    part.getFollowBuilder().clearEvents().addAllEvents(events);
+    return Optional.of(Command.of(m -> m.setStandby(part)));
   }
 
   /**
@@ -204,9 +229,18 @@ public final class EntryApplier {
       QuotaTxn quotaTxn = new QuotaTxn(txn, index, quotas);
       ClusterVersionApplier versionApplier =
           new ClusterVersionApplier(txn, supportedLevels, clusterVersion);
+      StandbyApplier standbyApplier = new StandbyApplier(txn, index, leaseTxn, auth, standby);
       CommandApplier applier =
           new CommandApplier(
-              term, txn, leaseTxn, quotaTxn, auth, alarmApplier, versionApplier, counters);
+              term,
+              txn,
+              leaseTxn,
+              quotaTxn,
+              auth,
+              alarmApplier,
+              versionApplier,
+              standbyApplier,
+              counters);
       List<CommandResult> results =
           applyCommands(txn, applier, decoded.commands(), timeMillis, revision);
       if (txn.revision() > revision) {
@@ -228,6 +262,7 @@ public final class EntryApplier {
       removed.forEach(deduplicator::markRemoved);
       quotaTxn.publish();
       activeAlarms = alarmApplier.alarms();
+      standby = standbyApplier.state();
       clusterVersion = versionApplier.version();
       needsBootstrap = false;
       pendingBump = bumpedTo == 0 ? pendingBump : null;
@@ -283,6 +318,11 @@ public final class EntryApplier {
     return activeAlarms;
   }
 
+  /** Returns whether the cluster is a standby as of the last applied entry. Thread-safe. */
+  public Standby standby() {
+    return standby;
+  }
+
   /** Returns the feature level and downgrade status as of the last applied entry. Thread-safe. */
   public ClusterVersion clusterVersion() {
     return clusterVersion;
@@ -326,7 +366,7 @@ public final class EntryApplier {
 
       MemberApplier members = new MemberApplier(txn);
       members.removeAllExcept(self);
-      if (bumpRevision > 0) {
+      if (bumpRevision > 0 && !standby.isActive()) { // a standby has the revisions of its source
         txn.skipTo(Math.addExact(txn.revision(), bumpRevision));
         txn.compact(txn.revision());
       }

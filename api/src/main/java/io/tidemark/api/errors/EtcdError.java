@@ -148,7 +148,14 @@ public enum EtcdError {
   TOO_MANY_QUOTAS(
       79,
       Code.RESOURCE_EXHAUSTED,
-      "etcdserver: a cluster has at most 10,000 quotas; delete one, or let tenants share a prefix");
+      "etcdserver: a cluster has at most 10,000 quotas; delete one, or let tenants share a prefix"),
+  STANDBY(
+      80, Code.FAILED_PRECONDITION, "etcdserver: this cluster is a standby, and takes no writes"),
+  STANDBY_LOADING(
+      81, Code.UNAVAILABLE, "etcdserver: this standby is loading a snapshot of its source"),
+  NOT_STANDBY(82, Code.FAILED_PRECONDITION, "etcdserver: this cluster is not a standby"),
+  STANDBY_CHANGED(
+      83, Code.FAILED_PRECONDITION, "etcdserver: the standby has changed meanwhile; try again");
 
   private static final Map<Integer, EtcdError> BY_ID =
       Arrays.stream(values()).collect(Collectors.toUnmodifiableMap(EtcdError::id, error -> error));

@@ -55,6 +55,7 @@ enum Action {
           case ROLE_GRANT_PERMISSION, ROLE_REVOKE_PERMISSION -> USER;
           case SET_QUOTA, DELETE_QUOTA, COUNT_QUOTAS -> USER;
           case RAISE_FEATURE_LEVEL -> null; // once for each release
+          case STANDBY -> null; // only before the promotion
           case KIND_NOT_SET -> null;
         });
   }

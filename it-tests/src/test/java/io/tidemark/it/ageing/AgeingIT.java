@@ -84,7 +84,7 @@ final class AgeingIT {
     if (SELECTED.isEmpty()) {
       assertEveryRpcWasCalled(cluster);
       assertEquals(
-          List.of(KindCase.RAISE_FEATURE_LEVEL, KindCase.KIND_NOT_SET),
+          List.of(KindCase.RAISE_FEATURE_LEVEL, KindCase.STANDBY, KindCase.KIND_NOT_SET),
           Stream.of(KindCase.values()).filter(kind -> Action.repeating(kind).isEmpty()).toList());
     }
   }

@@ -28,6 +28,8 @@ final class AlarmGuard {
       case PUT, LEASE_GRANT -> ifGrowing;
       case TXN -> containsPut(command.getTxn()) ? ifGrowing : ifMutating;
       case DELETE_RANGE, COMPACT, AUTO_COMPACT, LEASE_REVOKE, EXPIRE_LEASE -> ifMutating;
+      // The alarm is the fence of a standby's source, which may be a standby too.
+      case STANDBY -> command.getStandby().hasSource() ? null : ifMutating;
       default -> null;
     };
   }

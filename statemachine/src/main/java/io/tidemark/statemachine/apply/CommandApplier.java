@@ -13,6 +13,7 @@ import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.logpb.InternalRaftRequest;
 import io.tidemark.api.logpb.InternalRaftRequest.KindCase;
 import io.tidemark.api.logpb.SetQuotaCommand;
+import io.tidemark.api.logpb.StandbyCommand;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.statemachine.auth.AuthApplier;
@@ -35,6 +36,7 @@ import io.tidemark.statemachine.kv.TxnValidator;
 import io.tidemark.statemachine.lease.LeaseTxn;
 import io.tidemark.statemachine.quota.QuotaTxn;
 import io.tidemark.statemachine.request.RequestValidator;
+import io.tidemark.statemachine.standby.StandbyApplier;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -63,6 +65,7 @@ public final class CommandApplier {
   private final AlarmApplier alarms;
   private final ClusterVersionApplier clusterVersion;
   private final MemberApplier members;
+  private final StandbyApplier standby;
   private final KvApplier kvApplier;
   private final KvCounters counters;
   private long compactRevision;
@@ -76,6 +79,7 @@ public final class CommandApplier {
       AuthApplier auth,
       AlarmApplier alarms,
       ClusterVersionApplier clusterVersion,
+      StandbyApplier standby,
       KvCounters counters) {
     this.limits = clusterVersion.version().level().limits();
     this.clusterVersion = clusterVersion;
@@ -89,6 +93,7 @@ public final class CommandApplier {
     this.quotaGuard = new QuotaGuard(txn, quotas);
     this.auth = auth;
     this.alarms = alarms;
+    this.standby = standby;
     this.members = new MemberApplier(txn);
     this.kvApplier = new KvApplier(txn, kvView, leases, budget);
   }
@@ -111,6 +116,9 @@ public final class CommandApplier {
 
   /** An alarm's error takes precedence over a permission error, unless the client is anonymous. */
   private @Nullable EtcdError checkAccess(Command command) {
+    if (standby.state().rejects(command.kind())) {
+      return EtcdError.STANDBY;
+    }
     EtcdError alarmError = AlarmGuard.check(command.toMessage(), alarms.alarms());
     if (alarmError != null && command.toMessage().hasUser()) {
       return alarmError;
@@ -177,6 +185,7 @@ public final class CommandApplier {
         quotas.correct(m.getCountQuotas());
         yield success(ByteString.EMPTY);
       }
+      case STANDBY -> standby(m.getStandby());
       case KIND_NOT_SET -> throw new IllegalArgumentException("a command has no kind");
     };
   }
@@ -268,6 +277,14 @@ public final class CommandApplier {
     txn.compact(revision);
     compactRevision = revision;
     return success(header());
+  }
+
+  private CommandResult standby(StandbyCommand command) {
+    long compactedBefore = txn.compactRevision();
+    Optional<EtcdError> error = standby.apply(command);
+    compactRevision =
+        txn.compactRevision() > compactedBefore ? txn.compactRevision() : compactRevision;
+    return result(error, ByteString::empty);
   }
 
   private CommandResult setQuota(SetQuotaCommand request) {

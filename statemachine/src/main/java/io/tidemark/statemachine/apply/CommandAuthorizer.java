@@ -33,6 +33,7 @@ public final class CommandAuthorizer {
           RAISE_ALARM,
           RAISE_FEATURE_LEVEL,
           PUBLISH_MEMBER,
+          STANDBY,
           ISSUE_TOKEN ->
           null;
       default -> checker.checkAdmin();

@@ -1,6 +1,9 @@
 package io.tidemark.statemachine.auth;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
 import io.tidemark.api.authpb.Permission;
 import io.tidemark.api.authpb.Role;
 import io.tidemark.api.authpb.User;
@@ -16,13 +19,16 @@ import io.tidemark.api.etcdserverpb.AuthUserDeleteRequest;
 import io.tidemark.api.etcdserverpb.AuthUserGrantRoleRequest;
 import io.tidemark.api.etcdserverpb.AuthUserRevokeRoleRequest;
 import io.tidemark.api.logpb.IssueTokenRequest;
+import io.tidemark.api.logpb.StandbyCommand;
 import io.tidemark.common.log.LogPosition;
 import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.KeyRange;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -280,6 +286,67 @@ public final class AuthApplier {
     tokenEvents.add(listener ->
         listener.onTokenIssued(issued, request.getUser(), new LogPosition(term, index)));
     return Optional.empty();
+  }
+
+  /**
+   * Replaces all users and roles with those of another cluster. Returns false, and changes nothing,
+   * if they are older than the current ones.
+   */
+  public boolean replace(StandbyCommand.Auth source) {
+    // Enabling is the only change that keeps the revision.
+    if (source.getRevision() < state.revision()
+        || (source.getRevision() == state.revision() && state.isEnabled())) {
+      return false;
+    }
+    AuthState before = state;
+    replaceUsers(source.getUsersList());
+    replaceRoles(source.getRolesList());
+    AuthState after = state.withStatus(source.getEnabled(), source.getRevision());
+    state = after;
+    AuthSchema.putStatus(txn, after);
+    tokenEvents.add(listener ->
+        listener.onTokensInvalidated(name -> !AuthStore.keepsTokens(name, before, after)));
+    return true;
+  }
+
+  private void replaceUsers(List<User> users) {
+    Set<String> removed = new LinkedHashSet<>(state.userNames());
+    for (User user : users) {
+      String name = user.getName().toStringUtf8();
+      removed.remove(name);
+      if (!user.equals(state.user(name))) {
+        put(detach(user, User.parser()));
+      }
+    }
+    for (String name : removed) {
+      state = state.withUser(name, null);
+      AuthSchema.deleteUser(txn, name);
+    }
+  }
+
+  private void replaceRoles(List<Role> roles) {
+    Set<String> removed = new LinkedHashSet<>(state.roleNames());
+    for (Role unsorted : roles) {
+      Role role = AuthSchema.withSortedPermissions(unsorted);
+      String name = role.getName().toStringUtf8();
+      removed.remove(name);
+      if (!role.equals(state.role(name))) {
+        put(detach(role, Role.parser()));
+      }
+    }
+    for (String name : removed) {
+      state = state.withRole(name, null);
+      AuthSchema.deleteRole(txn, name);
+    }
+  }
+
+  /** Copies a message whose fields may be slices that would retain the whole log entry. */
+  private static <T extends MessageLite> T detach(T message, Parser<T> parser) {
+    try {
+      return parser.parseFrom(message.toByteArray());
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException(e);
+    }
   }
 
   private void put(User user) {

@@ -11,6 +11,7 @@ import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.SystemTable;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -69,6 +70,13 @@ public final class AuthSchema {
    */
   public static ByteString roleKey(ByteString name) {
     return key(ROLE, name);
+  }
+
+  /** Returns a role of another cluster as it is stored. */
+  public static Role withSortedPermissions(Role role) {
+    List<Permission> sorted =
+        role.getKeyPermissionList().stream().sorted(PERMISSION_ORDER).toList();
+    return role.toBuilder().clearKeyPermission().addAllKeyPermission(sorted).build();
   }
 
   static void putUser(WriteTxn txn, User user) {

@@ -51,9 +51,12 @@ public final class AuthStore {
     AuthState before = state;
     AuthState loaded = AuthSchema.load(view);
     state = loaded;
-    listener.onTokensInvalidated(
-        name -> !loaded.isEnabled() || !haveSamePassword(before.user(name), loaded.user(name)));
+    listener.onTokensInvalidated(name -> !keepsTokens(name, before, loaded));
     changeListener.run();
+  }
+
+  static boolean keepsTokens(String user, AuthState before, AuthState after) {
+    return after.isEnabled() && haveSamePassword(before.user(user), after.user(user));
   }
 
   /** Each hash has a random salt, so even a password that was set again has another one. */

@@ -38,10 +38,12 @@ public record FeatureLevel(
               AdmissionValidator.MAX_NESTED_OPERATIONS,
               /* maxVisitedKeys= */ 2048));
 
-  /** The level of release 0.6, which adds the quotas of prefixes and a pending revision bump. */
+  /**
+   * The level of release 0.6, which adds the quotas of prefixes, standbys and a pending revision
+   * bump.
+   */
   public static final FeatureLevel LEVEL_2 =
-      new FeatureLevel(
-          2, "0.6", EnumSet.range(KindCase.PUT, KindCase.COUNT_QUOTAS), BASELINE.limits());
+      new FeatureLevel(2, "0.6", EnumSet.range(KindCase.PUT, KindCase.STANDBY), BASELINE.limits());
 
   public FeatureLevel {
     commandKinds = Sets.immutableEnumSet(commandKinds);

@@ -93,6 +93,10 @@ public final class LeaseTable {
     return restored;
   }
 
+  void markRestored() {
+    restored = true;
+  }
+
   /**
    * Returns the cache of attached keys for leases with at most one. Confined to the apply thread.
    */

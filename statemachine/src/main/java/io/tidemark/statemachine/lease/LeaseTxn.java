@@ -58,6 +58,35 @@ public final class LeaseTxn {
     granted.add(id);
   }
 
+  /** Returns whether there is no lease, nor has this entry changed one. */
+  public boolean isEmpty() {
+    return table.size() == 0 && pendingChanges.isEmpty();
+  }
+
+  /** Records that keys may from now on refer to leases that the store lacks, as after a restore. */
+  public void allowKeysWithoutLease() {
+    txn.tablePut(SystemTable.META, LeaseSchema.RESTORED_KEY, ByteString.EMPTY);
+    table.markRestored();
+  }
+
+  /** Creates a lease that another cluster has granted, or corrects its TTL. */
+  public void copy(long id, long ttlSeconds) {
+    Lease known = find(id);
+    if (known == null) {
+      granted.add(id);
+    }
+    if (known == null || known.ttlSeconds() != ttlSeconds) {
+      set(id, new Lease(ttlSeconds, index, Lease.NO_CHECKPOINT));
+    }
+  }
+
+  /** Removes a lease, if it exists, and leaves its keys as they are. */
+  public void forget(long id) {
+    if (exists(id)) {
+      remove(id);
+    }
+  }
+
   /** Sets or removes a checkpoint, unless its lease has ended. */
   public void checkpoint(CheckpointLeasesRequest.Checkpoint checkpoint) {
     Lease lease = find(checkpoint.getId());
@@ -84,12 +113,16 @@ public final class LeaseTxn {
       cached.forEach(txn::delete);
     }
     int deleted = cached != null ? cached.size() : txn.deleteAttachedKeys(id);
+    remove(id);
+    expired += byExpiry ? 1 : 0;
+    return deleted;
+  }
+
+  private void remove(long id) {
     pendingChanges.put(id, Optional.empty());
     txn.tableDelete(SystemTable.LEASE, LeaseSchema.encodeId(id));
     singleKeyCache.onRevoke(id);
     revoked.add(id);
-    expired += byExpiry ? 1 : 0;
-    return deleted;
   }
 
   /**

@@ -1,9 +1,9 @@
 package io.tidemark.statemachine.stamp;
 
-import java.io.IOException;
 import com.google.protobuf.ByteString;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.model.SystemTable;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;

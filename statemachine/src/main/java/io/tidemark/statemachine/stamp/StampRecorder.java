@@ -1,5 +1,6 @@
 package io.tidemark.statemachine.stamp;
 
+import io.tidemark.api.logpb.StandbyCommand;
 import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.command.Command;
@@ -31,6 +32,14 @@ public final class StampRecorder {
   /** Records the revision that the command has just created, if any. */
   public void commandApplied(Command command) {
     if (txn.revision() == last) {
+      return;
+    }
+    StandbyCommand standby = command.toMessage().getStandby();
+    if (standby.hasLoad() || standby.hasPromote()) {
+      // These revisions were not created at the time of this entry.
+      flush();
+      last = txn.revision();
+      first = last + 1;
       return;
     }
     String commandUser = command.toMessage().getUser().getName();

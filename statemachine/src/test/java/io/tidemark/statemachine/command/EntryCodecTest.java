@@ -25,6 +25,7 @@ import io.tidemark.api.logpb.LogEntry;
 import io.tidemark.api.logpb.LogProto;
 import io.tidemark.api.logpb.RaiseFeatureLevelRequest;
 import io.tidemark.api.logpb.SetQuotaCommand;
+import io.tidemark.api.logpb.StandbyCommand;
 import io.tidemark.statemachine.auth.AuthInfo;
 import io.tidemark.statemachine.cluster.MemberChanges;
 import io.tidemark.statemachine.testing.TestAuthCommands;
@@ -104,6 +105,7 @@ final class EntryCodecTest {
                       .setCompactRevision(-1)
                       .addCorrections(
                           CountQuotasRequest.Correction.newBuilder().setHistoryBytes(-2)))),
+          Command.of(m -> m.setStandby(StandbyCommand.newBuilder().setCompact(7).setSequence(3))),
           TestAuthCommands.enable(),
           TestAuthCommands.disable(),
           TestAuthCommands.userAdd("u", "h"),
