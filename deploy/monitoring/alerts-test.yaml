@@ -512,3 +512,25 @@ tests:
             exp_annotations:
               summary: The archive of c has a gap; some revisions cannot be restored.
               runbook: docs/operations/monitoring.md#tidemarkbackupgap
+
+  - interval: 1m
+    input_series:
+      # In a, all members lag. In b, only one does. In c, the leader cannot copy the users.
+      - {series: 'tidemark_standby_lag_seconds{job="a", instance="1"}', values: '0+60x10'}
+      - {series: 'tidemark_standby_lag_seconds{job="b", instance="1"}', values: '0+60x10'}
+      - {series: 'tidemark_standby_lag_seconds{job="b", instance="2"}', values: '0x10'}
+      - {series: 'tidemark_standby_failing{job="c", instance="1"}', values: '0 1x10'}
+      - {series: 'etcd_server_is_leader{job="c", instance="1"}', values: '1x10'}
+    alert_rule_test:
+      - {alertname: TidemarkStandbyLagging, eval_time: 5m, exp_alerts: []}
+      - alertname: TidemarkStandbyLagging
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: a}
+            exp_annotations:
+              summary: The standby a does not keep up with its source.
+              runbook: docs/operations/monitoring.md#tidemarkstandbylagging
+          - exp_labels: {severity: critical, job: c}
+            exp_annotations:
+              summary: The standby c does not keep up with its source.
+              runbook: docs/operations/monitoring.md#tidemarkstandbylagging

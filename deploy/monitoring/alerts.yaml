@@ -278,3 +278,15 @@ groups:
         annotations:
           summary: The archive of {{ $labels.job }} has a gap; some revisions cannot be restored.
           runbook: docs/operations/monitoring.md#tidemarkbackupgap
+
+  - name: tidemark-standby
+    rules:
+      - alert: TidemarkStandbyLagging
+        expr: |
+          min by (cluster, namespace, job) (tidemark_standby_lag_seconds) > 30
+          or max by (cluster, namespace, job) (tidemark_standby_failing and etcd_server_is_leader == 1) == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: The standby {{ $labels.job }} does not keep up with its source.
+          runbook: docs/operations/monitoring.md#tidemarkstandbylagging

@@ -4,7 +4,6 @@ import com.google.gson.stream.JsonWriter;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
-import io.tidemark.api.authpb.Permission;
 import io.tidemark.api.authpb.Role;
 import io.tidemark.api.authpb.User;
 import io.tidemark.api.etcdserverpb.AlarmMember;
@@ -42,8 +41,8 @@ import java.util.function.Predicate;
 final class Buckets {
   static final String QUOTAS = "tidemark_quotas";
   private static final String REVISIONS = "tidemark_revisions";
-  private static final ByteString AUTH_ENABLED = ByteString.copyFromUtf8("authEnabled");
-  private static final ByteString AUTH_REVISION = ByteString.copyFromUtf8("authRevision");
+  static final ByteString AUTH_ENABLED = ByteString.copyFromUtf8("authEnabled");
+  static final ByteString AUTH_REVISION = ByteString.copyFromUtf8("authRevision");
 
   /** For the buckets that describe the old cluster, which a new one does not inherit. */
   private static final Restorer SKIP = (key, value, loader) -> {};
@@ -190,10 +189,10 @@ final class Buckets {
   private static void restoreRole(ByteString key, ByteString value, BulkLoader loader)
       throws CorruptFileException {
     Role role = parse(Role.parser(), value, "role in the authRoles bucket");
-    List<Permission> sorted =
-        role.getKeyPermissionList().stream().sorted(AuthSchema.PERMISSION_ORDER).toList();
-    Role row = role.toBuilder().clearKeyPermission().addAllKeyPermission(sorted).build();
-    loader.tablePut(SystemTable.AUTH, AuthSchema.roleKey(key), row.toByteString());
+    loader.tablePut(
+        SystemTable.AUTH,
+        AuthSchema.roleKey(key),
+        AuthSchema.withSortedPermissions(role).toByteString());
   }
 
   /**
@@ -293,8 +292,7 @@ final class Buckets {
     }
   }
 
-  private static <T> T parse(Parser<T> parser, ByteString value, String what)
-      throws CorruptFileException {
+  static <T> T parse(Parser<T> parser, ByteString value, String what) throws CorruptFileException {
     try {
       return parser.parseFrom(value);
     } catch (InvalidProtocolBufferException e) {

@@ -15,6 +15,7 @@ import io.tidemark.mvcc.history.BackupCursor.Row;
 import io.tidemark.mvcc.model.StoredRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Codec for etcd's {@code key} bucket, which holds the MVCC history.
@@ -76,6 +77,15 @@ final class KeyBucket {
 
   static void restore(ByteString key, ByteString value, BulkLoader loader)
       throws CorruptFileException {
+    StoredRecord record = parse(key, value);
+    if (record != null) {
+      loader.add(record);
+    }
+  }
+
+  /** Returns the change that an entry holds, or null for a placeholder. */
+  static @Nullable StoredRecord parse(ByteString key, ByteString value)
+      throws CorruptFileException {
     long main = mainRevision(key);
     long sub = key.substring(9, KEY_BYTES).asReadOnlyByteBuffer().getLong();
     if (sub < 0 || sub > Integer.MAX_VALUE) {
@@ -83,14 +93,14 @@ final class KeyBucket {
     }
     boolean tombstone = isTombstone(key);
     if (value.isEmpty() && !tombstone) {
-      return;
+      return null;
     }
     KeyValue kv = parseValue(main, value);
     if (!tombstone && kv.getModRevision() != main) {
       throw new CorruptFileException(
           "revision " + main + " contains a key with mod revision " + kv.getModRevision());
     }
-    loader.add(new StoredRecord(main, (int) sub, tombstone, kv));
+    return new StoredRecord(main, (int) sub, tombstone, kv);
   }
 
   static KeyValue parseValue(long main, ByteString value) throws CorruptFileException {

@@ -6,6 +6,7 @@ import io.tidemark.backup.Buckets.Bucket;
 import io.tidemark.backup.bbolt.BboltWriter;
 import io.tidemark.backup.bbolt.Value;
 import io.tidemark.mvcc.ReadView;
+import io.tidemark.statemachine.standby.Standby;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -81,6 +82,10 @@ public final class SnapshotFileWriter {
    *     abort
    */
   public static SnapshotFileWriter measure(ReadView view, Runnable throttle) throws IOException {
+    if (Standby.load(view).isLoading()) {
+      throw new IOException(
+          "in this state, the standby was loading a snapshot of its source, so its keys are incomplete; use an earlier or a later one");
+    }
     return new SnapshotFileWriter(view, throttle, false);
   }
 

@@ -10,6 +10,9 @@ enum DependentFlags {
   BACKUP("backup-url", "backup-key-file,backup-interval,backup-snapshot-interval,backup-retention"),
   RESTORE(
       "restore-url", "restore-key-file,restore-timeline,restore-to-revision,restore-bump-revision"),
+  STANDBY(
+      "standby-of",
+      "standby-cacert,standby-cert,standby-key,standby-user,standby-password,standby-password-file"),
   AUDIT_LOG("audit-log-path", "audit-log-level,audit-log-rotation-config-json"),
   AUTOPILOT("autopilot", "instance-id,read-replica"),
   FORCE_NEW_CLUSTER("force-new-cluster", "force-new-cluster-bump-revision");

@@ -22,6 +22,8 @@ record Flag(String name, Kind kind, String defaultValue, Support support, String
           "root-password",
           "root-password-file",
           "discovery-password",
+          "standby-password",
+          "standby-password-file",
           "discovery-token",
           "initial-cluster-token",
           "auth-token",

@@ -79,6 +79,7 @@ final class FlagRegistry {
     addMonitoringFlags();
     addTracingFlags();
     addBackupFlags();
+    addStandbyFlags();
   }
 
   List<Flag> all() {
@@ -278,6 +279,10 @@ final class FlagRegistry {
         "1000",
         "Time in milliseconds without a heartbeat before a follower may start an election."
             + " At least 5 times --heartbeat-interval, at most 50000.");
+    integerFlag(
+        "leader-priority",
+        "0",
+        "A leader hands over to a healthy voter with a higher number. Not an etcd flag.");
     ignored("initial-election-tick-advance", Kind.BOOL, "true");
     ignored("pre-vote", Kind.BOOL, "true");
     integerFlag(
@@ -627,6 +632,29 @@ final class FlagRegistry {
         "restore-key-file",
         "",
         "Path to a file with the keys that decrypt --restore-url. Not an etcd flag.");
+  }
+
+  private void addStandbyFlags() {
+    urlsFlag(
+        "standby-of",
+        "",
+        "Make a new cluster a standby of the etcd or Tidemark cluster at these client URLs. Set it on all members. Ignored after the promotion. Not an etcd flag.");
+    textFlag(
+        "standby-cacert",
+        "",
+        "Path to the CAs that verify the members in --standby-of. Not an etcd flag.");
+    textFlag(
+        "standby-cert",
+        "",
+        "Path to the client certificate presented to --standby-of. Not an etcd flag.");
+    textFlag("standby-key", "", "Path to the private key for --standby-cert. Not an etcd flag.");
+    textFlag(
+        "standby-user", "", "User of --standby-of, who needs the role root. Not an etcd flag.");
+    textFlag("standby-password", "", "Password of --standby-user. Not an etcd flag.");
+    textFlag(
+        "standby-password-file",
+        "",
+        "Path to a file that contains the value of --standby-password. Not an etcd flag.");
   }
 
   private void addTracingFlags() {

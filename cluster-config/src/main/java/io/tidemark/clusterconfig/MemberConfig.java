@@ -11,6 +11,7 @@ import io.tidemark.clusterconfig.model.MemberUrls;
 import io.tidemark.clusterconfig.model.RaftConfig;
 import io.tidemark.clusterconfig.model.RestoreConfig;
 import io.tidemark.clusterconfig.model.SecurityConfig;
+import io.tidemark.clusterconfig.model.StandbyConfig;
 import io.tidemark.clusterconfig.model.TracingConfig;
 import java.net.URI;
 import java.nio.file.Files;
@@ -41,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  * @param tracing distributed tracing settings; null if tracing is disabled
  * @param backup continuous backup settings; null if it is disabled
  * @param restore the archive from which a new cluster starts; null if it starts empty
+ * @param standby the cluster of which a new one is a standby; null for none
  */
 public record MemberConfig(
     String name,
@@ -59,7 +61,8 @@ public record MemberConfig(
     LoggingConfig logging,
     @Nullable TracingConfig tracing,
     @Nullable BackupConfig backup,
-    @Nullable RestoreConfig restore) {
+    @Nullable RestoreConfig restore,
+    @Nullable StandbyConfig standby) {
   /**
    * Returns whether an earlier start or a restore has initialized the data directory. As in etcd,
    * the {@code --initial-*} flags are then ignored. Blocks on disk I/O.
@@ -118,6 +121,7 @@ public record MemberConfig(
         logging,
         tracing,
         backup,
-        restore);
+        restore,
+        standby);
   }
 }

@@ -7,7 +7,6 @@ import io.tidemark.clusterconfig.model.GrpcKeepaliveConfig;
 import io.tidemark.clusterconfig.model.HttpConfig;
 import io.tidemark.clusterconfig.model.MemberLimits;
 import io.tidemark.clusterconfig.model.MemberUrls;
-import io.tidemark.clusterconfig.model.Password;
 import io.tidemark.clusterconfig.model.RaftConfig;
 import io.tidemark.clusterconfig.model.RestoreConfig;
 import io.tidemark.clusterconfig.model.SecurityConfig;
@@ -16,11 +15,8 @@ import io.tidemark.clusterconfig.model.TracingConfig;
 import io.tidemark.clusterconfig.types.HostPort;
 import io.tidemark.clusterconfig.types.Redaction;
 import io.tidemark.clusterconfig.types.Urls;
-import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,7 +36,6 @@ final class MemberConfigFactory {
   private static final long MIN_STORE_MEMORY_BYTES = 16L * 1024 * 1024;
   private static final long MAX_UINT32 = 4_294_967_295L;
   private static final int MAX_CERT_VALIDITY_YEARS = 1000;
-  private static final int MAX_PASSWORD_BYTES = 72; // bcrypt ignores the rest
   private static final int MIN_BCRYPT_COST = 4;
   private static final int MAX_BCRYPT_COST = 31;
   private static final int DEFAULT_BCRYPT_COST = 10;
@@ -114,7 +109,8 @@ final class MemberConfigFactory {
         logging(),
         tracing(),
         ArchiveConfigReader.backup(flags),
-        restore(dataDir));
+        restore(dataDir),
+        StandbyConfigReader.read(flags));
   }
 
   private @Nullable RestoreConfig restore(Path dataDir) {
@@ -228,7 +224,8 @@ final class MemberConfigFactory {
         flags.intInRange("election-timeout", 0, Integer.MAX_VALUE),
         flags.cappedOrDefault("snapshot-count", Long.MAX_VALUE),
         flags.cappedAt("snapshot-catchup-entries", Long.MAX_VALUE),
-        unsafeNoFsync);
+        unsafeNoFsync,
+        flags.intInRange("leader-priority", 0, Integer.MAX_VALUE));
   }
 
   private MemberLimits limits() {
@@ -322,36 +319,7 @@ final class MemberConfigFactory {
         flags.string("auth-token"),
         Duration.ofSeconds(flags.cappedOrDefault("auth-token-ttl", Integer.MAX_VALUE)),
         bcryptCost(),
-        rootPassword());
-  }
-
-  /** Reads the root password from its flag or its file. No error message contains the password. */
-  private @Nullable Password rootPassword() {
-    String password = flags.string("root-password");
-    Path file = flags.path("root-password-file");
-    if (file == null && password.isEmpty()) {
-      return null;
-    }
-    if (file != null && !password.isEmpty()) {
-      flags.addError("--root-password and --root-password-file are mutually exclusive");
-    } else if (file != null) {
-      try {
-        password = Files.readString(file).replaceFirst("[\r\n]+\\z", "");
-      } catch (IOException e) {
-        flags.addInvalidValue(
-            "root-password-file",
-            e.getClass().getSimpleName()
-                + "; give the path of a readable UTF-8 file that holds the password");
-        return null;
-      }
-    }
-    if (password.isEmpty()
-        || password.getBytes(StandardCharsets.UTF_8).length > MAX_PASSWORD_BYTES) {
-      flags.addError(
-          "the root password in %s must have from 1 to %s bytes"
-              .formatted(file == null ? flags.source("root-password") : file, MAX_PASSWORD_BYTES));
-    }
-    return new Password(password);
+        PasswordReader.read(flags, "root-password"));
   }
 
   private int bcryptCost() {

@@ -29,6 +29,8 @@ final class ConfigSecrecyTest {
         "root-password",
         "root-password-file",
         "discovery-password",
+        "standby-password",
+        "standby-password-file",
         "discovery-token",
         "initial-cluster-token",
         "auth-token",

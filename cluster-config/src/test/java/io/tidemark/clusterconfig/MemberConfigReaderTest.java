@@ -75,7 +75,7 @@ class MemberConfigReaderTest {
             "",
             ""),
         config.bootstrap());
-    assertEquals(new RaftConfig(100, 1000, 10_000, 0, false), config.raft());
+    assertEquals(new RaftConfig(100, 1000, 10_000, 0, false, 0), config.raft());
     assertEquals(
         new MemberLimits(
             2_147_483_648L,

@@ -41,6 +41,7 @@ import io.tidemark.ctl.command.snapshot.BackupCommand;
 import io.tidemark.ctl.command.snapshot.ImportCommand;
 import io.tidemark.ctl.command.snapshot.MetadataCommand;
 import io.tidemark.ctl.command.snapshot.SnapshotCommand;
+import io.tidemark.ctl.command.standby.StandbyCommand;
 import io.tidemark.ctl.command.top.TopCommand;
 import io.tidemark.ctl.output.TextOutput;
 import java.io.BufferedOutputStream;
@@ -297,6 +298,7 @@ public final class CtlMain {
     commands.put("downgrade", DowngradeCommand::new);
     commands.put("du", DiskUsageCommand::new);
     commands.put("quota", group(QuotaCommand::new, "set", "list", "delete"));
+    commands.put("standby", group(StandbyCommand::new, "preflight", "status", "verify", "promote"));
     commands.put("top", TopCommand::new);
     commands.put("watchers", WatchersCommand::new);
     commands.put("patch-configmap", PatchConfigMapCommand::new);

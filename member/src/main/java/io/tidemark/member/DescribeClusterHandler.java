@@ -3,6 +3,7 @@ package io.tidemark.member;
 import io.tidemark.api.peerpb.DescribeClusterRequest;
 import io.tidemark.api.peerpb.DescribeClusterResponse;
 import io.tidemark.common.concurrent.Futures;
+import io.tidemark.member.maintenance.LeaderPlacementDriver;
 import io.tidemark.member.membership.MembershipManager;
 import io.tidemark.member.monitor.PeerProber;
 import io.tidemark.member.monitor.StatusReporter;
@@ -29,6 +30,7 @@ final class DescribeClusterHandler {
   private final LinearizableReads reads;
   private final StatusReporter statusReporter;
   private final PeerProber prober;
+  private final LeaderPlacementDriver leaderPlacement;
   private final Executor completionExecutor;
 
   DescribeClusterHandler(
@@ -36,11 +38,13 @@ final class DescribeClusterHandler {
       LinearizableReads reads,
       StatusReporter statusReporter,
       PeerProber prober,
+      LeaderPlacementDriver leaderPlacement,
       Executor completionExecutor) {
     this.membership = membership;
     this.reads = reads;
     this.statusReporter = statusReporter;
     this.prober = prober;
+    this.leaderPlacement = leaderPlacement;
     this.completionExecutor = completionExecutor;
   }
 
@@ -66,6 +70,7 @@ final class DescribeClusterHandler {
                     membership.describe(memberId, prober.isActive(memberId)).toBuilder()
                         .setServingMillis(statusReporter.servingMillis())
                         .mergeFrom(statusReporter.describeMemory())
+                        .mergeFrom(leaderPlacement.describe())
                         .build(),
                 completionExecutor);
     Futures.whenComplete(

@@ -11,6 +11,7 @@ import io.tidemark.common.log.LogPosition;
 import io.tidemark.member.apply.ApplyLatencyRecorder;
 import io.tidemark.member.apply.ApplyListener;
 import io.tidemark.member.apply.MemberStateMachine;
+import io.tidemark.member.apply.WatchedHistory;
 import io.tidemark.member.bootstrap.TimelineMonitor;
 import io.tidemark.member.concurrent.MemberExecutors;
 import io.tidemark.member.config.MemberEnvironment;
@@ -98,6 +99,7 @@ public final class RaftMember implements AutoCloseable {
   private final MemberStorage storage;
   private final LocalReplica replica;
   private final MemberExecutors executors;
+  private final WatchedHistory watched;
   private final WatchableStore watchableStore;
   private final AppliedIndexTracker appliedIndex;
   private final ReplicatedLog log;
@@ -145,12 +147,13 @@ public final class RaftMember implements AutoCloseable {
     this.executors =
         resources.add(
             "executors", new MemberExecutors(config.name(), fatal("running a background task")));
+    this.watched = resources.add("watched history", new WatchedHistory(replica));
     this.watchableStore =
         resources.add(
             "watchable store",
             new WatchableStore(
                 config.name(),
-                replica,
+                watched,
                 config.watchLimits(),
                 config.memory().heap().threads().clientEventLoops(),
                 fatal("serving watchers")));
@@ -307,6 +310,10 @@ public final class RaftMember implements AutoCloseable {
     return replica;
   }
 
+  public AppliedIndexTracker appliedIndex() {
+    return appliedIndex;
+  }
+
   public StatusReporter statusReporter() {
     return statusReporter;
   }
@@ -439,7 +446,11 @@ public final class RaftMember implements AutoCloseable {
 
   private void startComponents() throws IOException {
     replica.initializeStores(store -> {
-      store.setCompactionHandler(watchableStore::onCompaction);
+      store.setCompactionHandler((uncompacted, revision) -> {
+        if (watched.mayRetain(uncompacted)) {
+          watchableStore.onCompaction(uncompacted, revision);
+        }
+      });
       store.setPrevKvWatched(watchableStore::isPrevKvWatched);
       store.setReclaimHandler(log::replaceSnapshot);
       store.onFailure(fatal("flushing or compacting the store"));
@@ -464,7 +475,12 @@ public final class RaftMember implements AutoCloseable {
             config.electionTimeout().toNanos(),
             TimeUnit.NANOSECONDS);
     MemberExecutors.schedulePeriodic(
-        executors.prober, RaftMemberConfig.PROBE_INTERVAL.toMillis(), prober::tick);
+        executors.prober,
+        RaftMemberConfig.PROBE_INTERVAL.toMillis(),
+        () -> {
+          prober.tick();
+          backgroundTasks.leaderPlacement().tick();
+        });
     executors.schedulePeriodic(
         config.electionTimeout().toMillis() / 2,
         () -> log.maintainConnections(membership.peerIds()));
@@ -491,7 +507,12 @@ public final class RaftMember implements AutoCloseable {
             backgroundTasks,
             statusReporter,
             new DescribeClusterHandler(
-                membership, readIndexBatcher, statusReporter, prober, executors.completion));
+                membership,
+                readIndexBatcher,
+                statusReporter,
+                prober,
+                backgroundTasks.leaderPlacement(),
+                executors.completion));
     List<ApplyListener> listeners = new ArrayList<>();
     ServiceLoader.load(ApplyListener.Provider.class, RaftMember.class.getClassLoader())
         .forEach(provider -> provider.forMember(config.name()).ifPresent(listeners::add));
@@ -502,7 +523,7 @@ public final class RaftMember implements AutoCloseable {
             ? config.initialCluster().initialMembers()
             : List.of();
     log.start(
-        new MemberStateMachine(replica, initialMembers, watchableStore, listeners),
+        new MemberStateMachine(replica, initialMembers, watched, watchableStore, listeners),
         appliedIndex,
         new RaftEvents(),
         peerHandler.services(rpc));

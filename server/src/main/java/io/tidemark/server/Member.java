@@ -33,6 +33,7 @@ import io.tidemark.server.service.HealthService;
 import io.tidemark.server.service.KvService;
 import io.tidemark.server.service.auth.AuthBootstrap;
 import io.tidemark.server.service.auth.AuthenticationManager;
+import io.tidemark.server.standby.StandbyService;
 import io.tidemark.server.transport.TransportConfig;
 import io.tidemark.server.transport.TransportServer;
 import java.io.IOException;
@@ -78,6 +79,7 @@ public final class Member implements AutoCloseable {
   private final RaftMember raft;
   private final Authorizer authorizer;
   private final AuthBootstrap authBootstrap;
+  private final StandbyService standby;
   private final WarmUp warmUp;
 
   private Member(
@@ -107,6 +109,7 @@ public final class Member implements AutoCloseable {
     RaftMemberConfig configured = MemberConfigMapper.raftConfig(config, memory);
     StorageOpener.probePeerPort(configured);
     ArchiveWiring.validate(config.backup());
+    StandbyService.validate(config.standby());
     AuthenticationManager.Config authConfig = MemberConfigMapper.authConfig(config, memory);
     AuthenticationManager.validate(authConfig);
     // Closed after the Raft member, so that clients still get responses to the last writes.
@@ -159,7 +162,10 @@ public final class Member implements AutoCloseable {
     ServiceWiring services = new ServiceWiring(config, version, raftConfig, raft, metrics);
     ServiceContext context = services.newContext(authManager.authenticator(), readExecutors);
     this.authorizer = context.authorizer();
-    MethodRegistry methods = services.newRegistry(authorizer, readiness, tracer, auditWriter);
+    this.standby = resources.add("standby", services.newStandby(context));
+    MethodRegistry methods =
+        services.newRegistry(authorizer, readiness, standby.filter(), tracer, auditWriter);
+    standby.register(methods);
     services.register(methods, context, authManager, health, resources);
     HttpWiring http =
         new HttpWiring(
@@ -375,6 +381,9 @@ public final class Member implements AutoCloseable {
         logNotReady(failure.get().message());
         failure = authorizer.readBarrier().join().or(authBootstrap::run);
       }
+      if (failure.isEmpty()) {
+        standby.start();
+      }
       if (failure.isEmpty() && ownsJvm) {
         warmUp.runIfDue(() -> true);
       }
@@ -385,6 +394,8 @@ public final class Member implements AutoCloseable {
       }
     } catch (InterruptedException closed) {
       Thread.currentThread().interrupt();
+    } catch (IOException e) {
+      termination.onFatalError(name, "starting as a standby", e);
     }
   }
 }

@@ -61,6 +61,9 @@ record ReplicaHealthChecks(
     if (hasLeader() && !readiness.isOpen()) {
       return CompletableFuture.completedFuture(ReadinessGate.NOT_READY);
     }
+    if (context.store().standby().isLoading()) {
+      return CompletableFuture.completedFuture(EtcdError.STANDBY_LOADING.message());
+    }
     // ReadIndex succeeds on a leader whose disk has stalled, whereas in etcd it blocks and the
     // probe fails. To match etcd, also wait for the Raft log fsync in progress.
     return context

@@ -27,6 +27,7 @@ import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.request.UserClassifier;
 import io.tidemark.server.request.WriteHandler;
 import io.tidemark.server.request.WritePipeline;
+import io.tidemark.server.rpc.CallFilter;
 import io.tidemark.server.rpc.CallInterceptors;
 import io.tidemark.server.rpc.CallTracer;
 import io.tidemark.server.rpc.GrpcServerMetrics;
@@ -49,8 +50,10 @@ import io.tidemark.server.service.maintenance.HashRpcHandler;
 import io.tidemark.server.service.maintenance.MaintenanceService;
 import io.tidemark.server.service.maintenance.SnapshotRpcHandler;
 import io.tidemark.server.service.watch.WatchService;
+import io.tidemark.server.standby.StandbyService;
 import io.tidemark.statemachine.request.AdmissionValidator;
 import io.tidemark.statemachine.request.RequestLimits;
+import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the gRPC services of a member, and the components that they share. */
@@ -104,10 +107,24 @@ record ServiceWiring(
         headers);
   }
 
+  StandbyService newStandby(ServiceContext context) throws IOException {
+    StatusReporter status = raft.statusReporter();
+    StandbyService standby =
+        new StandbyService(
+            config,
+            raftConfig,
+            context,
+            new StandbyService.Dependencies(
+                raft.reads(), raft.appliedIndex(), () -> status.readyLeaderTerm() >= 0, metrics));
+    status.setStandbyStatus(standby::status);
+    return standby;
+  }
+
   /** Returns a registry without methods, whose calls pass through the member's interceptors. */
   MethodRegistry newRegistry(
       Authorizer authorizer,
       ReadinessGate readiness,
+      CallFilter standbyFilter,
       CallTracer tracer,
       @Nullable BoundedLogWriter auditWriter) {
     MemberLimits limits = config.limits();
@@ -122,8 +139,8 @@ record ServiceWiring(
         new CallInterceptors(
             readiness,
             new LearnerCallFilter(status::isOrdinaryLearner)
-                .andThen(
-                    new RequireLeaderFilter(status::hadLeaderRecently, this::leasesHaveLeader)),
+                .andThen(new RequireLeaderFilter(status::hadLeaderRecently, this::leasesHaveLeader))
+                .andThen(standbyFilter),
             new UserClassifier(authorizer, clients),
             new GrpcServerMetrics(metrics, config.http().extensiveMetrics()),
             new SlowCallLogger(

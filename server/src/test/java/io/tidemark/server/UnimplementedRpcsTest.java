@@ -94,6 +94,8 @@ final class UnimplementedRpcsTest {
           "tidemarkpb.Console/SetQuota",
           "tidemarkpb.Console/DeleteQuota",
           "tidemarkpb.Console/ListQuotas",
+          "tidemarkpb.Console/VerifyStandby",
+          "tidemarkpb.Console/PromoteStandby",
           "tidemarkpb.Console/RevisionTime",
           "grpc.health.v1.Health/Check",
           "grpc.health.v1.Health/Watch");

@@ -9,10 +9,12 @@ package io.tidemark.clusterconfig.model;
  *     only the size of the Raft log triggers snapshots
  * @param snapshotCatchupEntries minimum number of entries that a snapshot leaves in the log
  * @param unsafeNoFsync whether to skip fsync of the Raft log, which loses data on power failure
+ * @param leaderPriority a leader hands over to a voter with a higher number; not negative
  */
 public record RaftConfig(
     int heartbeatIntervalMillis,
     int electionTimeoutMillis,
     long snapshotCount,
     long snapshotCatchupEntries,
-    boolean unsafeNoFsync) {}
+    boolean unsafeNoFsync,
+    int leaderPriority) {}

@@ -99,7 +99,13 @@ public enum Failpoint {
    * At the same place as {@link #BEFORE_DEFRAG}; the gofail action {@code return("TEXT")} fails the
    * Defragment request with that text.
    */
-  DEFRAG_FAIL("defragdbFail");
+  DEFRAG_FAIL("defragdbFail"),
+
+  /** In the promotion of a standby, after the writes of the source have been stopped. */
+  AFTER_FENCE_SOURCE("standbyAfterFence"),
+
+  /** In the promotion of a standby, before the entry that lets it take writes is proposed. */
+  BEFORE_PROMOTE_STANDBY("standbyBeforePromote");
 
   private final String gofailName;
   private volatile @Nullable Predicate<Object> action;

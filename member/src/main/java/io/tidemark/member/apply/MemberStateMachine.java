@@ -31,6 +31,7 @@ public final class MemberStateMachine implements ReplicatedStateMachine {
 
   private final LocalReplica store;
   private final List<Member> initialMembers;
+  private final WatchedHistory watched;
   private final WatchableStore watchableStore;
   private final List<ApplyListener> listeners;
 
@@ -44,10 +45,12 @@ public final class MemberStateMachine implements ReplicatedStateMachine {
   public MemberStateMachine(
       LocalReplica store,
       List<Member> initialMembers,
+      WatchedHistory watched,
       WatchableStore watchableStore,
       List<ApplyListener> listeners) {
     this.store = store;
     this.initialMembers = List.copyOf(initialMembers);
+    this.watched = watched;
     this.watchableStore = watchableStore;
     this.listeners = List.copyOf(listeners);
   }
@@ -64,18 +67,27 @@ public final class MemberStateMachine implements ReplicatedStateMachine {
     Failpoint.AFTER_APPLY_ENTRY.hit();
     long endNanos = System.nanoTime();
 
-    if (store.revision() > revisionBefore + entry.batches().size()) {
-      // The first entry after a restore has skipped revisions, and notify needs consecutive ones.
-      watchableStore.restore();
-      LOG.atInfo()
-          .addKeyValue("revision", entry.compactRevision())
-          .log("bumped the revision of the restored store");
-    } else if (!entry.batches().isEmpty()) {
-      watchableStore.notify(entry.batches());
-    }
+    notifyWatchers(entry, revisionBefore);
     for (ApplyListener listener : listeners) {
       listener.onApplied(entry, index, bytes, startNanos, endNanos);
     }
+  }
+
+  private void notifyWatchers(AppliedEntry entry, long revisionBefore) {
+    if (watched.isHeld()) {
+      if (watched.update()) {
+        watchableStore.restore(); // a standby has loaded a snapshot of its source
+      }
+      return;
+    }
+    if (store.revision() > revisionBefore + entry.batches().size()) {
+      // A restore or a forced promotion has skipped revisions, and notify needs consecutive ones.
+      watchableStore.restore();
+      LOG.atInfo().addKeyValue("revision", entry.compactRevision()).log("bumped the revision");
+    } else if (!entry.batches().isEmpty()) {
+      watchableStore.notify(entry.batches());
+    }
+    var unused = watched.update();
   }
 
   @Override
@@ -95,11 +107,15 @@ public final class MemberStateMachine implements ReplicatedStateMachine {
     // Copying and loading a store takes any time, but uses the processor unless the disk stalls.
     ThreadMXBean threads = ManagementFactory.getThreadMXBean();
     long thread = Thread.currentThread().threadId();
+    if (store.standby().isActive()) {
+      watched.hold(); // the snapshot may be from the middle of a load
+    }
     store
         .watchdog()
         .run(() -> threads.getThreadCpuTime(thread), () -> store.restore(checkpoint, index));
     Failpoint.AFTER_APPLY_SNAPSHOT.hit();
 
+    var unused = watched.update();
     watchableStore.restore();
     LOG.atInfo()
         .addKeyValue("watchers", watchableStore.stats().watchers())

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  *     zero disables the check
  * @param autoPromoteLearners whether learners are promoted once they have caught up
  * @param autopilot the settings of {@code --autopilot}, or null without that flag
+ * @param leaderPriority a leader hands over to a voter with a higher number
  */
 public record BackgroundTasksConfig(
     Duration retentionPeriod,
@@ -23,10 +24,11 @@ public record BackgroundTasksConfig(
     Duration compactHashCheckInterval,
     Duration corruptCheckInterval,
     boolean autoPromoteLearners,
-    @Nullable AutopilotConfig autopilot) {
+    @Nullable AutopilotConfig autopilot,
+    int leaderPriority) {
   /** Disables all tasks. */
   public static final BackgroundTasksConfig NONE =
-      new BackgroundTasksConfig(Duration.ZERO, 0, Duration.ZERO, Duration.ZERO, false, null);
+      new BackgroundTasksConfig(Duration.ZERO, 0, Duration.ZERO, Duration.ZERO, false, null, 0);
 
   public BackgroundTasksConfig {
     if (retentionPeriod.isNegative()

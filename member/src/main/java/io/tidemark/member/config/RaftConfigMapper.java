@@ -99,7 +99,8 @@ public final class RaftConfigMapper {
             config.corruption().compactHashCheckInterval(),
             config.corruption().checkInterval(),
             config.bootstrap().autoPromoteLearners(),
-            config.bootstrap().autopilot() ? autopilot(config) : null));
+            config.bootstrap().autopilot() ? autopilot(config) : null,
+            config.raft().leaderPriority()));
   }
 
   private static RaftLimits raftLimits(MemberConfig config, MemoryBudget memory) {

@@ -1,14 +1,14 @@
 package io.tidemark.member.datadir;
 
-import io.tidemark.statemachine.stamp.ClockBump;
-import io.tidemark.mvcc.ReadView;
 import io.tidemark.api.metadatapb.MetadataRecord;
 import io.tidemark.common.io.DurableFiles;
 import io.tidemark.common.io.ResourceCloser;
 import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.store.LocalReplica;
+import io.tidemark.mvcc.ReadView;
 import io.tidemark.raftcore.LogLayout;
 import io.tidemark.raftcore.metrics.SnapshotMetrics;
+import io.tidemark.statemachine.stamp.ClockBump;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -12,4 +12,7 @@ public interface LeaseState {
    * alarm. The lessor then proposes no expiries, since they would fail repeatedly.
    */
   boolean isExpiryBlocked();
+
+  /** Returns whether the leases are those of another cluster, whose clock decides on them. */
+  boolean isStandby();
 }

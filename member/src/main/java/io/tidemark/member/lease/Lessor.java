@@ -197,7 +197,8 @@ public final class Lessor {
     Leadership leader = leadership;
     if (term == NOT_LEADER) {
       leader = null;
-    } else if (leader == null || leader.term != term) {
+    } else if (leader == null || leader.term != term || leader.standby != state.isStandby()) {
+      // The promotion of a standby gives each lease its full TTL, as an election does.
       leader = new Leadership(term);
     }
     leadership = leader;
@@ -228,6 +229,7 @@ public final class Lessor {
   /** The state of one term in which this member is the leader. */
   private final class Leadership {
     final long term;
+    final boolean standby = state.isStandby();
     final LeaseDeadlines deadlines;
     final LeaseExpiryQueue queue = new LeaseExpiryQueue();
 
@@ -293,6 +295,9 @@ public final class Lessor {
 
     private long timeToLive(long id) {
       Lease lease = state.leases().find(id);
+      if (lease != null && standby) {
+        return lease.ttlMillis() - 1;
+      }
       // Like etcd's, the time is below the TTL however soon it is read.
       return lease == null ? 0 : Math.max(1, deadlines.deadline(id, lease) - deadlines.now() - 1);
     }
@@ -378,7 +383,7 @@ public final class Lessor {
         }
       }
       checkpointsToRemove.clear();
-      if (nanos - noExpiryUntilNanos >= 0 && !state.isExpiryBlocked()) {
+      if (nanos - noExpiryUntilNanos >= 0 && !standby && !state.isExpiryBlocked()) {
         queue.drainDue(deadlines.now(), id -> check(id, leases.find(id), proposal));
       }
       if (proposal.checkpoints.isEmpty() && proposal.expiries.isEmpty()) {

@@ -7,6 +7,7 @@ import io.tidemark.api.peerpb.PeerHashKvResponse.State;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.history.KvHash;
 import io.tidemark.mvcc.history.KvHashCursor;
+import io.tidemark.statemachine.standby.Standby;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.ScheduledExecutorService;
@@ -113,7 +114,8 @@ public final class BackgroundHasher implements AutoCloseable {
         return UNAVAILABLE;
       }
       if (view.revision() < request.getRevision()
-          || view.compactRevision() < request.getCompactRevision()) {
+          || view.compactRevision() < request.getCompactRevision()
+          || Standby.load(view).isLoading()) {
         return BEHIND;
       }
       KvHashCursor cursor = view.hashCursor(request.getRevision());

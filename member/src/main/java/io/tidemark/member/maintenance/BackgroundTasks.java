@@ -69,6 +69,7 @@ public final class BackgroundTasks implements AutoCloseable {
   private final OnDemandTimer quotaTimer;
   private final QuotaCountMonitor quotaCounts;
   private final JoinCoordinator joinCoordinator;
+  private final LeaderPlacementDriver leaderPlacement;
   private final HashCheckContext hashCheckContext = new MemberHashCheckContext();
 
   public BackgroundTasks(
@@ -93,6 +94,7 @@ public final class BackgroundTasks implements AutoCloseable {
             log.group(),
             new JoinContext(prober),
             task -> Thread.ofVirtual().name("tidemark-" + config.name() + "-join").start(task));
+    this.leaderPlacement = new LeaderPlacementDriver(context, membership, prober);
     this.levelMonitor =
         new FeatureLevelMonitor(
             SupportedLevels.OF_PROCESS,
@@ -136,10 +138,15 @@ public final class BackgroundTasks implements AutoCloseable {
 
   /** Starts the checks that only a leader runs. They end by themselves on any other member. */
   public void onLeaderEvent() {
+    leaderPlacement.onLeaderEvent();
     levelTimer.arm();
     corruptionTimer.arm();
     watchAlarms();
     countQuotas();
+  }
+
+  public LeaderPlacementDriver leaderPlacement() {
+    return leaderPlacement;
   }
 
   /** Starts the leader's count of the quotas that are new, or that a compaction has changed. */
@@ -198,7 +205,7 @@ public final class BackgroundTasks implements AutoCloseable {
             new AutoCompactor.Dependencies(
                 System::nanoTime,
                 replica::revision,
-                log.leadership()::isLeader,
+                () -> log.leadership().isLeader() && !replica.isStandby(),
                 proposer::propose,
                 executors.timer));
     executors.schedulePeriodic(schedule.pollInterval().toMillis(), compactor::tick);

@@ -176,9 +176,16 @@ public final class PeerProber {
    * the probe failed. Thread-safe.
    */
   public long servingMillis(long id) {
+    return response(id).getServingMillis();
+  }
+
+  /** Returns a member's response to the last probe, which is empty if that failed. Thread-safe. */
+  public DescribeClusterResponse response(long id) {
     Probe probe = probes.get(id);
     DescribeClusterResponse response = probe == null ? null : probe.lastResponse;
-    return response == null || response.getMemberId() != id ? 0 : response.getServingMillis();
+    return response == null || response.getMemberId() != id
+        ? DescribeClusterResponse.getDefaultInstance()
+        : response;
   }
 
   /** Returns whether a peer reported such an archive mark at its last probe. Thread-safe. */

@@ -8,6 +8,7 @@ import io.tidemark.api.tidemarkpb.BackupStatus;
 import io.tidemark.api.tidemarkpb.ClientUsage;
 import io.tidemark.api.tidemarkpb.MemberStatus;
 import io.tidemark.api.tidemarkpb.MemberView;
+import io.tidemark.api.tidemarkpb.StandbyStatus;
 import io.tidemark.api.tidemarkpb.WatcherList;
 import io.tidemark.api.tidemarkpb.WatcherQuery;
 import io.tidemark.api.tidemarkpb.WatcherStats;
@@ -62,6 +63,7 @@ public final class StatusReporter {
   private final Executor completionExecutor;
   private volatile Supplier<List<ClientUsage>> clientUsage = List::of;
   private volatile Supplier<Optional<BackupStatus>> backupStatus = Optional::empty;
+  private volatile Supplier<Optional<StandbyStatus>> standbyStatus = Optional::empty;
   private volatile long quotaBytes = -1;
   private volatile LongSupplier rejectedCost = () -> 0;
   private volatile OptionalLong servingSinceNanos = OptionalLong.empty();
@@ -100,6 +102,11 @@ public final class StatusReporter {
   /** Sets the source of the continuous backup's status. It must not block. */
   public void setBackupStatus(Supplier<Optional<BackupStatus>> source) {
     backupStatus = source;
+  }
+
+  /** Sets the source of the standby's status. It must not block. */
+  public void setStandbyStatus(Supplier<Optional<StandbyStatus>> source) {
+    standbyStatus = source;
   }
 
   /** Sets the storage quota, and the source of the cost of the write that last exceeded it. */
@@ -264,6 +271,7 @@ public final class StatusReporter {
     MemberStatus.Builder builder = MemberStatus.newBuilder();
     listing.map(StatusReporter::toProto).ifPresent(builder::setWatcherList);
     backupStatus.get().ifPresent(builder::setBackup);
+    standbyStatus.get().ifPresent(builder::setStandby);
     return builder
         .setMemberId(status.memberId())
         .setLeaderId(status.leaderId())

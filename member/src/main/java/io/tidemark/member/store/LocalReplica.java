@@ -36,6 +36,7 @@ import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.lease.LeaseTable;
 import io.tidemark.statemachine.quota.QuotaTable;
+import io.tidemark.statemachine.standby.Standby;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -281,6 +282,16 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
   @Override
   public QuotaTable quotas() {
     return stateMachine.quotas();
+  }
+
+  @Override
+  public Standby standby() {
+    return stateMachine.standby();
+  }
+
+  @Override
+  public boolean isStandby() {
+    return standby().isActive();
   }
 
   @Override

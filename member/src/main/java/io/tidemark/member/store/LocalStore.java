@@ -10,6 +10,7 @@ import io.tidemark.statemachine.feature.ClusterVersion;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.lease.LeaseTable;
 import io.tidemark.statemachine.quota.QuotaTable;
+import io.tidemark.statemachine.standby.Standby;
 import io.tidemark.watch.history.HistorySource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +40,9 @@ public interface LocalStore extends HistorySource {
 
   /** Returns the quotas of prefixes as of the last applied entry. */
   QuotaTable quotas();
+
+  /** Returns whether the cluster is a standby as of the last applied entry. */
+  Standby standby();
 
   /** Returns the members as of the last applied entry. */
   List<Member> members();

@@ -101,7 +101,8 @@ final class SimulatedProcess {
                 Duration.ZERO,
                 Duration.ZERO,
                 true,
-                new AutopilotConfig("", null, false, true, instanceId))
+                new AutopilotConfig("", null, false, true, instanceId),
+                0)
             : BackgroundTasksConfig.NONE);
   }
 

@@ -248,6 +248,11 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
     return stateMachine.alarms().isActive(AlarmType.CORRUPT);
   }
 
+  @Override
+  public boolean isStandby() {
+    return stateMachine.standby().isActive();
+  }
+
   /** Activates or deactivates an alarm. */
   void alarm(AlarmType type, AlarmAction action) {
     apply(

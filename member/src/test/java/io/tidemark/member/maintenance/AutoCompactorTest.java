@@ -27,7 +27,7 @@ class AutoCompactorTest {
           "m",
           CompactionSchedule.of(
                   new BackgroundTasksConfig(
-                      Duration.ZERO, 100, Duration.ZERO, Duration.ZERO, false, null),
+                      Duration.ZERO, 100, Duration.ZERO, Duration.ZERO, false, null, 0),
                   0,
                   1)
               .orElseThrow(),

@@ -24,7 +24,7 @@ class BackgroundTasksTest {
   void autoCompactsOnAllMembersAcrossLeaderChange() throws Exception {
     BackgroundTasksConfig oneSecondRetention =
         new BackgroundTasksConfig(
-            Duration.ofSeconds(1), 0, Duration.ZERO, Duration.ZERO, false, null);
+            Duration.ofSeconds(1), 0, Duration.ZERO, Duration.ZERO, false, null, 0);
     try (TestCluster cluster = new TestCluster(directory, 3, oneSecondRetention).startAll()) {
       int leader = cluster.awaitLeader(-1);
       awaitCompaction(cluster, leader, 0);
@@ -40,7 +40,7 @@ class BackgroundTasksTest {
   void matchingHashesRaiseNoAlarm() throws Exception {
     BackgroundTasksConfig frequentChecks =
         new BackgroundTasksConfig(
-            Duration.ofSeconds(1), 0, Duration.ofMillis(1), Duration.ofMillis(1), false, null);
+            Duration.ofSeconds(1), 0, Duration.ofMillis(1), Duration.ofMillis(1), false, null, 0);
     try (TestCluster cluster = new TestCluster(directory, 3, frequentChecks).startAll()) {
       int leader = cluster.awaitLeader(-1);
       for (int i = 0; i < 5; i++) {

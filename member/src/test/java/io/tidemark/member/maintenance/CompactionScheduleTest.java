@@ -27,7 +27,8 @@ class CompactionScheduleTest {
     ScheduleDriver(Duration period) {
       this.schedule =
           CompactionSchedule.of(
-                  new BackgroundTasksConfig(period, 0, Duration.ZERO, Duration.ZERO, false, null),
+                  new BackgroundTasksConfig(
+                      period, 0, Duration.ZERO, Duration.ZERO, false, null, 0),
                   0,
                   revision)
               .orElseThrow();
@@ -126,7 +127,7 @@ class CompactionScheduleTest {
     CompactionSchedule thousand =
         CompactionSchedule.of(
                 new BackgroundTasksConfig(
-                    Duration.ZERO, 1000, Duration.ZERO, Duration.ZERO, false, null),
+                    Duration.ZERO, 1000, Duration.ZERO, Duration.ZERO, false, null, 0),
                 0,
                 1)
             .orElseThrow();

@@ -34,7 +34,7 @@ class CorruptionCheckerTest {
   private CorruptionChecker checker(Duration afterCompaction, Duration period) {
     return new CorruptionChecker(
         "m1",
-        new BackgroundTasksConfig(Duration.ZERO, 0, afterCompaction, period, false, null),
+        new BackgroundTasksConfig(Duration.ZERO, 0, afterCompaction, period, false, null, 0),
         cluster,
         () -> cluster.now.toNanos());
   }

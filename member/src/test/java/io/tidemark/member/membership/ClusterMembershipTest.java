@@ -219,7 +219,7 @@ public final class ClusterMembershipTest {
   @Test
   void autoPromotesLearner() throws Exception {
     BackgroundTasksConfig promoting =
-        new BackgroundTasksConfig(Duration.ZERO, 0, Duration.ZERO, Duration.ZERO, true, null);
+        new BackgroundTasksConfig(Duration.ZERO, 0, Duration.ZERO, Duration.ZERO, true, null, 0);
     try (TestCluster cluster = new TestCluster(directory, 1, promoting).startAll()) {
       cluster.putSync(0, "k", "1");
       PeerInfo newMember = cluster.allocateMember(B);

@@ -3,30 +3,11 @@ package io.tidemark.server.discovery;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Channel;
-import io.grpc.ClientInterceptors;
 import io.grpc.Deadline;
-import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.GrpcSslContexts;
-import io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
-import io.netty.channel.ChannelOption;
-import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.epoll.EpollDomainSocketChannel;
-import io.netty.channel.epoll.EpollIoHandler;
-import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
-import io.netty.util.concurrent.DefaultThreadFactory;
-import io.tidemark.api.errors.EtcdError;
-import io.tidemark.api.etcdserverpb.AuthGrpc;
-import io.tidemark.api.etcdserverpb.AuthenticateRequest;
 import io.tidemark.api.etcdserverpb.Compare;
 import io.tidemark.api.etcdserverpb.KVGrpc;
 import io.tidemark.api.etcdserverpb.PutRequest;
@@ -39,21 +20,14 @@ import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.etcdserverpb.WatchRequest;
 import io.tidemark.api.etcdserverpb.WatchResponse;
 import io.tidemark.clusterconfig.DiscoveryConfig;
-import io.tidemark.clusterconfig.tls.ClientTls;
-import io.tidemark.clusterconfig.types.HostPort;
-import io.tidemark.clusterconfig.types.Urls;
 import io.tidemark.mvcc.model.KeyRange;
+import io.tidemark.server.client.EtcdChannel;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URI;
-import java.net.UnknownHostException;
-import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A gRPC client for one endpoint of the discovery service. Not thread-safe. Methods block, do not
@@ -62,9 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class DiscoveryClient implements AutoCloseable {
   private final DiscoveryConfig config;
-  private final ManagedChannel connection;
-  private Channel channel;
-  private @Nullable EventLoopGroup unixEventLoop;
+  private final EtcdChannel connection;
 
   /** Added to the deadline of the first request, which also establishes the connection. */
   private Duration dialAllowance;
@@ -75,73 +47,22 @@ final class DiscoveryClient implements AutoCloseable {
    * @param round the number of earlier attempts; each attempt uses the next address of the host
    */
   DiscoveryClient(DiscoveryConfig config, URI endpoint, int round, SslContext tls) {
-    NettyChannelBuilder builder =
-        newBuilder(endpoint, round)
-            .withOption(
-                ChannelOption.CONNECT_TIMEOUT_MILLIS,
-                (int) Math.min(Integer.MAX_VALUE, config.dialTimeout().toMillis()));
-    if (config.keepaliveTime().toMillis() > 0) {
-      builder.keepAliveTime(config.keepaliveTime().toMillis(), MILLISECONDS);
-    }
-    if (config.keepaliveTimeout().toMillis() > 0) {
-      builder.keepAliveTimeout(config.keepaliveTimeout().toMillis(), MILLISECONDS);
-    }
     this.config = config;
     this.connection =
-        (Urls.isTls(endpoint) ? builder.sslContext(tls) : builder.usePlaintext()).build();
-    // Require a leader; otherwise a watch on a partitioned member would stay open without ever
-    // receiving events.
-    this.channel = withHeader(connection, "hasleader", "true");
+        new EtcdChannel(
+            endpoint,
+            round,
+            tls,
+            new EtcdChannel.Timeouts(
+                config.dialTimeout(), config.keepaliveTime(), config.keepaliveTimeout()));
     this.dialAllowance = config.dialTimeout();
-  }
-
-  private NettyChannelBuilder newBuilder(URI endpoint, int round) {
-    if (!Urls.isUnix(endpoint)) {
-      return NettyChannelBuilder.forAddress(resolve(HostPort.of(endpoint), round))
-          .overrideAuthority(endpoint.getRawAuthority());
-    }
-    unixEventLoop =
-        new MultiThreadIoEventLoopGroup(
-            1, new DefaultThreadFactory("tidemark-discovery", true), EpollIoHandler.newFactory());
-    return NettyChannelBuilder.forAddress(new DomainSocketAddress(Urls.address(endpoint)))
-        .overrideAuthority(Urls.serverName(endpoint))
-        .channelType(EpollDomainSocketChannel.class)
-        .eventLoopGroup(unixEventLoop)
-        .withOption(ChannelOption.SO_KEEPALIVE, null); // avoids a Netty warning
-  }
-
-  /**
-   * Resolves the host directly, because gRPC's resolver rejects host names with an underscore,
-   * which container networks use.
-   */
-  private static InetSocketAddress resolve(HostPort endpoint, int round) {
-    try {
-      InetAddress[] addresses = InetAddress.getAllByName(endpoint.host());
-      byte[] address = addresses[round % addresses.length].getAddress();
-      return new InetSocketAddress(InetAddress.getByAddress(address), endpoint.port());
-    } catch (UnknownHostException e) {
-      throw Status.UNAVAILABLE
-          .withDescription("cannot resolve " + endpoint.host())
-          .asRuntimeException();
-    }
   }
 
   /** Builds the client TLS context from the configured files. */
   static SslContext tls(DiscoveryConfig config) throws IOException {
-    SslContextBuilder builder = GrpcSslContexts.forClient();
-    Path caFile = config.caFile();
-    Path certFile = config.certFile();
-    Path keyFile = config.keyFile();
     try {
-      if (config.skipTlsVerify()) {
-        builder.trustManager(InsecureTrustManagerFactory.INSTANCE);
-      } else {
-        builder.trustManager(ClientTls.trustManager(caFile));
-      }
-      if (certFile != null && keyFile != null) {
-        builder.keyManager(ClientTls.keyManager(certFile, keyFile));
-      }
-      return builder.build();
+      return EtcdChannel.tls(
+          !config.skipTlsVerify(), config.caFile(), config.certFile(), config.keyFile());
     } catch (IOException | GeneralSecurityException e) {
       throw new IOException(
           "discovery: cannot load the TLS files: "
@@ -156,25 +77,8 @@ final class DiscoveryClient implements AutoCloseable {
    * authentication enabled.
    */
   void authenticate() {
-    if (config.user().isEmpty()) {
-      return;
-    }
-    AuthenticateRequest request =
-        AuthenticateRequest.newBuilder()
-            .setName(config.user())
-            .setPassword(config.password())
-            .build();
-    try {
-      String token =
-          AuthGrpc.newBlockingStub(channel)
-              .withDeadline(deadline())
-              .authenticate(request)
-              .getToken();
-      channel = withHeader(channel, "token", token);
-    } catch (StatusRuntimeException e) {
-      if (!EtcdError.AUTH_NOT_ENABLED.message().equals(e.getStatus().getDescription())) {
-        throw e;
-      }
+    if (!config.user().isEmpty()) {
+      connection.authenticate(config.user(), config.password(), deadline());
     }
   }
 
@@ -211,7 +115,7 @@ final class DiscoveryClient implements AutoCloseable {
   /** Waits until a key with the prefix may have changed after {@code revision}. */
   void awaitChange(String prefix, long revision) {
     ChangeObserver observer = new ChangeObserver();
-    StreamObserver<WatchRequest> requests = WatchGrpc.newStub(channel).watch(observer);
+    StreamObserver<WatchRequest> requests = WatchGrpc.newStub(connection.channel()).watch(observer);
     WatchCreateRequest.Builder create =
         WatchCreateRequest.newBuilder()
             .setKey(bytes(prefix))
@@ -232,27 +136,17 @@ final class DiscoveryClient implements AutoCloseable {
 
   @Override
   public void close() {
-    connection.shutdownNow();
-    if (unixEventLoop != null) {
-      var unused = unixEventLoop.shutdownGracefully();
-    }
+    connection.close();
   }
 
   private KVGrpc.KVBlockingStub kv() {
-    return KVGrpc.newBlockingStub(channel).withDeadline(deadline());
+    return KVGrpc.newBlockingStub(connection.channel()).withDeadline(deadline());
   }
 
   private Deadline deadline() {
     Duration timeout = config.requestTimeout().plus(dialAllowance);
     dialAllowance = Duration.ZERO;
     return Deadline.after(timeout.toMillis(), MILLISECONDS);
-  }
-
-  private static Channel withHeader(Channel channel, String name, String value) {
-    Metadata headers = new Metadata();
-    headers.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value);
-    return ClientInterceptors.intercept(
-        channel, MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
   private static ByteString bytes(String text) {

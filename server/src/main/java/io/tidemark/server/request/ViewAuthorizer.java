@@ -55,8 +55,17 @@ record ViewAuthorizer(LocalStore store, Authorizer authorizer) {
   }
 
   AuthorizationResult authorize(RequiredPermission required, Responder responder, ReadView view) {
-    return authorizer.authorize(
-        responder.headers(), responder.attributes(), required, LeaseReader.keyLookup(view));
+    AuthorizationResult result =
+        authorizer.authorize(
+            responder.headers(), responder.attributes(), required, LeaseReader.keyLookup(view));
+    // A read that any user may make, such as the list of members, reads no key.
+    boolean hidden =
+        !store.standby().isComplete(view)
+            && result.rejection() == null
+            && !required.equals(RequiredPermission.AUTHENTICATED);
+    return hidden
+        ? new AuthorizationResult(result.state(), result.authInfo(), EtcdError.STANDBY_LOADING)
+        : result;
   }
 
   /**

@@ -46,6 +46,7 @@ public final class MethodRegistry {
   private final int maxMessageBytes;
   private final ClientRegistry clients;
   private final CallInterceptors interceptors;
+  private RequestGate gate = RequestGate.OPEN;
 
   /** Creates a registry that accepts all calls, exports no metrics and logs no slow requests. */
   public MethodRegistry(int maxMessageBytes) {
@@ -114,7 +115,7 @@ public final class MethodRegistry {
           if (rejection != null) {
             responder.fail(rejection);
           } else {
-            handler.handle(request, responder);
+            gate.handle(name, request, responder, handler);
           }
         };
     return (call, headers) ->
@@ -124,6 +125,11 @@ public final class MethodRegistry {
             timed,
             call,
             new Responder(call, headers, interceptors, operationBytes));
+  }
+
+  /** Sets the gate of all methods with a single request. Must be called before the first call. */
+  public void setGate(RequestGate requestGate) {
+    gate = requestGate;
   }
 
   /** Registers a client-streaming or bidirectional method. Its handler must call {@link #audit}. */

@@ -282,7 +282,9 @@ public final class BackupCommand {
           err()
               .print(
                   "So that no revision is used twice, restore it with --bump-revision %s --mark-compacted\n"
-                      .formatted(automaticBump(archive).toFlagValue(result.revision(), System.currentTimeMillis())));
+                      .formatted(
+                          automaticBump(archive)
+                              .toFlagValue(result.revision(), System.currentTimeMillis())));
         }
       }
     }

@@ -1,5 +1,6 @@
 package io.tidemark.tools.harness;
 
+import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.StatusResponse;
 import io.tidemark.testkit.network.RelayNetwork;
 import io.tidemark.tools.client.CallResult;
@@ -293,7 +294,12 @@ public final class ProcessCluster implements AutoCloseable {
     Await.until(
         "a linearizable read through " + name(index),
         READY_TIMEOUT,
-        () -> clients.get(index).get("health").isSuccess());
+        () -> passedReadBarrier(clients.get(index).get("health")));
+  }
+
+  /** A member checks the permissions of a read after its barrier. */
+  private static boolean passedReadBarrier(CallResult<?> read) {
+    return read.isSuccess() || read.describe().endsWith(EtcdError.USER_EMPTY.message());
   }
 
   /**

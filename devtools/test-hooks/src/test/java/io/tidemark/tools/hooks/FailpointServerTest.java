@@ -79,6 +79,8 @@ class FailpointServerTest {
         raftBeforeSaveSnap=
         raftBeforeSendAppend=
         raftBeforeSyncHardState=
+        standbyAfterFence=
+        standbyBeforePromote=
         walAfterSync=
         walBeforeSync=
         """,

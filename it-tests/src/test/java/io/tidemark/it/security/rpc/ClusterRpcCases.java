@@ -31,9 +31,11 @@ import io.tidemark.api.tidemarkpb.FormatRequest;
 import io.tidemark.api.tidemarkpb.HistoryRequest;
 import io.tidemark.api.tidemarkpb.ListQuotasRequest;
 import io.tidemark.api.tidemarkpb.MembersRequest;
+import io.tidemark.api.tidemarkpb.PromoteStandbyRequest;
 import io.tidemark.api.tidemarkpb.RevisionTimeRequest;
 import io.tidemark.api.tidemarkpb.SetQuotaRequest;
 import io.tidemark.api.tidemarkpb.UsageRequest;
+import io.tidemark.api.tidemarkpb.VerifyStandbyRequest;
 import io.tidemark.api.tidemarkpb.WatcherQuery;
 import io.tidemark.it.security.rpc.RpcCases.RequiredAccess;
 import io.tidemark.it.security.rpc.RpcCases.RpcCase;
@@ -202,6 +204,18 @@ final class ClusterRpcCases {
             ListQuotasRequest.newBuilder().setPrefix(bytes("k")).build(),
             RequiredAccess.KEYS,
             OK),
+        new RpcCase(
+            "VerifyStandby",
+            ConsoleGrpc.getVerifyStandbyMethod(),
+            VerifyStandbyRequest.getDefaultInstance(),
+            RequiredAccess.ROOT,
+            statusText(EtcdError.NOT_STANDBY)),
+        new RpcCase(
+            "PromoteStandby",
+            ConsoleGrpc.getPromoteStandbyMethod(),
+            PromoteStandbyRequest.getDefaultInstance(),
+            RequiredAccess.ROOT,
+            statusText(EtcdError.NOT_STANDBY)),
         new RpcCase(
             "History",
             ConsoleGrpc.getHistoryMethod(),

@@ -114,6 +114,8 @@ record FuzzSeed(
       Console/SetQuota /console/api/quota/set
       Console/DeleteQuota /console/api/quota/delete
       Console/ListQuotas /console/api/quota/list
+      Console/VerifyStandby /console/api/standby/verify
+      Console/PromoteStandby /console/api/standby/promote
       """;
 
   String name() {

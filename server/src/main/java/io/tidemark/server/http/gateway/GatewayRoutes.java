@@ -78,6 +78,8 @@ final class GatewayRoutes {
           route("quota/set", ConsoleGrpc.getSetQuotaMethod()),
           route("quota/delete", ConsoleGrpc.getDeleteQuotaMethod()),
           route("quota/list", ConsoleGrpc.getListQuotasMethod()),
+          route("standby/verify", ConsoleGrpc.getVerifyStandbyMethod()),
+          route("standby/promote", ConsoleGrpc.getPromoteStandbyMethod()),
           route("history", ConsoleGrpc.getHistoryMethod()),
           route("changes", ConsoleGrpc.getChangesMethod()),
           route("format", ConsoleGrpc.getFormatMethod()),

@@ -186,6 +186,7 @@ public final class MaintenanceService {
   }
 
   private void moveLeader(MoveLeaderRequest request, Responder responder) {
+    backgroundTasks.leaderPlacement().onManualMove();
     responder.startOperation(
         () -> admin.transferLeadership(request.getTargetID()),
         result -> respondToMoveLeader(result, responder));

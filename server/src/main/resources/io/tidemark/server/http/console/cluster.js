@@ -151,6 +151,7 @@ function parseMember({ member, status, is_read_replica: readReplica = false, rou
     bytesInUse: number("db_size_in_use"),
     quota: number("quota_bytes"),
     clients: status.clients ?? [],
+    standby: status.standby && status.standby.state !== "promoted" ? { source: status.standby.source, state: status.standby.state, revisions: Number(status.standby.lag_revisions ?? 0), age: Number(status.standby.lag_millis ?? 0), error: status.standby.error ?? "" } : null,
     backup: status.backup ? { revision: Number(status.backup.restorable_revision ?? 0), age: Number(status.backup.age_millis ?? 0) } : null,
     watchers: {
       streams: watchers.streams ?? 0,

@@ -33,6 +33,13 @@ function backup(member, cluster) {
   return h("div", { class: `lag ${age > 60_000 ? "bad" : ""}`, "data-backup": "" }, h("span", {}, "Newest restorable point: ", text));
 }
 
+function standby(member) {
+  if (!member.standby) return null;
+  const { source, state, revisions, age, error } = member.standby;
+  const text = ["Standby of ", source.replaceAll(",", ", "), ": ", h("b", {}, state), `, ${count(revisions)} revisions and ${(age / 1000).toFixed(1)} s behind`, error ? `; ${error}` : ""];
+  return h("div", { class: `lag ${error || age > 60_000 ? "bad" : ""}`, "data-standby": "" }, h("span", {}, text));
+}
+
 function card(member, cluster) {
   const [text, kind] = role(member);
   const lags = cluster.lags.get(member.id) ?? [];
@@ -56,6 +63,7 @@ function card(member, cluster) {
       stat("Feature level", count(member.featureLevel), `This member supports levels up to ${member.maxFeatureLevel}`),
       stat("Round-trip time", member.id === cluster.self ? "–" : `${member.roundTrip.toFixed(1)} ms`, "Measured over the peer port from the member that serves this console"),
     ),
+    standby(member),
     backup(member, cluster),
     h(
       "div",

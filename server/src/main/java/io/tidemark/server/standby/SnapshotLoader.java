@@ -1,0 +1,147 @@
+package io.tidemark.server.standby;
+
+import com.google.protobuf.MessageLite;
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.logpb.StandbyCommand;
+import io.tidemark.api.mvccpb.Event;
+import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.backup.SnapshotContents;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.server.rpc.RpcStatus;
+import io.tidemark.statemachine.standby.Standby;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes the store equal to a snapshot of the source, through the log. It sends only what the store
+ * lacks, so the first load, a mend and the rest of an interrupted load are the same. For one use.
+ */
+final class SnapshotLoader {
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotLoader.class);
+
+  private final LocalCluster local;
+  private final Runnable checkpoint;
+  private StandbyCommand.Load.Builder part = StandbyCommand.Load.newBuilder();
+  private long partBytes;
+  private long sequence;
+  private CompletableFuture<?> inFlight = CompletableFuture.completedFuture(true);
+
+  /** Obtains a snapshot that is at least as new as the store. */
+  interface Download {
+    SnapshotContents run() throws IOException;
+  }
+
+  /**
+   * Creates a loader.
+   *
+   * @param checkpoint called after each entry; throws to end the load
+   */
+  SnapshotLoader(LocalCluster local, Runnable checkpoint) {
+    this.local = local;
+    this.checkpoint = checkpoint;
+  }
+
+  void load(Download download) throws IOException {
+    sequence = local.standby().row().getSequence();
+    try (SnapshotContents snapshot = download.run()) {
+      long next;
+      try (ReadView view = local.store().view()) {
+        Standby standby = Standby.load(view);
+        if (standby.row().getSequence() != sequence) {
+          throw RpcStatus.of(EtcdError.STANDBY_CHANGED).asRuntimeException();
+        }
+        next = standby.nextRevision(view.revision());
+        begin(snapshot, view, standby, next);
+      }
+      snapshot.forEachEvent(next + 1, Long.MAX_VALUE, this::add);
+      flush();
+      part.setRevision(snapshot.revision()).setCompactRevision(snapshot.compactRevision());
+      send();
+      LocalCluster.await(inFlight);
+      LOG.atInfo()
+          .addKeyValue("revision", snapshot.revision())
+          .log("loaded a snapshot of the source");
+    }
+  }
+
+  /** Checks the snapshot before the first change, and sends everything up to {@code next}. */
+  private void begin(SnapshotContents snapshot, ReadView view, Standby standby, long next)
+      throws IOException {
+    AtomicBoolean hasStaleKeys = new AtomicBoolean();
+    HistoryComparison.forEachStaleKey(view, next, snapshot, stale -> hasStaleKeys.set(true));
+    if (hasStaleKeys.get()) {
+      HistoryComparison.requireNoOlderVersion(view, next, snapshot);
+    }
+    if (!standby.isLoading()) {
+      // A later failure would leave the store hidden.
+      snapshot.forEachEvent(next, Long.MAX_VALUE, (event, sub) -> requireFits(event));
+    }
+
+    Reconciler reconciler = new Reconciler(local);
+    reconciler.copyUsers(snapshot);
+    reconciler.copyLeases(snapshot);
+    if (!standby.isLoading()) {
+      send();
+    }
+    snapshot.forEachEvent(
+        next,
+        next,
+        (event, sub) -> {
+          if (sub >= standby.row().getNextSourceSub()) {
+            add(event, sub);
+          }
+        });
+    flush(); // a key that this revision changes is not stale
+    if (hasStaleKeys.get()) {
+      HistoryComparison.forEachStaleKey(view, next, snapshot, this::addStale);
+    }
+  }
+
+  private void requireFits(Event event) {
+    if (event.getSerializedSize() > local.maxEventBytes()) {
+      throw new StandbyException(
+          "the key %s has %d bytes at revision %d; raise --max-request-bytes on all members of the standby"
+              .formatted(
+                  StandbyException.quote(event.getKv().getKey()),
+                  event.getSerializedSize(),
+                  event.getKv().getModRevision()));
+    }
+  }
+
+  private void add(Event event, int sub) {
+    requireFits(event);
+    part.addEvents(event).setNextSourceSub(sub + 1);
+    onAdded(event);
+  }
+
+  private void addStale(KeyValue key) {
+    part.addStale(key);
+    onAdded(key);
+  }
+
+  private void onAdded(MessageLite change) {
+    partBytes += change.getSerializedSize();
+    if (partBytes >= RevisionBatcher.BATCH_BYTES
+        || part.getEventsCount() + part.getStaleCount() >= RevisionBatcher.BATCH_EVENTS) {
+      send();
+    }
+  }
+
+  private void flush() {
+    if (partBytes > 0) {
+      send();
+    }
+  }
+
+  /** The next part is read while this one is in flight. */
+  private void send() {
+    LocalCluster.await(inFlight);
+    checkpoint.run();
+    inFlight = local.submit(StandbyCommand.newBuilder().setLoad(part).setSequence(sequence++));
+    part = StandbyCommand.Load.newBuilder();
+    partBytes = 0;
+  }
+}
