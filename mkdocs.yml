@@ -83,6 +83,7 @@ nav:
           - operations/upgrading.md
       - Recover:
           - operations/continuous-backup.md
+          - operations/standby.md
           - operations/disaster-recovery.md
           - operations/troubleshooting.md
   - Reference:
