@@ -252,6 +252,7 @@ public final class EntryApplier {
       removed.forEach(member -> ProposalDeduplicator.deleteMemberRows(txn, member));
       storeDigest(txn, nextDigest);
       quotaTxn.flush();
+      quotaTxn.publish();
       auth.publish(authStore);
       boolean membersChanged =
           needsBootstrap
@@ -260,7 +261,6 @@ public final class EntryApplier {
       List<RevisionBatch> batches = txn.commit();
       deduplicator.markApplied(id);
       removed.forEach(deduplicator::markRemoved);
-      quotaTxn.publish();
       activeAlarms = alarmApplier.alarms();
       standby = standbyApplier.state();
       clusterVersion = versionApplier.version();

@@ -13,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.api.logpb.SetQuotaCommand;
 import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
@@ -20,6 +21,7 @@ import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.quota.PrefixQuota;
 import io.tidemark.statemachine.quota.QuotaRejection;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -66,13 +68,24 @@ final class QuotaApplyTest {
     assertEquals(LIMIT, quota().usage().bytes());
   }
 
+  /** Otherwise the store's own quota would take a tenant's headroom for data without a quota. */
+  @Test
+  void aWriteShowsInTheUsageBeforeItShowsInTheStore() {
+    List<Long> keysDuringTheCommit = new ArrayList<>();
+    fixture.store().setCompactionHandler((_, _) -> keysDuringTheCommit.add(quota().usage().keys()));
+    fixture.applyWithoutResponding(
+        Command.put(put("/a/k", "")),
+        Command.of(m -> m.setCompact(CompactionRequest.newBuilder().setRevision(2))));
+    assertEquals(List.of(1L), keysDuringTheCommit);
+  }
+
   @Test
   void aFullPrefixRejectsAWholeTransactionAndLeavesOthersAlone() {
     fill();
     QuotaRejection rejection = rejection(Command.txn(txn(op(put("/b", "")), op(put("/a/k", "")))));
 
     assertEquals(
-        "etcdserver: quota of a prefix exceeded: \"/a/\" uses 1000000 bytes of 1000000 bytes, of which 0 bytes is history; delete keys and wait for a compaction, or raise the quota",
+        "etcdserver: quota of a prefix exceeded: \"/a/\" uses 1000000 bytes of 1000000 bytes, of which 0 bytes is history, and has no room for this write; delete keys and wait for a compaction, or raise the quota",
         rejection.message());
     assertEquals(List.of(), fixture.stateMachine().alarms().all().stream().toList());
     assertTrue(admits("/b", LIMIT) && admits("/a", LIMIT) && admits("/a0", LIMIT));

@@ -99,27 +99,34 @@ public final class BackendQuota implements Proposals {
     this.alarm = AlarmMember.newBuilder().setMemberID(memberId).setAlarm(AlarmType.NOSPACE).build();
   }
 
-  /**
-   * Returns whether a command fits within the quota. One that adds no data always does.
-   *
-   * @param onRejected called with NO_SPACE if the request does not fit; if this request raises the
-   *     alarm, called after that proposal completes
-   */
-  boolean checkAvailable(Command command, Consumer<EtcdError> onRejected) {
+  /** Returns whether a command fits within the quota. One that adds no data always does. */
+  boolean fits(Command command) {
     long cost = cost(command.toMessage(), BackendQuota::cost);
-    if (cost == 0
+    return cost == 0
         || quotaBytes < 0
         || store.logicalBytes() + cost < quotaBytes
-        || fitsBesideTenants(command.toMessage())) {
-      return true;
-    }
+        || fitsBesideTenants(command.toMessage());
+  }
+
+  /** Returns whether the alarm already stops the writes of the cluster. */
+  boolean isAlarmActive() {
+    return store.alarms().isActive(AlarmType.NOSPACE);
+  }
+
+  /**
+   * Rejects a command that does not fit.
+   *
+   * @param onRejected called with NO_SPACE; if this request raises the alarm, after that proposal
+   *     completes
+   */
+  void reject(Command command, Consumer<EtcdError> onRejected) {
     if (readReplica.getAsBoolean()
         || store.alarms().all().contains(alarm)
         || !raisingAlarm.compareAndSet(false, true)) {
       onRejected.accept(EtcdError.NO_SPACE);
-      return false;
+      return;
     }
-    rejectedCost = cost;
+    rejectedCost = cost(command.toMessage(), BackendQuota::cost);
     LOG.atWarn()
         .addKeyValue("quota-size-bytes", quotaBytes)
         .addKeyValue("db-size-bytes", store.logicalBytes())
@@ -130,7 +137,6 @@ public final class BackendQuota implements Proposals {
           raisingAlarm.set(false);
           onRejected.accept(EtcdError.NO_SPACE);
         });
-    return false;
   }
 
   /**
@@ -139,13 +145,16 @@ public final class BackendQuota implements Proposals {
    * replace because the leader has removed it sooner than this member.
    */
   private boolean fitsBesideTenants(InternalRaftRequest command) {
-    if (store.quotas().isEmpty() || store.alarms().isActive(AlarmType.NOSPACE)) {
+    if (store.quotas().isEmpty() || isAlarmActive()) {
       return false;
     }
+    // In this order, whatever happens meanwhile can only make the tenants look smaller: a write
+    // shows in their usage before it shows in the size, and a compaction the other way around.
+    boolean compacting = !store.physicalCompaction(store.compactRevision()).isDone();
+    long size = store.logicalBytes() - MvccStore.EMPTY_STORE_BYTES;
     long headroom = store.quotas().all().stream().mapToLong(BackendQuota::usedHeadroom).sum();
     long cost = cost(command, put -> hasByteQuota(put) ? 0 : cost(put));
-    return store.logicalBytes() - MvccStore.EMPTY_STORE_BYTES - headroom + cost < quotaBytes
-        || (cost == 0 && !store.physicalCompaction(store.compactRevision()).isDone());
+    return size - headroom + cost < quotaBytes || (cost == 0 && compacting);
   }
 
   private boolean hasByteQuota(PutRequest put) {

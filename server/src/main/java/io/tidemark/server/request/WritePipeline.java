@@ -39,7 +39,9 @@ public record WritePipeline(
   /** Checks a command with the credentials of a call, and proposes it. */
   public void write(Command command, Responder call, Listener listener) {
     Consumer<EtcdError> refuse = error -> listener.onResult(new ProposalResult.NotStarted(error));
-    if (!quota.checkAvailable(command, refuse)) {
+    boolean fits = quota.fits(command);
+    if (!fits && quota.isAlarmActive()) {
+      quota.reject(command, refuse);
       return;
     }
     EtcdError invalid = validate(command.toMessage());
@@ -47,9 +49,15 @@ public record WritePipeline(
       refuse.accept(invalid);
       return;
     }
+    RequiredPermission required = RequiredPermission.forCommand(command);
+    if (!fits) {
+      // Unlike in etcd, only a write that would be made can stop those of everyone else.
+      authorizer.authorizeWriteThen(call, required, _ -> quota.reject(command, refuse), refuse);
+      return;
+    }
     authorizer.authorizeWriteThen(
         call,
-        RequiredPermission.forCommand(command),
+        required,
         authorization ->
             propose(
                 command.withUser(authorization.authInfo()),

@@ -11,6 +11,10 @@ import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmRequest;
 import io.tidemark.api.etcdserverpb.AlarmRequest.AlarmAction;
 import io.tidemark.api.etcdserverpb.AlarmType;
+import io.tidemark.api.etcdserverpb.AuthEnableRequest;
+import io.tidemark.api.etcdserverpb.AuthGrpc;
+import io.tidemark.api.etcdserverpb.AuthUserAddRequest;
+import io.tidemark.api.etcdserverpb.AuthUserGrantRoleRequest;
 import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.api.etcdserverpb.DefragmentRequest;
 import io.tidemark.api.etcdserverpb.DefragmentResponse;
@@ -181,6 +185,20 @@ final class BackendQuotaTest {
             .toList()
             .equals(List.of(0L, 0L)));
     assertEquals(deleted + 1, put("a/large", 97_000).getHeader().getRevision());
+  }
+
+  @Test
+  void aWriteThatIsInvalidOrNotPermittedRaisesNoAlarm() {
+    assertRejected(
+        Status.Code.INVALID_ARGUMENT, "etcdserver: key is not provided", () -> put("", 300_000));
+    var auth = AuthGrpc.newBlockingStub(server.channel);
+    auth.userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword("p").build());
+    auth.userGrantRole(
+        AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
+    auth.authEnable(AuthEnableRequest.getDefaultInstance());
+    assertRejected(
+        Status.Code.INVALID_ARGUMENT, "etcdserver: user name is empty", () -> put("k", 300_000));
+    assertEquals(List.of(), server.member.raft().store().alarms().all());
   }
 
   private long grantedLease() {

@@ -17,7 +17,7 @@ public record QuotaRejection(EtcdError error, PrefixQuota quota) {
     String detail =
         switch (error) {
           case PREFIX_BYTES_EXCEEDED ->
-              "%s uses %s of %s, of which %s is history; delete keys and wait for a compaction, or raise the quota"
+              "%s uses %s of %s, of which %s is history, and has no room for this write; delete keys and wait for a compaction, or raise the quota"
                   .formatted(
                       prefix,
                       size(usage.bytes()),

@@ -142,7 +142,10 @@ public final class QuotaTxn {
     changed.forEach((_, quota) -> txn.tablePut(SystemTable.QUOTA, quota.prefix(), quota.encode()));
   }
 
-  /** Publishes the entry's changes. Must be called after its transaction has committed. */
+  /**
+   * Publishes the entry's changes. Must be called just before its transaction commits, so that the
+   * store is never larger than the usage explains.
+   */
   public void publish() {
     changed.forEach((slot, quota) -> slot.quota = quota);
     if (ownsSlots || corrected) {
