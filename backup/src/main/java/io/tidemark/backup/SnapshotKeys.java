@@ -46,6 +46,10 @@ public final class SnapshotKeys implements AutoCloseable {
   public static SnapshotKeys open(
       Path file, KeyRange range, long revision, Path scratch, SnapshotRestore.Progress progress)
       throws IOException {
+    if (!SnapshotFileReader.hasChecksum(Files.size(file)) || Files.isDirectory(file)) {
+      throw new IOException(
+          file + " is not a whole snapshot; give a file that `snapshot save` has written");
+    }
     AtomicLong remaining = new AtomicLong(Files.size(file));
     progress.advance(0, remaining.get());
     Path directory = scratch.resolve("keys");

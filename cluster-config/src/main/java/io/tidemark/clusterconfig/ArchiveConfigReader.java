@@ -15,9 +15,6 @@ import org.jspecify.annotations.Nullable;
  * Reads the {@code --backup-*} and {@code --restore-*} flags. Records errors in the flag values.
  */
 final class ArchiveConfigReader {
-  /** Leaves room for many restores within the 18 digits of a revision in an archive. */
-  private static final long MAX_BUMP_REVISION = 1_000_000_000_000_000L;
-
   private ArchiveConfigReader() {}
 
   /** Reads a flag whose value is {@code auto} or a number of revisions. */
@@ -27,8 +24,9 @@ final class ArchiveConfigReader {
       return new RevisionBump.Auto();
     }
     BigInteger amount = GoInteger.parse(text).orElse(BigInteger.ONE.negate());
-    if (amount.signum() < 0 || amount.compareTo(BigInteger.valueOf(MAX_BUMP_REVISION)) > 0) {
-      flags.addInvalidValue(name, "give auto, or a whole number from 0 to " + MAX_BUMP_REVISION);
+    if (amount.signum() < 0 || amount.compareTo(BigInteger.valueOf(RevisionBump.MAX_AMOUNT)) > 0) {
+      flags.addInvalidValue(
+          name, "give auto, or a whole number from 0 to " + RevisionBump.MAX_AMOUNT);
       return RevisionBump.NONE;
     }
     return new RevisionBump.Amount(amount.longValue());

@@ -119,7 +119,7 @@ public record RestorePlan(Catalog catalog, Chain chain, long bytes, long lastInd
                 + describe(chain.end())
                 + "; to restore that point, use --to-revision "
                 + chain.end().revision()
-                + (catalog.gapAfter(chain) == null ? " or --latest" : "");
+                + (catalog.gapAfter(chain) == null ? ", or backup restore --latest" : "");
     return new IOException("cannot restore " + point + ": " + cause);
   }
 

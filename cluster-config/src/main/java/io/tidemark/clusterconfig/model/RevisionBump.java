@@ -2,6 +2,9 @@ package io.tidemark.clusterconfig.model;
 
 /** How far a restore or a recovery raises the revision. */
 public sealed interface RevisionBump {
+  /** Leaves room for many restores within the 18 digits of a revision in an archive. */
+  long MAX_AMOUNT = 1_000_000_000_000_000L;
+
   /** Keeps the revision and the history. */
   RevisionBump NONE = new Amount(0);
 

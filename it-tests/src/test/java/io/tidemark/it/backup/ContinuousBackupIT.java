@@ -347,7 +347,10 @@ final class ContinuousBackupIT {
         archive,
         "has been idle since); the last restorable point is revision " + latest.revision(),
         "--to-revision=" + (latest.revision() + 1));
-    assertFailure(archive, "--to-revision " + latest.revision() + " or --latest", "--to-time=0s");
+    assertFailure(
+        archive,
+        "--to-revision " + latest.revision() + ", or backup restore --latest",
+        "--to-time=0s");
     assertFailure(archive, "the oldest restorable point is revision 1 at ", "--to-time=24h");
 
     Files.writeString(

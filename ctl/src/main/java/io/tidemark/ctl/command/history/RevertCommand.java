@@ -124,7 +124,9 @@ public final class RevertCommand extends CliCommand implements Runnable {
     boolean hasStart = starts == 1 || (starts == 0 && backup.snapshot != null);
     if (!hasStart || (toRevision != null && toRevision <= 0)) {
       throw CommandException.badArguments(
-          "give one of --since, --to-time, or a positive --from-revision, --to-revision or --revision");
+          backup.isGiven()
+              ? "give one of --since, --to-time, or a positive --from-revision or --to-revision"
+              : "give one of --since, --to-time, or a positive --from-revision, --to-revision or --revision");
     }
     selection.validate();
     backup.validate(selection, toTime != null || selection.since != null);

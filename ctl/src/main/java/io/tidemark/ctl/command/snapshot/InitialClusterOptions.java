@@ -2,6 +2,7 @@ package io.tidemark.ctl.command.snapshot;
 
 import io.tidemark.backup.PendingBump;
 import io.tidemark.backup.SnapshotRestore;
+import io.tidemark.clusterconfig.model.RevisionBump;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.command.CliContext;
@@ -108,6 +109,10 @@ final class InitialClusterOptions {
     }
     if (bump() < 0) {
       throw CommandException.badArguments("--bump-revision must not be negative");
+    }
+    if (bump() > RevisionBump.MAX_AMOUNT) {
+      throw CommandException.badArguments(
+          "--bump-revision must be at most " + RevisionBump.MAX_AMOUNT);
     }
     try {
       return SnapshotRestore.checkDataDirectory(memberFlags());
