@@ -61,9 +61,6 @@ record ReplicaHealthChecks(
     if (hasLeader() && !readiness.isOpen()) {
       return CompletableFuture.completedFuture(ReadinessGate.NOT_READY);
     }
-    if (context.store().standby().isLoading()) {
-      return CompletableFuture.completedFuture(EtcdError.STANDBY_LOADING.message());
-    }
     // ReadIndex succeeds on a leader whose disk has stalled, whereas in etcd it blocks and the
     // probe fails. To match etcd, also wait for the Raft log fsync in progress.
     return context
@@ -83,8 +80,14 @@ record ReplicaHealthChecks(
         .awaitOpen()
         .thenCompose(open ->
             open
-                ? serializableRead()
+                ? readUnlessLoading()
                 : CompletableFuture.completedFuture(EtcdError.TIMEOUT.message()));
+  }
+
+  private CompletionStage<String> readUnlessLoading() {
+    return context.store().standby().isLoading()
+        ? CompletableFuture.completedFuture(EtcdError.STANDBY_LOADING.message())
+        : serializableRead();
   }
 
   private String read() {

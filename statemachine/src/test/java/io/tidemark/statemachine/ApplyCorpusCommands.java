@@ -109,6 +109,7 @@ final class ApplyCorpusCommands {
           "alarms", ApplyCorpusCommands::alarms,
           "auth", ApplyCorpusCommands::auth,
           "quotas", ApplyCorpusQuotas::quotas,
+          "standby", ApplyCorpusStandby::standby,
           "cluster-version", ApplyCorpusCommands::clusterVersion);
 
   private ApplyCorpusCommands() {}

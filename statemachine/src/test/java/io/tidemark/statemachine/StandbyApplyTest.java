@@ -1,5 +1,10 @@
 package io.tidemark.statemachine;
 
+import static io.tidemark.statemachine.StandbyCommands.PUT;
+import static io.tidemark.statemachine.StandbyCommands.START;
+import static io.tidemark.statemachine.StandbyCommands.promote;
+import static io.tidemark.statemachine.StandbyCommands.put;
+import static io.tidemark.statemachine.StandbyCommands.step;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -10,7 +15,6 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
-import io.tidemark.api.etcdserverpb.PutRequest;
 import io.tidemark.api.logpb.StandbyCommand;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
@@ -28,11 +32,6 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the commands of a standby, also those of a leader that has been deposed. */
 final class StandbyApplyTest {
-  private static final Command PUT =
-      Command.put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build());
-  private static final Command START =
-      step(StandbyCommand.newBuilder().setSource(StandbyCommand.Source.newBuilder().setUrls("u")));
-
   private final StateMachineFixture fixture = new StateMachineFixture();
 
   @AfterEach
@@ -40,41 +39,16 @@ final class StandbyApplyTest {
     fixture.close();
   }
 
-  private static Command step(StandbyCommand.Builder command) {
-    return Command.of(m -> m.setStandby(command));
-  }
-
-  private static Event put(String key, long revision, long version) {
-    return Event.newBuilder()
-        .setKv(
-            KeyValue.newBuilder()
-                .setKey(ByteString.copyFromUtf8(key))
-                .setModRevision(revision)
-                .setCreateRevision(revision - version + 1)
-                .setVersion(version)
-                .setLease(7))
-        .build();
-  }
-
-  private StandbyCommand.Builder inSequence() {
-    return StandbyCommand.newBuilder()
-        .setSequence(fixture.stateMachine().standby().row().getSequence());
+  private long sequence() {
+    return fixture.stateMachine().standby().row().getSequence();
   }
 
   private Command follow(Event... events) {
-    return step(
-        inSequence().setFollow(StandbyCommand.Follow.newBuilder().addAllEvents(List.of(events))));
+    return StandbyCommands.follow(sequence(), events);
   }
 
   private Command load(StandbyCommand.Load.Builder part) {
-    return step(inSequence().setLoad(part));
-  }
-
-  private static Command promote(long revision, long bumpTo) {
-    return step(
-        StandbyCommand.newBuilder()
-            .setPromote(
-                StandbyCommand.Promote.newBuilder().setRevision(revision).setBumpTo(bumpTo)));
+    return StandbyCommands.load(sequence(), part);
   }
 
   private AppliedEntry succeed(Command command) {

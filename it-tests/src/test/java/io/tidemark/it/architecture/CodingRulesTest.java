@@ -95,7 +95,10 @@ final class CodingRulesTest {
           .callConstructorWhere(target(owner(assignableTo(Thread.class))))
           .because("DaemonThreads creates the threads of a member");
 
-  /** {@code PeerNameResolver} has threads of its own; the other exceptions run during the start. */
+  /**
+   * {@code PeerNameResolver} and the users of {@code EtcdChannel} have threads of their own; the
+   * other exceptions run during the start.
+   */
   @ArchTest
   static final ArchRule A_RUNNING_MEMBER_LOOKS_UP_NAMES_IN_ONE_PLACE =
       noClasses()
@@ -103,7 +106,7 @@ final class CodingRulesTest {
           .resideInAnyPackage("io.tidemark.[mvcc|watch|statemachine|raftcore|member|server]..")
           .and()
           .haveNameNotMatching(
-              ".*[.](PeerNameResolver|BootstrapServer|InitialClusterClient|DiscoveryClient|PeerServer|StorageOpener"
+              ".*[.](PeerNameResolver|BootstrapServer|InitialClusterClient|EtcdChannel|PeerServer|StorageOpener"
                   + "|TransportServer|WarmUp)([$].*)?")
           .should()
           .callMethodWhere(

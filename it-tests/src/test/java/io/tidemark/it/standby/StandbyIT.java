@@ -26,8 +26,11 @@ import io.tidemark.tools.harness.ClusterSpec;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.harness.ReplicaStates;
 import io.tidemark.tools.process.Await;
+import io.tidemark.tools.process.EtcdBinaries;
+import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.Product;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -37,6 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what the clients and the operator of a standby see, with a real etcd as its source. */
@@ -174,15 +178,50 @@ final class StandbyIT {
     etcd.restart(0);
     IntStream.range(0, writes).forEach(i -> etcd.client(0).put("key", "second").orThrow());
 
+    MemberClient standby = restartUntilHalted(cluster);
+    assertFails("has been replaced", standby.get("key"));
+    assertEquals(
+        "first", standby.getSerializable("key").orThrow().getKvs(0).getValue().toStringUtf8());
+  }
+
+  /** The restored source has the same cluster ID, a higher revision and a higher Raft index. */
+  @Tag("long")
+  @ParameterizedTest
+  @EnumSource(Product.class)
+  void aStandbyHaltsIfItsSourceIsRestoredWithABump(Product product) {
+    ProcessCluster source = clusters.start(ClusterSpec.of(1, product));
+    String file = source.directory().resolve("snapshot.db").toString();
+    ExternalCommand ctl = ExternalCommand.of(Product.script("tidemarkctl").toString());
+    assertEquals(
+        0,
+        ctl.withArgs("--endpoints=" + source.endpoint(0), "snapshot", "save", file)
+            .run(Standbys.TIMEOUT)
+            .exitCode());
+    source.client(0).put("only-copy", "").orThrow();
+    ProcessCluster cluster = clusters.startEmbedded(Standbys.of(source, 1));
+    cluster.kill(0);
+    source.kill(0);
+    source.eraseData(0);
+    ExternalCommand.Result restored =
+        (product == Product.ETCD ? EtcdBinaries.etcdutl() : ctl)
+            .withArgs("snapshot", "restore", file, "--bump-revision=1000", "--mark-compacted")
+            .withArgs(source.member(0).spec().initialClusterFlags().toArray(String[]::new))
+            .run(Standbys.TIMEOUT);
+    assertEquals(0, restored.exitCode(), restored::describe);
+    source.restart(0);
+    IntStream.range(0, 50).forEach(i -> source.client(0).put("key", "").orThrow());
+
+    assertEquals(1, restartUntilHalted(cluster).getSerializable("only-copy").orThrow().getCount());
+  }
+
+  private static MemberClient restartUntilHalted(ProcessCluster cluster) {
     cluster.member(0).start();
     cluster.member(0).awaitReadyLine(Standbys.TIMEOUT);
     MemberClient standby = cluster.client(0);
     standby.resetConnectBackoff();
     Await.until(
         "the halt", Standbys.TIMEOUT, () -> Standbys.status(standby).getState().equals("halted"));
-    assertFails("has been replaced", standby.get("key"));
-    assertEquals(
-        "first", standby.getSerializable("key").orThrow().getKvs(0).getValue().toStringUtf8());
+    return standby;
   }
 
   @Tag("long")
@@ -197,11 +236,18 @@ final class StandbyIT {
     PromoteStandbyRequest request = PromoteStandbyRequest.getDefaultInstance();
     assertEquals(2, Standbys.console(first.client(0)).promoteStandby(request).getRevision());
 
-    StatusRuntimeException refused =
-        assertThrows(
-            StatusRuntimeException.class,
-            () -> Standbys.console(second.client(0)).promoteStandby(request));
-    assertTrue(refused.getMessage().contains("has been promoted"), refused::toString);
+    for (boolean force : List.of(false, true)) {
+      PromoteStandbyRequest again = request.toBuilder().setForce(force).build();
+      StatusRuntimeException refused =
+          assertThrows(
+              StatusRuntimeException.class,
+              () -> Standbys.console(second.client(0)).promoteStandby(again));
+      assertTrue(refused.getMessage().contains("may have been promoted"), refused::toString);
+    }
+    Await.until(
+        "the report of the fence",
+        Standbys.TIMEOUT,
+        () -> Standbys.status(second.client(0)).getError().contains("another standby"));
     first.client(0).put("key", "").orThrow();
     assertEquals(3, Standbys.console(chained.client(0)).promoteStandby(request).getRevision());
     assertFails("corrupt cluster", first.client(0).put("key", ""));

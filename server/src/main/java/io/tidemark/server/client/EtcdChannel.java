@@ -42,11 +42,12 @@ import org.jspecify.annotations.Nullable;
  * A gRPC channel to one client URL, whose calls require a leader. Otherwise a watch on a
  * partitioned member would stay open without ever receiving events.
  *
- * <p>Thread-safe after {@link #authenticate}. Methods throw {@link StatusRuntimeException}.
+ * <p>Thread-safe. Methods throw {@link StatusRuntimeException}.
  */
 public final class EtcdChannel implements AutoCloseable {
   private final ManagedChannel connection;
-  private Channel channel;
+  private final Channel anonymous;
+  private volatile Channel channel;
   private @Nullable EventLoopGroup unixEventLoop;
 
   /**
@@ -77,7 +78,8 @@ public final class EtcdChannel implements AutoCloseable {
     builder.directExecutor();
     this.connection =
         (Urls.isTls(endpoint) ? builder.sslContext(tls) : builder.usePlaintext()).build();
-    this.channel = withHeader(connection, "hasleader", "true");
+    this.anonymous = withHeader(connection, "hasleader", "true");
+    this.channel = anonymous;
   }
 
   private NettyChannelBuilder newBuilder(URI endpoint, int round) {
@@ -132,14 +134,17 @@ public final class EtcdChannel implements AutoCloseable {
     return builder.build();
   }
 
-  /** Obtains a token for later requests, unless the cluster has no authentication. Blocks. */
+  /** Obtains a new token for later requests, unless the cluster has no authentication. Blocks. */
   public void authenticate(String user, String password, Deadline deadline) {
     AuthenticateRequest request =
         AuthenticateRequest.newBuilder().setName(user).setPassword(password).build();
     try {
       String token =
-          AuthGrpc.newBlockingStub(channel).withDeadline(deadline).authenticate(request).getToken();
-      channel = withHeader(channel, "token", token);
+          AuthGrpc.newBlockingStub(anonymous)
+              .withDeadline(deadline)
+              .authenticate(request)
+              .getToken();
+      channel = withHeader(anonymous, "token", token);
     } catch (StatusRuntimeException e) {
       if (!EtcdError.AUTH_NOT_ENABLED.message().equals(e.getStatus().getDescription())) {
         throw e;

@@ -6,10 +6,11 @@ import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.backup.SnapshotContents;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.history.BackupCursor;
+import io.tidemark.mvcc.model.KeyComparator;
 import io.tidemark.mvcc.model.StoredRecord;
 import java.io.IOException;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +24,8 @@ final class HistoryComparison {
   private final long sourceCompacted;
   private final BackupCursor cursor;
   private final Consumer<KeyValue> onStale;
-  private final Map<ByteString, KeyValue> unmatched = new HashMap<>();
+  private final NavigableMap<ByteString, KeyValue> unmatched =
+      new TreeMap<>(KeyComparator::compare);
   private long revision;
   private @Nullable StoredRecord head;
 

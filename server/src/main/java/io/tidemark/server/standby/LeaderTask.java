@@ -3,7 +3,6 @@ package io.tidemark.server.standby;
 import com.google.common.collect.Comparators;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.api.logpb.StandbyCommand;
 import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.statemachine.standby.Standby;
@@ -56,13 +55,14 @@ final class LeaderTask implements Runnable {
   public void run() {
     try {
       while (local.standby().isActive() && !local.standby().isHalted()) {
-        if (isDue()) {
+        boolean due = isDue();
+        if (due) {
           attempt();
         } else {
           error = "";
           pause = MIN_PAUSE;
         }
-        Thread.sleep(pause);
+        local.pause(pause, () -> isDue() != due);
       }
     } catch (InterruptedException closed) {
       Thread.currentThread().interrupt();
@@ -78,10 +78,7 @@ final class LeaderTask implements Runnable {
     checkpointNanos = System.nanoTime();
     try {
       local.catchUp();
-      if (local.store().alarms().isActive(AlarmType.CORRUPT)) {
-        throw new StandbyException(
-            "this standby has a CORRUPT alarm; if that is the fence of a rehearsal, run `alarm disarm`");
-      }
+      local.requireNoObstacle();
       try (SourceConnection connection = source.connect()) {
         work.run(connection, this::checkpoint);
       }

@@ -2,17 +2,20 @@ package io.tidemark.server.standby;
 
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.api.logpb.StandbyCommand;
+import io.tidemark.common.concurrent.Futures;
 import io.tidemark.member.propose.Proposals;
 import io.tidemark.member.read.LinearizableReads;
 import io.tidemark.member.read.ReadBarrierResult;
 import io.tidemark.member.store.LocalStore;
 import io.tidemark.raftcore.readindex.AppliedIndexTracker;
-import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.standby.Standby;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -36,6 +39,23 @@ record LocalCluster(
     return store.standby();
   }
 
+  /** Returns why the standby does not follow its source, unless that is the source's fault. */
+  Optional<String> obstacle() {
+    if (store.alarms().isActive(AlarmType.CORRUPT)) {
+      return Optional.of(
+          "the standby itself has a CORRUPT alarm; if that is the fence of a rehearsal, run `alarm disarm` on the standby");
+    }
+    return Optional.of(standby().row().getHaltReason()).filter(reason -> !reason.isEmpty());
+  }
+
+  /** Throws the {@link #obstacle}, if there is one. */
+  void requireNoObstacle() {
+    Optional<String> obstacle = obstacle();
+    if (obstacle.isPresent()) {
+      throw new StandbyException(obstacle.get());
+    }
+  }
+
   /** Proposes a command. The future fails unless the command has succeeded. */
   CompletableFuture<?> submit(StandbyCommand.Builder command) {
     return proposals
@@ -56,7 +76,9 @@ record LocalCluster(
   }
 
   private static void fail(EtcdError error) {
-    throw RpcStatus.of(error).asRuntimeException();
+    throw Status.UNAVAILABLE
+        .withDescription("in the standby: " + error.message())
+        .asRuntimeException();
   }
 
   /**
@@ -64,17 +86,33 @@ record LocalCluster(
    * or has been promoted.
    */
   CompletableFuture<Boolean> whenReached(long revision, Duration timeout) {
-    CompletableFuture<Boolean> reached = new CompletableFuture<>();
-    check(revision, reached, timeout.toNanos());
-    return reached.completeOnTimeout(false, timeout.toNanos(), TimeUnit.NANOSECONDS);
+    return when(() -> completeRevision() >= revision || !standby().isActive(), timeout);
   }
 
-  private void check(long revision, CompletableFuture<Boolean> reached, long timeoutNanos) {
+  /** Blocks for a time, or until an applied entry has made a condition true. */
+  void pause(Duration time, BooleanSupplier until) throws InterruptedException {
+    CountDownLatch ended = new CountDownLatch(1);
+    Futures.logFailure(when(until, time).thenRun(ended::countDown));
+    ended.await();
+  }
+
+  /** Blocks for a time, or until the promotion. */
+  void pause(Duration time) throws InterruptedException {
+    pause(time, () -> !standby().isActive());
+  }
+
+  private CompletableFuture<Boolean> when(BooleanSupplier condition, Duration timeout) {
+    CompletableFuture<Boolean> met = new CompletableFuture<>();
+    check(condition, met, timeout.toNanos());
+    return met.completeOnTimeout(false, timeout.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  private void check(BooleanSupplier condition, CompletableFuture<Boolean> met, long timeoutNanos) {
     long index = applied.get();
-    if (completeRevision() >= revision || !standby().isActive()) {
-      reached.complete(true);
-    } else if (!reached.isDone()) {
-      applied.whenReached(index + 1, () -> check(revision, reached, timeoutNanos), timeoutNanos);
+    if (condition.getAsBoolean()) {
+      met.complete(true);
+    } else if (!met.isDone()) {
+      applied.whenReached(index + 1, () -> check(condition, met, timeoutNanos), timeoutNanos);
     }
   }
 

@@ -1,12 +1,12 @@
 package io.tidemark.server.standby;
 
 import io.grpc.StatusRuntimeException;
+import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.api.logpb.StandbyCommand;
 import io.tidemark.api.tidemarkpb.PromoteStandbyResponse;
 import io.tidemark.api.tidemarkpb.VerifyStandbyResponse;
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.statemachine.stamp.ClockBump;
-import io.tidemark.statemachine.standby.Standby;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -17,11 +17,9 @@ import org.slf4j.LoggerFactory;
  * Verifies and promotes a standby. The fence is up before the one entry that promotes, and every
  * step can be repeated, so a crash leaves at most a pause. Any member can do it. Methods block.
  *
- * @param clusterId the standby's own
  * @param quotaBytes the standby's storage quota; negative for none
  */
-record Promotion(
-    LocalCluster local, Source source, SourceSnapshots snapshots, long clusterId, long quotaBytes) {
+record Promotion(LocalCluster local, Source source, SourceSnapshots snapshots, long quotaBytes) {
   private static final Logger LOG = LoggerFactory.getLogger(Promotion.class);
   private static final Duration FORCED_DRAIN_TIMEOUT = Duration.ofSeconds(3);
 
@@ -54,11 +52,8 @@ record Promotion(
   }
 
   private void requireFollowing() {
-    Standby standby = local.standby();
-    if (standby.isHalted()) {
-      throw new StandbyException(standby.row().getHaltReason());
-    }
-    if (standby.isLoading()) {
+    local.requireNoObstacle();
+    if (local.standby().isLoading()) {
       throw new StandbyException(
           "the standby is loading a snapshot of its source; wait until `standby status` shows that it follows");
     }
@@ -78,7 +73,7 @@ record Promotion(
               .formatted(size, quotaBytes));
     }
     try (SourceConnection connection = source.connect()) {
-      Fence fence = new Fence(connection, clusterId);
+      Fence fence = Fence.of(local, connection);
       // Whatever grows with the store comes before the fence. If that is up, it has been done.
       if (!fence.isRaised()) {
         var unused = verify(connection, checkpoint);
@@ -125,6 +120,9 @@ record Promotion(
       throw new StandbyException(
           "the standby is loading a snapshot of its source, so its keys are incomplete; wait if `standby status` shows no error, or else restore a backup");
     }
+    if (local.store().alarms().isActive(AlarmType.CORRUPT)) {
+      local.requireNoObstacle();
+    }
     long now = System.currentTimeMillis();
     long highest = Math.max(sourceRevision, local.store().revision());
     if (bump == 0) {
@@ -138,19 +136,32 @@ record Promotion(
     return PromoteStandbyResponse.newBuilder().setRevision(revision).setFenced(fenced);
   }
 
-  /** The source may not be lost after all. */
+  /** The source may not be lost after all. Fails only if another standby has fenced it. */
   private boolean tryToFence() {
-    try (SourceConnection connection = source.connect()) {
-      new Fence(connection, clusterId).raise();
+    SourceConnection connection;
+    try {
+      connection = source.connect();
+    } catch (IOException | StatusRuntimeException | StandbyException e) {
+      return failedToFence(e);
+    }
+    try (connection) {
+      Fence fence = Fence.of(local, connection);
+      if (!fence.isRaised()) {
+        fence.raise();
+      }
       var unused =
           LocalCluster.await(local.whenReached(connection.revision(), FORCED_DRAIN_TIMEOUT));
-      return true;
-    } catch (IOException | StatusRuntimeException | StandbyException e) {
-      LOG.atWarn()
-          .addKeyValue("error", StandbyException.describe(e))
-          .log("failed to stop the writes of the source");
-      return false;
+      return fence.isRaised();
+    } catch (StatusRuntimeException e) {
+      return failedToFence(e);
     }
+  }
+
+  private static boolean failedToFence(Exception e) {
+    LOG.atWarn()
+        .addKeyValue("error", StandbyException.describe(e))
+        .log("failed to stop the writes of the source");
+    return false;
   }
 
   private void propose(StandbyCommand.Promote.Builder promote) {

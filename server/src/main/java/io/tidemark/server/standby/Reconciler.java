@@ -15,18 +15,24 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
 
 /** Copies what a watch does not show: leases, users and roles, and compactions. Blocks. */
 record Reconciler(LocalCluster local) {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-  /** Asking for the revision of users and roles adds an entry to the log of etcd. */
+  /**
+   * Asking for the revision of users and roles, or for alarms, adds an entry to the log of etcd.
+   */
   private static final Duration USERS_INTERVAL = Duration.ofSeconds(5);
 
   /** A round lists all leases, so many of them lengthen the pause after it, by this factor. */
   private static final int PAUSE_TO_WORK_RATIO = 10;
 
   private static final int LEASES_PER_ENTRY = 2048;
+
+  /** A round reads the TTLs of this many known leases again, whose IDs may have been reused. */
+  private static final int SAMPLED_LEASES = 32;
 
   /** Returns the leader's work, which repeats the methods of this class. */
   LeaderTask.Work repeating(SourceSnapshots snapshots) {
@@ -36,7 +42,8 @@ record Reconciler(LocalCluster local) {
         StandbyCommand.Source identity = source.identify();
         Duration pause = INTERVAL;
         if (!local.standby().isLoading()) {
-          if (System.nanoTime() - usersDueNanos >= 0) {
+          boolean due = System.nanoTime() - usersDueNanos >= 0;
+          if (due) {
             usersDueNanos = System.nanoTime() + USERS_INTERVAL.toNanos();
             local.propose(StandbyCommand.newBuilder().setSource(identity));
             levelUsers(source, snapshots);
@@ -44,9 +51,12 @@ record Reconciler(LocalCluster local) {
           followCompaction(source);
           Duration listing = levelLeases(source, false);
           pause = Comparators.max(pause, listing.multipliedBy(PAUSE_TO_WORK_RATIO));
+          if (due) {
+            var unused = Fence.of(local, source).isRaised(); // reports that of another standby
+          }
         }
         checkpoint.run();
-        Thread.sleep(pause);
+        local.pause(pause);
         checkpoint.run();
       }
     };
@@ -94,7 +104,7 @@ record Reconciler(LocalCluster local) {
   /**
    * Adds and removes leases, and returns the time that it took to list them.
    *
-   * @param allTtls whether to read the TTLs of known leases too, whose IDs may have been reused
+   * @param allTtls whether to read the TTLs of all known leases, and not of a sample
    */
   Duration levelLeases(SourceConnection source, boolean allTtls) {
     long startNanos = System.nanoTime();
@@ -102,8 +112,10 @@ record Reconciler(LocalCluster local) {
     local.store().leases().forEach((id, lease) -> ended.add(id));
     var unused = source.revision(); // the list is not linearizable by itself
     List<Long> lookups = new ArrayList<>();
-    for (long id : source.leaseIds()) {
-      if (!ended.remove(id) || allTtls) {
+    List<Long> listed = source.leaseIds();
+    for (long id : listed) {
+      boolean sampled = ThreadLocalRandom.current().nextInt(listed.size()) < SAMPLED_LEASES;
+      if (!ended.remove(id) || allTtls || sampled) {
         lookups.add(id);
       }
     }

@@ -3,7 +3,6 @@ package io.tidemark.server.standby;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.netty.handler.ssl.SslContext;
-import io.tidemark.clusterconfig.model.Password;
 import io.tidemark.clusterconfig.model.StandbyConfig;
 import io.tidemark.server.client.EtcdChannel;
 import java.io.IOException;
@@ -59,7 +58,8 @@ final class Source {
    */
   SourceConnection connect() throws IOException {
     if (config == null) {
-      throw new StandbyException("this member cannot reach the source; start it with --standby-of");
+      throw new StandbyException(
+          "the member was started without --standby-of, so it cannot reach the source");
     }
     SslContext tls = tls(config);
     for (int tried = 1; ; tried++) {
@@ -70,7 +70,7 @@ final class Source {
       } catch (StatusRuntimeException e) {
         if (tried == config.urls().size() || Thread.currentThread().isInterrupted()) {
           throw Status.UNAVAILABLE
-              .withDescription(url + ": " + StandbyException.describe(e) + remedy(e.getStatus()))
+              .withDescription(url + ": " + StandbyException.describe(e))
               .asRuntimeException();
         }
       }
@@ -80,24 +80,13 @@ final class Source {
   private SourceConnection connect(StandbyConfig settings, URI url, int round, SslContext tls) {
     EtcdChannel channel = new EtcdChannel(url, round, tls, TIMEOUTS);
     try {
-      Password password = settings.password();
-      if (password != null) {
-        channel.authenticate(settings.user(), password.value(), SourceConnection.deadline());
-      }
-      SourceConnection connection = new SourceConnection(channel, urls(settings), local);
+      SourceConnection connection = new SourceConnection(channel, settings, local);
+      connection.logIn();
       var unused = connection.identify();
       return connection;
     } catch (RuntimeException e) {
       channel.close();
       throw e;
     }
-  }
-
-  private static String remedy(Status status) {
-    return switch (status.getCode()) {
-      case PERMISSION_DENIED, UNAUTHENTICATED, INVALID_ARGUMENT ->
-          "; the standby needs a user with the role root, from --standby-user or --standby-cert";
-      default -> "";
-    };
   }
 }

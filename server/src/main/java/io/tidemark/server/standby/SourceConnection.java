@@ -4,7 +4,9 @@ import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.Deadline;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.AbstractStub;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmRequest;
@@ -25,18 +27,25 @@ import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.etcdserverpb.StatusRequest;
 import io.tidemark.api.etcdserverpb.StatusResponse;
 import io.tidemark.api.logpb.StandbyCommand;
+import io.tidemark.api.tidemarkpb.ConsoleGrpc;
+import io.tidemark.api.tidemarkpb.MembersRequest;
+import io.tidemark.clusterconfig.model.Password;
+import io.tidemark.clusterconfig.model.StandbyConfig;
 import io.tidemark.server.client.EtcdChannel;
 import io.tidemark.statemachine.standby.Standby;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
-/** The calls that a standby makes to one member of its source. Methods block, and do not retry. */
+/**
+ * The calls that a standby makes to one member of its source. Methods block, and repeat a call only
+ * if it needs a new token.
+ */
 final class SourceConnection implements AutoCloseable {
   /** The first key, and as a range end, the end of all keys. */
   static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
@@ -45,22 +54,54 @@ final class SourceConnection implements AutoCloseable {
   private static final Duration SCAN_TIMEOUT = Duration.ofMinutes(1);
   private static final int CONCURRENT_LOOKUPS = 256;
 
+  /** A token expires, a change of users ends a JWT, and authentication may be enabled later. */
+  private static final List<EtcdError> NEED_A_LOGIN =
+      List.of(EtcdError.INVALID_AUTH_TOKEN, EtcdError.AUTH_OLD_REVISION, EtcdError.USER_EMPTY);
+
   private final EtcdChannel connection;
-  private final String urls;
+  private final StandbyConfig config;
   private final LocalCluster local;
 
-  SourceConnection(EtcdChannel connection, String urls, LocalCluster local) {
+  /** Read once. A restore ends the follower's watch, which then takes a new connection. */
+  private @Nullable String timeline;
+
+  SourceConnection(EtcdChannel connection, StandbyConfig config, LocalCluster local) {
     this.connection = connection;
-    this.urls = urls;
+    this.config = config;
     this.local = local;
   }
 
-  static Deadline deadline() {
-    return Deadline.after(CALL_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
-  }
-
+  /** Returns the channel for a stream, which should follow a call that has renewed the token. */
   Channel channel() {
     return connection.channel();
+  }
+
+  /** Logs in, if the standby has a password. */
+  void logIn() {
+    Password password = config.password();
+    if (password != null) {
+      connection.authenticate(
+          config.user(),
+          password.value(),
+          Deadline.after(CALL_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS));
+    }
+  }
+
+  private <S extends AbstractStub<S>, T> T call(
+      Function<Channel, S> newStub, Duration timeout, Function<S, T> rpc) {
+    try {
+      return rpc.apply(newStub.apply(channel()).withDeadlineAfter(timeout));
+    } catch (StatusRuntimeException e) {
+      if (NEED_A_LOGIN.stream().noneMatch(error -> is(e, error))) {
+        throw e;
+      }
+      logIn();
+      return rpc.apply(newStub.apply(channel()).withDeadlineAfter(timeout));
+    }
+  }
+
+  static boolean is(StatusRuntimeException failure, EtcdError error) {
+    return error.message().equals(failure.getStatus().getDescription());
   }
 
   /**
@@ -89,40 +130,80 @@ final class SourceConnection implements AutoCloseable {
   }
 
   private RangeResponse probe(RangeRequest.Builder request) {
-    return KVGrpc.newBlockingStub(channel())
-        .withDeadline(deadline())
-        .range(request.setKey(ZERO).setCountOnly(true).build());
+    RangeRequest count = request.setKey(ZERO).setCountOnly(true).build();
+    return call(KVGrpc::newBlockingStub, CALL_TIMEOUT, kv -> kv.range(count));
+  }
+
+  /** Like {@link #revision}, and also notices a restore that has bumped the revision. */
+  StandbyCommand.Source identify() {
+    StandbyCommand.Source known = local.standby().row().getSource();
+    ResponseHeader before = header();
+    if (timeline == null) {
+      timeline = readTimeline();
+    }
+    StandbyCommand.Source current =
+        StandbyCommand.Source.newBuilder()
+            .setUrls(Source.urls(config))
+            .setClusterId(before.getClusterId())
+            .setTimeline(timeline)
+            .setLogIndex(status().getRaftIndex())
+            .setRevision(revision())
+            .build();
+    if (known.getClusterId() != 0) {
+      requireSameLog(known, current, before.getRevision());
+    }
+    return current;
   }
 
   /**
-   * Like {@link #revision}, and also notices a restore that has kept the cluster ID and bumped the
-   * revision: it starts a new log.
+   * Fails unless the source's log continues the one that it had.
+   *
+   * @param revision one that is at most that of the current log index
    */
-  StandbyCommand.Source identify() {
-    long reached = local.standby().row().getSource().getLogIndex();
-    long clusterId = header().getClusterId();
-    StatusResponse status =
-        MaintenanceGrpc.newBlockingStub(channel())
-            .withDeadline(deadline())
-            .status(StatusRequest.getDefaultInstance());
-    if (status.getRaftIndex() < reached) {
-      throw new StandbyException.HistoryReplaced(
-          "its Raft index has gone back from %d to %d".formatted(reached, status.getRaftIndex()));
+  private static void requireSameLog(
+      StandbyCommand.Source known, StandbyCommand.Source current, long revision) {
+    long entries = current.getLogIndex() - known.getLogIndex();
+    if (!current.getTimeline().equals(known.getTimeline())) {
+      throw new StandbyException.HistoryReplaced("it has begun another timeline");
     }
-    return StandbyCommand.Source.newBuilder()
-        .setUrls(urls)
-        .setClusterId(clusterId)
-        .setLogIndex(status.getRaftIndex())
-        .build();
+    if (entries < 0) {
+      throw new StandbyException.HistoryReplaced(
+          "its Raft index has gone back from %d to %d"
+              .formatted(known.getLogIndex(), current.getLogIndex()));
+    }
+    // In etcd, each revision takes an entry of the log.
+    if (current.getTimeline().isEmpty() && revision - known.getRevision() > entries) {
+      throw new StandbyException.HistoryReplaced(
+          "its revision has jumped from %d to %d".formatted(known.getRevision(), revision));
+    }
+  }
+
+  /** Returns the ID that a restore of Tidemark changes, or an empty string for etcd. */
+  private String readTimeline() {
+    try {
+      return call(
+              ConsoleGrpc::newBlockingStub,
+              CALL_TIMEOUT,
+              stub -> stub.members(MembersRequest.getDefaultInstance()))
+          .getTimeline();
+    } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
+        return "";
+      }
+      throw e;
+    }
+  }
+
+  StatusResponse status() {
+    return call(
+        MaintenanceGrpc::newBlockingStub,
+        CALL_TIMEOUT,
+        stub -> stub.status(StatusRequest.getDefaultInstance()));
   }
 
   /** Runs a read that may pass many keys. */
   RangeResponse scan(RangeRequest.Builder request) {
-    return KVGrpc.newBlockingStub(channel()).withDeadlineAfter(SCAN_TIMEOUT).range(request.build());
-  }
-
-  static boolean isCompacted(StatusRuntimeException failure) {
-    return EtcdError.COMPACTED.message().equals(failure.getStatus().getDescription());
+    return call(KVGrpc::newBlockingStub, SCAN_TIMEOUT, kv -> kv.range(request.build()));
   }
 
   /** Returns whether the member has compacted a revision that it has reached. */
@@ -131,7 +212,7 @@ final class SourceConnection implements AutoCloseable {
       var unused = probe(RangeRequest.newBuilder().setRevision(revision).setSerializable(true));
       return false;
     } catch (StatusRuntimeException e) {
-      if (isCompacted(e)) {
+      if (is(e, EtcdError.COMPACTED)) {
         return true;
       }
       throw e;
@@ -139,43 +220,50 @@ final class SourceConnection implements AutoCloseable {
   }
 
   /** Returns the IDs of the leases that the member has applied. */
-  Set<Long> leaseIds() {
-    return LeaseGrpc.newBlockingStub(channel())
-        .withDeadlineAfter(SCAN_TIMEOUT)
-        .leaseLeases(LeaseLeasesRequest.getDefaultInstance())
+  List<Long> leaseIds() {
+    return call(
+            LeaseGrpc::newBlockingStub,
+            SCAN_TIMEOUT,
+            stub -> stub.leaseLeases(LeaseLeasesRequest.getDefaultInstance()))
         .getLeasesList()
         .stream()
         .map(LeaseStatus::getID)
-        .collect(Collectors.toSet());
+        .toList();
   }
 
   /** Returns leases with their granted TTLs, which are 0 for those that have ended. */
   List<LeaseGrantRequest> leases(Collection<Long> ids) {
     List<LeaseGrantRequest> leases = new ArrayList<>();
     for (List<Long> group : Iterables.partition(ids, CONCURRENT_LOOKUPS)) {
-      LeaseGrpc.LeaseFutureStub stub = LeaseGrpc.newFutureStub(channel()).withDeadline(deadline());
-      List<Future<LeaseTimeToLiveResponse>> responses = new ArrayList<>();
-      for (long id : group) {
-        responses.add(stub.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(id).build()));
-      }
-      for (int i = 0; i < group.size(); i++) {
-        long ttl = LocalCluster.await(responses.get(i)).getGrantedTTL();
-        leases.add(LeaseGrantRequest.newBuilder().setID(group.get(i)).setTTL(ttl).build());
-      }
+      leases.addAll(call(LeaseGrpc::newFutureStub, CALL_TIMEOUT, stub -> lookUp(stub, group)));
     }
     return leases;
   }
 
+  private static List<LeaseGrantRequest> lookUp(LeaseGrpc.LeaseFutureStub stub, List<Long> ids) {
+    List<Future<LeaseTimeToLiveResponse>> responses = new ArrayList<>();
+    for (long id : ids) {
+      responses.add(stub.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(id).build()));
+    }
+    return responses.stream()
+        .map(LocalCluster::await)
+        .map(lease ->
+            LeaseGrantRequest.newBuilder()
+                .setID(lease.getID())
+                .setTTL(lease.getGrantedTTL())
+                .build())
+        .toList();
+  }
+
   AuthStatusResponse authStatus() {
-    return AuthGrpc.newBlockingStub(channel())
-        .withDeadline(deadline())
-        .authStatus(AuthStatusRequest.getDefaultInstance());
+    return call(
+        AuthGrpc::newBlockingStub,
+        CALL_TIMEOUT,
+        stub -> stub.authStatus(AuthStatusRequest.getDefaultInstance()));
   }
 
   List<AlarmMember> alarm(AlarmRequest.Builder request) {
-    return MaintenanceGrpc.newBlockingStub(channel())
-        .withDeadline(deadline())
-        .alarm(request.build())
+    return call(MaintenanceGrpc::newBlockingStub, CALL_TIMEOUT, stub -> stub.alarm(request.build()))
         .getAlarmsList();
   }
 

@@ -5,7 +5,6 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.api.tidemarkpb.StandbyStatus;
 import io.tidemark.common.concurrent.Futures;
-import io.tidemark.statemachine.standby.Standby;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -99,15 +98,12 @@ final class SourceMonitor implements Runnable {
       lag.onFailure();
       error = StandbyException.describe(e);
       barrier.complete(failure(error));
-      Thread.sleep(PAUSE_AFTER_FAILURE);
+      local.pause(PAUSE_AFTER_FAILURE);
     }
   }
 
   private long readRevision() throws IOException {
-    Standby standby = local.standby();
-    if (standby.isHalted()) {
-      throw new StandbyException(standby.row().getHaltReason());
-    }
+    local.requireNoObstacle();
     if (connection != null) {
       try {
         return connection.revision();

@@ -1,11 +1,13 @@
 package io.tidemark.server.standby;
 
+import com.google.common.base.Throwables;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.member.datadir.RecoveryAdvice;
 import java.util.Objects;
+import javax.net.ssl.SSLException;
 
 /** A failure that only the operator can end. Its message names the cause and the remedy. */
 sealed class StandbyException extends RuntimeException {
@@ -31,15 +33,30 @@ sealed class StandbyException extends RuntimeException {
   /** Returns the text of any failure of this package, for a user. */
   static String describe(Throwable failure) {
     if (failure instanceof StatusRuntimeException call) {
-      Status status = call.getStatus();
-      String text = Objects.requireNonNullElse(status.getDescription(), status.getCode().name());
-      return status.getCause() == null
-          ? text
-          : text + ": " + RecoveryAdvice.rootCauseMessage(status.getCause());
+      return describe(call.getStatus());
     }
     return failure instanceof StandbyException
         ? String.valueOf(failure.getMessage())
         : failure.toString();
+  }
+
+  private static String describe(Status status) {
+    String text = Objects.requireNonNullElse(status.getDescription(), status.getCode().name());
+    Throwable cause = status.getCause();
+    if (cause != null) {
+      // gRPC's own text then describes its pipeline.
+      boolean tls =
+          Throwables.getCausalChain(cause).stream().anyMatch(SSLException.class::isInstance);
+      return RecoveryAdvice.rootCauseMessage(cause)
+          + (tls ? "; check --standby-cacert, --standby-cert and --standby-key" : "");
+    }
+    return switch (status.getCode()) {
+      case DEADLINE_EXCEEDED -> "the source did not respond in time";
+      case PERMISSION_DENIED, UNAUTHENTICATED, INVALID_ARGUMENT ->
+          text
+              + "; the standby needs a user of the source with the role root, from --standby-user or --standby-cert";
+      default -> text;
+    };
   }
 
   /** Returns a key as printable text. */

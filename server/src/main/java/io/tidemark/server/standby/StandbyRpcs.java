@@ -10,6 +10,7 @@ import io.tidemark.api.tidemarkpb.PromoteStandbyRequest;
 import io.tidemark.api.tidemarkpb.PromoteStandbyResponse;
 import io.tidemark.api.tidemarkpb.StandbyStatus;
 import io.tidemark.api.tidemarkpb.VerifyStandbyRequest;
+import io.tidemark.clusterconfig.model.RevisionBump;
 import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
@@ -30,8 +31,6 @@ record StandbyRpcs(
     Promotion promotion,
     Supplier<StandbyStatus> status,
     Executor executor) {
-  private static final long MAX_BUMP = 1_000_000_000_000_000L;
-
   private interface Operation {
     MessageLite run(Runnable checkpoint) throws IOException;
   }
@@ -64,8 +63,8 @@ record StandbyRpcs(
           .setAlreadyPromoted(true);
     }
     requireActive();
-    if (request.getBumpRevision() < 0 || request.getBumpRevision() > MAX_BUMP) {
-      throw new StandbyException("the bump must be from 1 to " + MAX_BUMP);
+    if (request.getBumpRevision() < 0 || request.getBumpRevision() > RevisionBump.MAX_AMOUNT) {
+      throw new StandbyException("the bump must be from 1 to " + RevisionBump.MAX_AMOUNT);
     }
     StandbyStatus last = status.get();
     PromoteStandbyResponse.Builder response =

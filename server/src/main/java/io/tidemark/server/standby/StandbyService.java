@@ -85,7 +85,7 @@ public final class StandbyService implements AutoCloseable {
     this.rpcs =
         new StandbyRpcs(
             context,
-            new Promotion(local, source, snapshots, raft.clusterId(), limits.quotaBackendBytes()),
+            new Promotion(local, source, snapshots, limits.quotaBackendBytes()),
             () -> status().orElseThrow(),
             MoreExecutors.newSequentialExecutor(threads));
     registerGauges(dependencies.metrics);
@@ -128,7 +128,10 @@ public final class StandbyService implements AutoCloseable {
   private void tryToCreate(StandbyConfig settings) throws IOException, InterruptedException {
     StandbyCommand.Builder start =
         StandbyCommand.newBuilder()
-            .setSource(StandbyCommand.Source.newBuilder().setUrls(Source.urls(settings)));
+            .setSource(
+                StandbyCommand.Source.newBuilder()
+                    .setUrls(Source.urls(settings))
+                    .setFenceId(Fence.newId()));
     // A new cluster reaches the feature level once all of its members have started.
     boolean hasOwnData =
         local.store().clusterVersion().level().allows(KindCase.STANDBY)
@@ -146,7 +149,7 @@ public final class StandbyService implements AutoCloseable {
       throw new IOException(
           "--standby-of needs a new cluster, but this one has keys, leases or users of its own; remove the flag, or start all members with empty data directories");
     }
-    Thread.sleep(RETRY_PAUSE);
+    local.pause(RETRY_PAUSE, () -> local.standby().exists());
   }
 
   /** Returns this member's status, if the cluster is a standby or has been one. Does not block. */
@@ -160,7 +163,7 @@ public final class StandbyService implements AutoCloseable {
           StandbyStatus.newBuilder().setSource(standby.source()).setState("promoted").build());
     }
     StandbyStatus.Builder status = monitor.status().setSource(standby.source());
-    Stream.of(standby.row().getHaltReason(), follower.error(), reconciler.error())
+    Stream.of(local.obstacle().orElse(""), follower.error(), reconciler.error())
         .filter(error -> !error.isEmpty())
         .findFirst()
         .ifPresent(status::setError);

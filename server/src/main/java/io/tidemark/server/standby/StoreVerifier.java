@@ -3,6 +3,7 @@ package io.tidemark.server.standby;
 import com.google.common.collect.Sets;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
+import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.mvccpb.KeyValue;
@@ -37,7 +38,7 @@ record StoreVerifier(LocalCluster local, SourceConnection source) {
             .setRevision(view.revision())
             .setKeys(comparePages(view, checkpoint));
       } catch (StatusRuntimeException e) {
-        if (!SourceConnection.isCompacted(e)) {
+        if (!SourceConnection.is(e, EtcdError.COMPACTED)) {
           throw e;
         }
         if (attempt == ATTEMPTS) {

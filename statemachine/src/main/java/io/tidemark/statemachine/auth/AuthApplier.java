@@ -25,10 +25,10 @@ import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.KeyRange;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -310,7 +310,7 @@ public final class AuthApplier {
   }
 
   private void replaceUsers(List<User> users) {
-    Set<String> removed = new LinkedHashSet<>(state.userNames());
+    Set<String> removed = new TreeSet<>(state.userNames());
     for (User user : users) {
       String name = user.getName().toStringUtf8();
       removed.remove(name);
@@ -325,7 +325,7 @@ public final class AuthApplier {
   }
 
   private void replaceRoles(List<Role> roles) {
-    Set<String> removed = new LinkedHashSet<>(state.roleNames());
+    Set<String> removed = new TreeSet<>(state.roleNames());
     for (Role unsorted : roles) {
       Role role = AuthSchema.withSortedPermissions(unsorted);
       String name = role.getName().toStringUtf8();

@@ -84,8 +84,9 @@ public final class StandbyApplier {
     if (known.getClusterId() != 0 && known.getClusterId() != source.getClusterId()) {
       return CHANGED;
     }
-    long logIndex = Math.max(known.getLogIndex(), source.getLogIndex());
-    return store(state.row().toBuilder().setSource(source.toBuilder().setLogIndex(logIndex)));
+    StandbyCommand.Source newest = source.getLogIndex() < known.getLogIndex() ? known : source;
+    return store(
+        state.row().toBuilder().setSource(newest.toBuilder().setFenceId(known.getFenceId())));
   }
 
   private Optional<EtcdError> follow(StandbyCommand.Follow follow) {

@@ -58,7 +58,7 @@ public final class StandbyCommand extends CliCommand {
 
   @Command(
       description =
-          "Show how far each member is behind the source. Fails unless all that respond follow it or are promoted.")
+          "Show how far each member is behind the source. Fails unless all follow it or are promoted.")
   int status() {
     MembersResponse response =
         context()
@@ -90,15 +90,18 @@ public final class StandbyCommand extends CliCommand {
                   + "\n"
                   + TextTable.renderPlain(HEADINGS, rows));
     }
-    List<String> errors =
-        known.stream()
-            .map(StandbyStatus::getError)
-            .filter(error -> !error.isEmpty())
-            .distinct()
-            .toList();
-    errors.forEach(error -> err().print("Error: " + text(error) + "\n"));
-    boolean loading = known.stream().anyMatch(status -> status.getState().equals("loading"));
-    return errors.isEmpty() && !loading ? 0 : CommandException.ERROR;
+    for (MemberView member : members) {
+      String error = member.getStatus().getStandby().getError();
+      if (!error.isEmpty()) {
+        err().print("Error: " + text(member.getMember().getName() + ": " + error) + "\n");
+      }
+    }
+    boolean allWell =
+        known.size() == members.size()
+            && known.stream()
+                .allMatch(
+                    status -> status.getError().isEmpty() && !status.getState().equals("loading"));
+    return allWell ? 0 : CommandException.ERROR;
   }
 
   private static List<String> row(MemberView member) {
