@@ -31,7 +31,7 @@ import java.util.stream.IntStream;
  * {@link BenchException} if a request fails. Not thread-safe.
  */
 final class BenchCluster implements Closeable {
-  private static final Duration TIMEOUT = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(10);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   private static final double IDLE_CORES = 0.2;
@@ -102,6 +102,11 @@ final class BenchCluster implements Closeable {
 
   List<String> addresses() {
     return IntStream.range(0, size()).mapToObj(this::address).toList();
+  }
+
+  /** Opens a connection to a member, which the caller closes. */
+  MemberClient connect(int member) {
+    return MemberClient.connect(members.get(member).spec().clientPort());
   }
 
   long pid(int member) {

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The configuration shared by the etcd and Tidemark clusters.
@@ -20,6 +21,10 @@ record BenchClusterConfig(int members, List<String> flags) {
 
   BenchClusterConfig withMembers(int count) {
     return new BenchClusterConfig(count, flags);
+  }
+
+  BenchClusterConfig withFlags(String... more) {
+    return new BenchClusterConfig(members, Stream.concat(flags.stream(), Stream.of(more)).toList());
   }
 
   /**

@@ -95,6 +95,18 @@ final class CompareCommand implements Callable<Integer> {
   private boolean recovery;
 
   @Option(
+      names = "--standby",
+      paramLabel = "OBJECTS",
+      description = "Measure a standby of an etcd that holds this many objects of 2 KiB.")
+  private int standbyObjects;
+
+  @Option(
+      names = "--quotas",
+      paramLabel = "OBJECTS",
+      description = "Measure puts with 1,000 quotas, and a new quota on this many objects.")
+  private int quotaObjects;
+
+  @Option(
       names = "--cpu-limits",
       split = ",",
       paramLabel = "MILLICORES",
@@ -217,6 +229,9 @@ final class CompareCommand implements Callable<Integer> {
     require(
         Stream.concat(scale.stream(), Stream.of(objects)).allMatch(n -> n > 0 && n % 1000 == 0),
         "--objects and --scale must be positive multiples of 1000");
+    require(
+        Stream.of(standbyObjects, quotaObjects).allMatch(n -> n >= 0 && n % 1000 == 0),
+        "--standby and --quotas must be multiples of 1000");
   }
 
   private void require(boolean condition, String message) {
@@ -226,7 +241,7 @@ final class CompareCommand implements Callable<Integer> {
   }
 
   private boolean selectsNoPart() {
-    return !(throughput || api || watch || recovery)
+    return !(throughput || api || watch || recovery || standbyObjects > 0 || quotaObjects > 0)
         && Stream.of(scale, sites, cpuLimits).allMatch(List::isEmpty);
   }
 
@@ -237,6 +252,8 @@ final class CompareCommand implements Callable<Integer> {
     api = true;
     watch = true;
     recovery = true;
+    standbyObjects = MILLION;
+    quotaObjects = MILLION;
     cpuLimits = List.of(500, 250);
   }
 
@@ -289,6 +306,12 @@ final class CompareCommand implements Callable<Integer> {
     }
     if (recovery) {
       new RecoveryRunner(comparison, err).run();
+    }
+    if (standbyObjects > 0 && !etcdOnly) {
+      new StandbyRunner(comparison, standbyObjects).run();
+    }
+    if (quotaObjects > 0 && !etcdOnly) {
+      new QuotaRunner(comparison, quotaObjects).run();
     }
     try {
       for (int millicores : cpuLimits) {

@@ -15,7 +15,7 @@ record ThroughputRunner(Comparison comparison, BenchClusterConfig config) {
   static final String LARGE_PUTS = "Puts of 1 MB";
   static final String FIRST_PUTS = "The first 100,000 puts after a start";
 
-  private static final int MANY_CLIENTS = 256;
+  static final int MANY_CLIENTS = 256;
   private static final long FIRST_PUT_COUNT = 100_000;
   private static final int VALUE_BYTES = 256;
   private static final String READ_KEY = "key";
@@ -107,12 +107,12 @@ record ThroughputRunner(Comparison comparison, BenchClusterConfig config) {
     return new Run((double) seconds, Double.parseDouble(fields.get(0)));
   }
 
-  private static List<String> puts(String endpoints, int valueBytes) {
+  static List<String> puts(String endpoints, int valueBytes) {
     return List.of(
         "put", "--key-size=24", "--key-space-size=10000", "--val-size=" + valueBytes, endpoints);
   }
 
-  private static String all(BenchCluster cluster) {
+  static String all(BenchCluster cluster) {
     return "--endpoints=" + String.join(",", cluster.addresses());
   }
 
