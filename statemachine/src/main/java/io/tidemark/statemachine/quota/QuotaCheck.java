@@ -70,6 +70,9 @@ public final class QuotaCheck {
 
   /** Returns the rejection by the first quota that has no room, if any. */
   public Optional<QuotaRejection> rejection() {
+    if (puts.size() == 1) {
+      return rejection(List.of(puts.firstEntry().getValue())); // most commands need no grouping
+    }
     Map<PrefixQuota, List<Put>> byQuota =
         puts.values().stream()
             .collect(Collectors.groupingBy(Put::quota, LinkedHashMap::new, Collectors.toList()));

@@ -27,6 +27,10 @@ public final class QuotaTxn {
   private final QuotaTable table;
   private final Map<Slot, PrefixQuota> changed = new HashMap<>();
   private NavigableMap<ByteString, Slot> slots;
+
+  /** The last slot that was found. A put is checked and then charged. */
+  private @Nullable Slot recent;
+
   private boolean ownsSlots;
   private boolean corrected;
 
@@ -47,8 +51,15 @@ public final class QuotaTxn {
 
   /** Returns the quota that covers a key, or null. */
   @Nullable PrefixQuota find(ByteString key) {
-    Slot slot = QuotaTable.find(slots, key);
+    Slot slot = slotOf(key);
     return slot == null ? null : current(slot);
+  }
+
+  private @Nullable Slot slotOf(ByteString key) {
+    if (recent == null || !key.startsWith(recent.quota.prefix())) {
+      recent = QuotaTable.find(slots, key);
+    }
+    return recent;
   }
 
   private PrefixQuota current(Slot slot) {
@@ -56,7 +67,7 @@ public final class QuotaTxn {
   }
 
   private void charge(ByteString key, int oldValueBytes, int newValueBytes) {
-    Slot slot = QuotaTable.find(slots, key);
+    Slot slot = slotOf(key);
     if (slot != null) {
       QuotaUsage change = QuotaUsage.ofChange(key, oldValueBytes, newValueBytes);
       changed.put(slot, current(slot).changedBy(change, txn.revision() + 1));
@@ -110,6 +121,7 @@ public final class QuotaTxn {
       return Optional.of(EtcdError.QUOTA_NOT_FOUND);
     }
     changed.remove(ownSlots().remove(prefix));
+    recent = null;
     txn.tableDelete(SystemTable.QUOTA, prefix);
     return Optional.empty();
   }
