@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 /** A watch of all keys of the source, whose responses wait in a queue of bounded size. */
 final class WatchFeed
     implements ClientResponseObserver<WatchRequest, WatchResponse>, AutoCloseable {
-  private static final long MAX_QUEUED_BYTES = 2 << 20;
+  /** Once etcd has had to hold events back, it sends only about 10,000 revisions per second. */
+  private static final long MAX_QUEUED_BYTES = 8 << 20;
 
   /** What a parsed response takes besides its bytes. */
   private static final int RESPONSE_OVERHEAD_BYTES = 512;

@@ -17,13 +17,18 @@ import java.util.stream.IntStream;
 record QuotaRunner(Comparison comparison, int objects) {
   private static final int QUOTAS = 1000;
 
+  /** The difference is smaller than the drift of a machine, so the runs are short and many. */
+  private static final int PAIRS_FACTOR = 15;
+
+  private static final int PUTS_PER_RUN = 15_000;
+
   void run() throws IOException, InterruptedException {
     try (BenchCluster member =
             comparison.start(comparison.systems().getLast(), comparison.config().withMembers(1));
         MemberClient client = member.connect(0)) {
       ConsoleGrpc.ConsoleBlockingStub console = ConsoleGrpc.newBlockingStub(client.channel());
       comparison.warmUp(member, () -> addedPercent(member, console));
-      for (int pair = 0; pair < 3 * comparison.schedule().pairs(); pair++) {
+      for (int pair = 0; pair < PAIRS_FACTOR * comparison.schedule().pairs(); pair++) {
         add("CPU time that 1,000 quotas add to a put", "%", addedPercent(member, console));
       }
       var unused = new ApiRunner(comparison, objects).execute(member, "create");
@@ -64,9 +69,7 @@ record QuotaRunner(Comparison comparison, int objects) {
             ThroughputRunner.all(member));
     double before = member.usage().cpuSeconds();
     EtcdBenchmark.Report report =
-        comparison
-            .benchmark()
-            .run(puts, ThroughputRunner.MANY_CLIENTS, comparison.schedule().duration());
+        comparison.benchmark().run(puts, ThroughputRunner.MANY_CLIENTS, PUTS_PER_RUN);
     return (member.usage().cpuSeconds() - before) / (report.seconds() * report.requestsPerSecond());
   }
 

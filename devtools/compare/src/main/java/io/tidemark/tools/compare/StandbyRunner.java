@@ -1,5 +1,6 @@
 package io.tidemark.tools.compare;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
 import io.tidemark.api.tidemarkpb.PromoteStandbyRequest;
 import io.tidemark.tools.client.MemberClient;
@@ -34,11 +35,9 @@ record StandbyRunner(Comparison comparison, int objects) {
   private void follow(BenchCluster source, BenchCluster standby) throws InterruptedException {
     List<String> puts = ThroughputRunner.puts(ThroughputRunner.all(source), 256);
     Duration duration = comparison.schedule().duration().multipliedBy(5);
-    var unused = comparison.benchmark().run(puts, ThroughputRunner.MANY_CLIENTS, duration);
+    comparison.warmUp(standby, () -> List.of(puts, puts).forEach(load -> saturate(load, duration)));
     CompletableFuture<EtcdBenchmark.Report> load =
-        CompletableFuture.supplyAsync(
-            () -> comparison.benchmark().run(puts, ThroughputRunner.MANY_CLIENTS, duration),
-            Thread.ofVirtual()::start);
+        CompletableFuture.supplyAsync(() -> saturate(puts, duration), Thread.ofVirtual()::start);
     double longestLag = 0;
     try (MemberClient original = source.connect(0);
         MemberClient copy = standby.connect(0)) {
@@ -53,6 +52,11 @@ record StandbyRunner(Comparison comparison, int objects) {
     }
     add("Puts per second that saturate the source", "", load.join().requestsPerSecond());
     add("The longest lag meanwhile", "ms", 1000 * longestLag);
+  }
+
+  @CanIgnoreReturnValue
+  private EtcdBenchmark.Report saturate(List<String> puts, Duration duration) {
+    return comparison.benchmark().run(puts, ThroughputRunner.MANY_CLIENTS, duration);
   }
 
   private void promote(BenchCluster standby) {
