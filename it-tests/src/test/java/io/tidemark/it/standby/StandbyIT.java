@@ -129,6 +129,28 @@ final class StandbyIT {
     Standbys.assertEqualHistories(etcd.client(0), cluster.client(0), filled, filled + 2);
   }
 
+  /** Some revisions have several events, and the large ones come in fragments. */
+  @Test
+  void aBacklogOfSeveralWatchesArrivesInOrder() {
+    ProcessCluster etcd =
+        clusters.start(ClusterSpec.of(1, Product.ETCD).flags("--unsafe-no-fsync"));
+    ProcessCluster cluster = clusters.startEmbedded(Standbys.of(etcd, 1));
+    cluster.kill(0);
+    IntStream.range(0, 4500)
+        .parallel()
+        .forEach(i -> {
+          TxnRequest.Builder txn = TxnRequest.newBuilder();
+          for (int key = 0; key <= i % 3; key++) {
+            txn.addSuccess(Standbys.put(key + "/" + i % 50, "v".repeat(i % 1500), 0));
+          }
+          etcd.client(0).txn(txn.build()).orThrow();
+        });
+
+    cluster.restart(0);
+    assertEquals(0, cluster.metrics(0).get("tidemark_standby_snapshots_total"));
+    Standbys.assertEqualHistories(etcd.client(0), cluster.client(0), 1, 4501);
+  }
+
   @Tag("long")
   @Test
   void withoutItsSourceAStandbyKeepsItsLeasesAndIsPromotedOnlyByForce()

@@ -45,7 +45,7 @@ record RevisionFollower(LocalCluster local, SourceSnapshots snapshots) implement
     // no deletion of the compact revision, which etcd has lost before 3.5.16.
     RevisionBatcher batcher =
         new RevisionBatcher(revision, this::requireCopied, local.maxEventBytes());
-    try (WatchFeed feed = WatchFeed.open(source, revision)) {
+    try (WatchChain feed = new WatchChain(source, revision)) {
       while (true) {
         List<WatchResponse> responses = feed.take(IDLE_CHECK_INTERVAL);
         if (responses.isEmpty()) {

@@ -8,19 +8,26 @@ import io.tidemark.api.etcdserverpb.WatchCreateRequest;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.api.etcdserverpb.WatchRequest;
 import io.tidemark.api.etcdserverpb.WatchResponse;
+import io.tidemark.api.mvccpb.Event;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** A watch of all keys of the source, whose responses wait in a queue of bounded size. */
+/**
+ * A watch of all keys of the source, whose responses wait in a queue of bounded size. It can be
+ * told to end after a revision. Thread-safe.
+ */
 final class WatchFeed
     implements ClientResponseObserver<WatchRequest, WatchResponse>, AutoCloseable {
-  /** Once etcd has had to hold events back, it sends only about 10,000 revisions per second. */
   private static final long MAX_QUEUED_BYTES = 8 << 20;
+
+  /** The limit of a feed that has an end, of which there are many at a time. */
+  private static final long MAX_QUEUED_BYTES_WITH_END = 512 << 10;
 
   /** What a parsed response takes besides its bytes. */
   private static final int RESPONSE_OVERHEAD_BYTES = 512;
@@ -34,10 +41,37 @@ final class WatchFeed
   @GuardedBy("this")
   private @Nullable Status end;
 
+  @GuardedBy("this")
+  private boolean paused;
+
+  /** The revision of the newest event, and whether it may have more. */
+  @GuardedBy("this")
+  private long received;
+
+  @GuardedBy("this")
+  private boolean inFragment;
+
+  @GuardedBy("this")
+  private long lastRevision = Long.MAX_VALUE;
+
+  private final AtomicBoolean closed = new AtomicBoolean();
+  private final long startRevision;
+  private final long firstRevision;
   private volatile @Nullable ClientCallStreamObserver<WatchRequest> call;
 
-  static WatchFeed open(SourceConnection source, long startRevision) {
-    WatchFeed feed = new WatchFeed();
+  private WatchFeed(long startRevision, long firstRevision) {
+    this.startRevision = startRevision;
+    this.firstRevision = firstRevision;
+    this.received = firstRevision - 1;
+  }
+
+  /**
+   * Starts a watch.
+   *
+   * @param firstRevision earlier events are dropped
+   */
+  static WatchFeed open(SourceConnection source, long startRevision, long firstRevision) {
+    WatchFeed feed = new WatchFeed(startRevision, firstRevision);
     WatchCreateRequest.Builder create =
         WatchCreateRequest.newBuilder()
             .setKey(SourceConnection.ZERO)
@@ -50,24 +84,52 @@ final class WatchFeed
     return feed;
   }
 
+  /** Returns the revision up to which the feed has events, or gets them with its first response. */
+  synchronized long covered(int revisionsPerResponse) {
+    return Math.max(received, startRevision + revisionsPerResponse - 1);
+  }
+
+  /** Makes the feed end at {@link #covered}, and returns that revision. */
+  long end(int revisionsPerResponse) {
+    long last;
+    synchronized (this) {
+      last = covered(revisionsPerResponse);
+      lastRevision = last;
+    }
+    if (isComplete()) {
+      close();
+    }
+    return last;
+  }
+
+  private synchronized boolean isComplete() {
+    return received >= lastRevision && !inFragment;
+  }
+
+  /** Returns whether all events up to the end have been taken. */
+  synchronized boolean isExhausted() {
+    return isComplete() && responses.isEmpty();
+  }
+
   /** Returns the waiting responses, or none after the timeout. Throws if the stream has ended. */
   List<WatchResponse> take(Duration timeout) throws InterruptedException {
     List<WatchResponse> taken;
-    boolean paused;
+    boolean resume;
     synchronized (this) {
       long deadline = System.nanoTime() + timeout.toNanos();
       while (responses.isEmpty() && end == null && deadline - System.nanoTime() > 0) {
         TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
       }
-      if (responses.isEmpty() && end != null) {
+      if (responses.isEmpty() && end != null && !isComplete()) {
         throw end.asRuntimeException();
       }
       taken = List.copyOf(responses);
-      paused = queuedBytes >= MAX_QUEUED_BYTES;
+      resume = paused;
+      paused = false;
       responses.clear();
       queuedBytes = 0;
     }
-    if (paused) {
+    if (resume) {
       Objects.requireNonNull(call).request(1);
     }
     return taken;
@@ -83,14 +145,49 @@ final class WatchFeed
   public void onNext(WatchResponse response) {
     boolean hasRoom;
     synchronized (this) {
-      responses.add(response);
-      queuedBytes += RESPONSE_OVERHEAD_BYTES + response.getSerializedSize();
-      hasRoom = queuedBytes < MAX_QUEUED_BYTES;
+      if (isComplete()) {
+        return;
+      }
+      WatchResponse wanted = trim(response);
+      responses.add(wanted);
+      queuedBytes += RESPONSE_OVERHEAD_BYTES + wanted.getSerializedSize();
+      hasRoom =
+          queuedBytes
+              < (lastRevision == Long.MAX_VALUE ? MAX_QUEUED_BYTES : MAX_QUEUED_BYTES_WITH_END);
+      paused = !hasRoom;
       notifyAll();
     }
-    if (hasRoom) {
+    if (isComplete()) {
+      close();
+    } else if (hasRoom) {
       Objects.requireNonNull(call).request(1);
     }
+  }
+
+  /** Notes how far a response reaches, and leaves out the events that belong to other feeds. */
+  @GuardedBy("this")
+  private WatchResponse trim(WatchResponse response) {
+    List<Event> events = response.getEventsList();
+    if (events.isEmpty()) {
+      return response;
+    }
+    long newest = revision(events.getLast());
+    received = Math.max(received, newest);
+    inFragment = response.getFragment() && newest <= lastRevision;
+    if (revision(events.getFirst()) >= firstRevision && newest <= lastRevision) {
+      return response;
+    }
+    WatchResponse.Builder trimmed = response.toBuilder().clearEvents().setFragment(inFragment);
+    for (Event event : events) {
+      if (revision(event) >= firstRevision && revision(event) <= lastRevision) {
+        trimmed.addEvents(event);
+      }
+    }
+    return trimmed.build();
+  }
+
+  private static long revision(Event event) {
+    return event.getKv().getModRevision();
   }
 
   @Override
@@ -106,6 +203,8 @@ final class WatchFeed
 
   @Override
   public void close() {
-    Objects.requireNonNull(call).cancel("closed", null);
+    if (closed.compareAndSet(false, true)) {
+      Objects.requireNonNull(call).cancel("closed", null);
+    }
   }
 }
