@@ -26,8 +26,8 @@ final class WatchFeed
     implements ClientResponseObserver<WatchRequest, WatchResponse>, AutoCloseable {
   private static final long MAX_QUEUED_BYTES = 8 << 20;
 
-  /** The limit of a feed that has an end, of which there are many at a time. */
-  private static final long MAX_QUEUED_BYTES_WITH_END = 512 << 10;
+  /** The limit until the first {@link #take}, because many feeds may wait for their turn. */
+  private static final long MAX_WAITING_BYTES = 512 << 10;
 
   /** What a parsed response takes besides its bytes. */
   private static final int RESPONSE_OVERHEAD_BYTES = 512;
@@ -40,6 +40,9 @@ final class WatchFeed
 
   @GuardedBy("this")
   private @Nullable Status end;
+
+  @GuardedBy("this")
+  private long maxQueuedBytes = MAX_WAITING_BYTES;
 
   @GuardedBy("this")
   private boolean paused;
@@ -116,6 +119,7 @@ final class WatchFeed
     List<WatchResponse> taken;
     boolean resume;
     synchronized (this) {
+      maxQueuedBytes = MAX_QUEUED_BYTES;
       long deadline = System.nanoTime() + timeout.toNanos();
       while (responses.isEmpty() && end == null && deadline - System.nanoTime() > 0) {
         TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
@@ -151,9 +155,7 @@ final class WatchFeed
       WatchResponse wanted = trim(response);
       responses.add(wanted);
       queuedBytes += RESPONSE_OVERHEAD_BYTES + wanted.getSerializedSize();
-      hasRoom =
-          queuedBytes
-              < (lastRevision == Long.MAX_VALUE ? MAX_QUEUED_BYTES : MAX_QUEUED_BYTES_WITH_END);
+      hasRoom = queuedBytes < maxQueuedBytes;
       paused = !hasRoom;
       notifyAll();
     }
