@@ -31,6 +31,9 @@ markdown_extensions:
       # The anchors that code hosts make.
       slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}
   - pymdownx.highlight
+  - pymdownx.snippets:
+      base_path: !relative $config_dir
+      check_paths: true
   - pymdownx.superfences:
       custom_fences:
         - name: mermaid
@@ -65,6 +68,7 @@ nav:
       - guides/kubernetes.md
       - guides/tenants.md
       - guides/migrating-from-etcd.md
+      - guides/locks.md
       - guides/watch-options.md
       - guides/history.md
       - guides/console.md
@@ -82,6 +86,7 @@ nav:
           - operations/audit-log.md
           - operations/upgrading.md
       - Recover:
+          - operations/backup-and-restore.md
           - operations/continuous-backup.md
           - operations/standby.md
           - operations/disaster-recovery.md
@@ -89,6 +94,7 @@ nav:
   - Reference:
       - reference/configuration.md
       - reference/tidemarkctl.md
+      - reference/chart.md
       - reference/api.md
       - reference/metrics.md
       - reference/limits.md
