@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.api.etcdserverpb.AuthEnableRequest;
 import io.tidemark.api.etcdserverpb.AuthUserAddRequest;
@@ -16,8 +18,12 @@ import io.tidemark.api.etcdserverpb.LeaseTimeToLiveResponse;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.MoveLeaderRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.tidemarkpb.ListQuotasRequest;
 import io.tidemark.api.tidemarkpb.PromoteStandbyRequest;
 import io.tidemark.api.tidemarkpb.PromoteStandbyResponse;
+import io.tidemark.api.tidemarkpb.SetQuotaRequest;
+import io.tidemark.it.browser.Browser;
+import io.tidemark.it.browser.BrowserPage;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.tools.client.CallResult;
 import io.tidemark.tools.client.MemberClient;
@@ -29,6 +35,8 @@ import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.EtcdBinaries;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.Product;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -39,6 +47,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -127,6 +136,40 @@ final class StandbyIT {
     assertEquals(filled + 2, watch.awaitEvents(0, 2001).getLast().getKv().getModRevision());
     assertEquals(2, cluster.metrics(0).get("tidemark_standby_snapshots_total"));
     Standbys.assertEqualHistories(etcd.client(0), cluster.client(0), filled, filled + 2);
+  }
+
+  @Test
+  void theConsoleShowsTheLagAndTheQuotasOfAStandby(@TempDir Path directory) throws IOException {
+    assumeTrue(Browser.isInstalled(), "Chromium is not installed");
+    ProcessCluster etcd = startEtcd();
+    etcd.client(0).put("/a/key", "").orThrow();
+    ProcessCluster cluster = clusters.startEmbedded(Standbys.of(etcd, 1));
+    var unused =
+        Standbys.console(cluster.client(0))
+            .setQuota(
+                SetQuotaRequest.newBuilder()
+                    .setPrefix(ByteString.copyFromUtf8("/a/"))
+                    .setMaxKeys(5)
+                    .build());
+    Await.until(
+        "the count",
+        Standbys.TIMEOUT,
+        () ->
+            !Standbys.console(cluster.client(0))
+                .listQuotas(ListQuotasRequest.getDefaultInstance())
+                .getQuotas(0)
+                .getCounting());
+    try (Browser browser = Browser.start(directory);
+        BrowserPage page = browser.openPage(1360, 860)) {
+      String console = cluster.member(0).spec().clientUrl() + "/console/#/";
+      page.navigate(console + "members");
+      page.awaitText(
+          "[data-standby]", etcd.endpoint(0) + ": following, 0 revisions and 0.0 s behind");
+      page.navigate(console + "keys");
+      page.awaitText(".by-size", "");
+      var clicked = page.evaluate("document.querySelector('.by-size').click()");
+      page.awaitText(".quotas", "1 of 5");
+    }
   }
 
   /** Some revisions have several events, and the large ones come in fragments. */
