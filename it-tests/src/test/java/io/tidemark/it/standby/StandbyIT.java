@@ -172,6 +172,24 @@ final class StandbyIT {
     }
   }
 
+  @Test
+  void aNewLeaseIsNeverReportedAsEndedNorWithTheTtlOfAnEarlierOne() {
+    ProcessCluster etcd = startEtcd();
+    MemberClient source = etcd.client(0);
+    MemberClient standby = clusters.startEmbedded(Standbys.of(etcd, 1)).client(0);
+    LeaseTimeToLiveRequest ask = LeaseTimeToLiveRequest.newBuilder().setID(5).build();
+    assertEquals(-1, standby.lease().leaseTimeToLive(ask).getTTL());
+    var unused =
+        source.lease().leaseGrant(LeaseGrantRequest.newBuilder().setID(5).setTTL(100).build());
+    assertEquals(100, standby.lease().leaseTimeToLive(ask).getGrantedTTL());
+
+    var revoked = source.lease().leaseRevoke(LeaseRevokeRequest.newBuilder().setID(5).build());
+    unused = source.lease().leaseGrant(LeaseGrantRequest.newBuilder().setID(5).setTTL(900).build());
+    source.txn(TxnRequest.newBuilder().addSuccess(Standbys.put("held", "", 5)).build()).orThrow();
+    assertEquals(1, standby.get("held").orThrow().getCount());
+    assertEquals(900, standby.lease().leaseTimeToLive(ask).getGrantedTTL());
+  }
+
   /** Some revisions have several events, and the large ones come in fragments. */
   @Test
   void aBacklogOfSeveralWatchesArrivesInOrder() {

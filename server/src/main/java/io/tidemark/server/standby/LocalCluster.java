@@ -101,7 +101,8 @@ record LocalCluster(
     pause(time, () -> !standby().isActive());
   }
 
-  private CompletableFuture<Boolean> when(BooleanSupplier condition, Duration timeout) {
+  /** Returns a future that tells whether an applied entry has made a condition true in time. */
+  CompletableFuture<Boolean> when(BooleanSupplier condition, Duration timeout) {
     CompletableFuture<Boolean> met = new CompletableFuture<>();
     check(condition, met, timeout.toNanos());
     return met.completeOnTimeout(false, timeout.toNanos(), TimeUnit.NANOSECONDS);

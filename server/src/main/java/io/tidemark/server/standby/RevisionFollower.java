@@ -56,7 +56,7 @@ record RevisionFollower(LocalCluster local, SourceSnapshots snapshots) implement
           StandbyCommand.Follow.Builder follow =
               StandbyCommand.Follow.newBuilder()
                   .addAllEvents(batch)
-                  .addAllLeases(source.leases(unknownLeases(batch)));
+                  .addAllLeases(source.leases(attachedLeases(batch)));
           local.propose(StandbyCommand.newBuilder().setFollow(follow).setSequence(sequence++));
         }
         checkpoint.run();
@@ -68,11 +68,14 @@ record RevisionFollower(LocalCluster local, SourceSnapshots snapshots) implement
     }
   }
 
-  /** Without its lease, a key would never expire after a forced promotion. */
-  private Set<Long> unknownLeases(List<Event> events) {
+  /**
+   * After a forced promotion, a key would never expire without its lease, and at the wrong time if
+   * the ID of a known lease has been granted again.
+   */
+  private Set<Long> attachedLeases(List<Event> events) {
     return events.stream()
         .map(event -> event.getKv().getLease())
-        .filter(id -> id != 0 && local.store().leases().find(id) == null)
+        .filter(id -> id != 0)
         .collect(Collectors.toSet());
   }
 

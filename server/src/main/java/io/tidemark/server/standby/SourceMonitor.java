@@ -7,10 +7,12 @@ import io.tidemark.api.tidemarkpb.StandbyStatus;
 import io.tidemark.common.concurrent.Futures;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +30,7 @@ final class SourceMonitor implements Runnable {
   private final LagTracker lag = new LagTracker(System.nanoTime());
   private final Semaphore requested = new Semaphore(0);
   private volatile String error = "";
-  private @Nullable SourceConnection connection;
+  private volatile @Nullable SourceConnection connection;
 
   /** Completed by the first read that has not started yet; null if nobody waits for it. */
   @GuardedBy("this")
@@ -52,6 +54,33 @@ final class SourceMonitor implements Runnable {
       requested.release();
     }
     return next;
+  }
+
+  /**
+   * Like {@link #readBarrier}, for a lease, which must not be reported as ended before it has
+   * arrived. The future is empty once this member has it, or if the source lacks it too.
+   */
+  CompletableFuture<Optional<Status>> leaseBarrier(long id) {
+    return CompletableFuture.supplyAsync(() -> awaitLease(id), Thread.ofVirtual()::start);
+  }
+
+  private Optional<Status> awaitLease(long id) {
+    BooleanSupplier arrived = () -> local.store().leases().find(id) != null;
+    if (arrived.getAsBoolean()) {
+      return Optional.empty();
+    }
+    SourceConnection current = connection;
+    if (current == null) {
+      return failure(error);
+    }
+    try {
+      boolean settled =
+          current.leases(List.of(id)).getFirst().getTTL() == 0
+              || LocalCluster.await(local.when(arrived, READ_TIMEOUT));
+      return settled ? Optional.empty() : failure("it lags too far");
+    } catch (StatusRuntimeException e) {
+      return failure(StandbyException.describe(e));
+    }
   }
 
   /** Returns a status with the lag, and with the error if the source does not respond. */
@@ -104,15 +133,17 @@ final class SourceMonitor implements Runnable {
 
   private long readRevision() throws IOException {
     local.requireNoObstacle();
-    if (connection != null) {
+    SourceConnection current = connection;
+    if (current != null) {
       try {
-        return connection.revision();
+        return current.revision();
       } catch (StatusRuntimeException e) {
-        disconnect(); // another member, or a new token, may do
+        disconnect(); // another member may respond
       }
     }
-    connection = source.connect();
-    return connection.revision();
+    current = source.connect();
+    connection = current;
+    return current.revision();
   }
 
   private Optional<Status> failure(String cause) {
@@ -124,8 +155,9 @@ final class SourceMonitor implements Runnable {
   }
 
   private void disconnect() {
-    if (connection != null) {
-      connection.close();
+    SourceConnection current = connection;
+    if (current != null) {
+      current.close();
       connection = null;
     }
   }

@@ -3,8 +3,10 @@ package io.tidemark.server.standby;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import io.grpc.Metadata;
+import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.LeaseGrpc;
+import io.tidemark.api.etcdserverpb.LeaseTimeToLiveRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.SnapshotRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
@@ -17,8 +19,10 @@ import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.statemachine.request.AdmissionValidator;
 import io.tidemark.statemachine.standby.Standby;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -50,14 +54,24 @@ record StandbyGate(LocalCluster local, SourceMonitor monitor, AdmissionValidator
         && (isLinearizable(request) || request instanceof SnapshotRequest)) {
       responder.fail(EtcdError.STANDBY_LOADING);
     } else if (isLinearizable(request)) {
-      Executor eventLoop = CallAttributes.eventLoop(responder.attributes());
-      responder.after(
-          monitor.readBarrier().thenApplyAsync(Function.identity(), eventLoop),
-          failure ->
-              failure.ifPresentOrElse(responder::fail, () -> next.handle(request, responder)));
+      responder.after(monitor.readBarrier(), proceed(request, responder, next));
+    } else if (request instanceof LeaseTimeToLiveRequest lease) {
+      responder.startOperation(
+          () -> monitor.leaseBarrier(lease.getID()), proceed(request, responder, next));
     } else {
       next.handle(request, responder);
     }
+  }
+
+  /** Returns the action that follows a barrier. */
+  private static <ReqT extends Message> Consumer<Optional<Status>> proceed(
+      ReqT request, Responder responder, RequestHandler<ReqT> next) {
+    Executor eventLoop = CallAttributes.eventLoop(responder.attributes());
+    return outcome ->
+        responder.after(
+            CompletableFuture.supplyAsync(() -> outcome, eventLoop),
+            failure ->
+                failure.ifPresentOrElse(responder::fail, () -> next.handle(request, responder)));
   }
 
   private boolean isWrite(String method, Message request) {
