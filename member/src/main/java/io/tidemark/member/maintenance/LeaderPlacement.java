@@ -10,7 +10,7 @@ import java.util.OptionalLong;
 
 /**
  * Decides when the leader hands over to a voter of higher priority. Every member notes which voters
- * have lost their leadership, so whoever leads next does not hand it straight back.
+ * have lost their leadership, so the next leader does not hand it straight back.
  *
  * <p>Has no thread or clock; times are in nanoseconds. Not thread-safe.
  */

@@ -42,7 +42,9 @@ public record Standby(StandbyState row) {
     return row.getPhase() == Phase.FOLLOWING || isLoading();
   }
 
-  /** Returns whether the keys are on their way to a snapshot, and in no state of the source. */
+  /**
+   * Returns whether a snapshot is being written, so that the keys are in no state of the source.
+   */
   public boolean isLoading() {
     return row.getPhase() == Phase.LOADING;
   }

@@ -53,7 +53,7 @@ final class FlagCheck {
           ? List.of()
           : words.getAsJsonArray().asList().stream().skip(1).map(JsonElement::getAsString).toList();
     } catch (JsonParseException | IllegalStateException | UnsupportedOperationException e) {
-      return List.of(); // a proxy has answered in place of the member
+      return List.of(); // the response is that of a proxy
     }
   }
 

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
 import io.tidemark.api.tidemarkpb.PromoteStandbyRequest;
 import io.tidemark.tools.client.MemberClient;
+import io.tidemark.tools.process.Await;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -12,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** Measures a standby of one member, with a budget of 1 GiB, whose source is one etcd. Blocks. */
 record StandbyRunner(Comparison comparison, int objects) {
-  private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(10);
+  private static final Duration LAG_TIMEOUT = Duration.ofMinutes(10);
 
   void run() throws IOException, InterruptedException {
     BenchClusterConfig config = comparison.config().withMembers(1);
@@ -32,7 +33,7 @@ record StandbyRunner(Comparison comparison, int objects) {
     }
   }
 
-  private void follow(BenchCluster source, BenchCluster standby) throws InterruptedException {
+  private void follow(BenchCluster source, BenchCluster standby) {
     List<String> puts = ThroughputRunner.puts(ThroughputRunner.all(source), 256);
     Duration duration = comparison.schedule().duration().multipliedBy(5);
     comparison.warmUp(standby, () -> List.of(puts, puts).forEach(load -> saturate(load, duration)));
@@ -44,9 +45,7 @@ record StandbyRunner(Comparison comparison, int objects) {
       while (!load.isDone()) {
         long revision = revision(original);
         long startNanos = System.nanoTime();
-        do {
-          Thread.sleep(SAMPLE_INTERVAL);
-        } while (revision(copy) < revision);
+        Await.until("the standby", LAG_TIMEOUT, () -> revision(copy) >= revision);
         longestLag = Math.max(longestLag, secondsSince(startNanos));
       }
     }
