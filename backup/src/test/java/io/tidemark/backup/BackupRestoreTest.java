@@ -136,7 +136,8 @@ class BackupRestoreTest {
 
   @Test
   void quotasReturnAtTheirLevelAndAreCountedAgain() throws IOException {
-    PrefixQuota quota = new PrefixQuota(utf8("a/"), 1000, 10, new QuotaUsage(1, 2, 3, 4), 5, 6, 7);
+    PrefixQuota quota =
+        new PrefixQuota(utf8("a/"), 1000, 10, new QuotaUsage(1, 2, 3, 4), 5, 6, 7, 8);
     try (MvccStore store = open(directory.resolve("a"))) {
       applyCommand(
           store, batch -> batch.tablePut(SystemTable.QUOTA, quota.prefix(), quota.encode()));

@@ -53,12 +53,12 @@ final class ApplyCorpusQuotas {
         write("a/2", "v".repeat(99_608)),
         write("a/3", ""));
     log.entry(
-        "an update may grow by 4 KiB, and take half of the headroom that is left",
+        "an update may grow by 4 KiB, and take half of the headroom, which grows to four times its size",
         List.of(PREFIX_BYTES_EXCEEDED, OK, PREFIX_BYTES_EXCEEDED, OK),
         write("a/1", "v".repeat(4097)),
         write("a/1", "v".repeat(4096)),
-        write("a/1", "v".repeat(1409)),
-        write("a/1", "v".repeat(1408)));
+        write("a/1", "v".repeat(3059)),
+        write("a/1", "v".repeat(3058)));
     log.accept(
         "delete and compact", remove(delete("a/2")), Command.of(m -> m.setCompact(compact(8))));
     log.reject("the room returns with the count", PREFIX_BYTES_EXCEEDED, write("a/2", ""));

@@ -27,6 +27,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests which writes a quota admits. {@link QuotaModelTest} tests how it counts them. */
 final class QuotaApplyTest {
@@ -120,6 +122,25 @@ final class QuotaApplyTest {
     assertEquals(List.of(1L, 47L, 31L), updates);
     assertTrue(admits("/a/pod", 3100) && admits("/a/pod", 3200));
     assertTrue(quota().usage().bytes() <= LIMIT + quota().headroomBytes());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {20_000, 25_000, 50_000, 200_000, 450_000})
+  void anObjectOfAnySizeGetsAnUpdateBesideAKeyThatChurns(int size) {
+    assertTrue(admits("/a/busy", size) && admits("/a/object", size) && admits("/a/lease", 500));
+    fill();
+    long updates = IntStream.range(0, 100).takeWhile(_ -> admits("/a/busy", size)).count();
+
+    assertEquals(1, updates);
+    assertTrue(admits("/a/object", size + 100) && admits("/a/lease", 500));
+    long headroom = Math.max(LIMIT / 10, 4 * (size + 100 + 66));
+    assertEquals(headroom, quota().headroomBytes());
+    assertTrue(quota().usage().bytes() <= LIMIT + headroom);
+
+    fixture.compact(fixture.delete(delete("/a/fill")).getHeader().getRevision());
+    fixture.apply(count(fixture.store()));
+    assertTrue(admits("/a/new", 0));
+    assertEquals(LIMIT / 10, quota().headroomBytes());
   }
 
   @Test

@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
  * @param generation the index of the entry that created the quota or last corrected its usage
  * @param countedAt the compact revision at the last count, or {@link #UNCOUNTED}
  * @param admittedAt the last revision with a put that needed no headroom
+ * @param largestUpdate the size of the largest put since then
  */
 public record PrefixQuota(
     ByteString prefix,
@@ -20,7 +21,8 @@ public record PrefixQuota(
     QuotaUsage usage,
     long generation,
     long countedAt,
-    long admittedAt) {
+    long admittedAt,
+    long largestUpdate) {
   /** Below every compact revision. */
   static final long UNCOUNTED = Long.MIN_VALUE;
 
@@ -29,7 +31,10 @@ public record PrefixQuota(
   /** No sum of a limit, its headroom and a write can overflow. */
   private static final long MAX_LIMIT = 1L << 60;
 
-  private static final int ROW_BYTES = 9 * Long.BYTES;
+  private static final int ROW_BYTES = 10 * Long.BYTES;
+
+  /** One key can take half of the headroom, and the next one half of the rest. */
+  private static final int UPDATES_IN_HEADROOM = 4;
 
   /**
    * Reads a row.
@@ -47,6 +52,7 @@ public record PrefixQuota(
             in.getLong(),
             in.getLong(),
             new QuotaUsage(in.getLong(), in.getLong(), in.getLong(), in.getLong()),
+            in.getLong(),
             in.getLong(),
             in.getLong(),
             in.getLong());
@@ -69,12 +75,18 @@ public record PrefixQuota(
             .putLong(generation)
             .putLong(countedAt)
             .putLong(admittedAt)
+            .putLong(largestUpdate)
             .array());
   }
 
   /** Returns how far updates may take the usage above the limit. */
   public long headroomBytes() {
-    return maxBytes / 10;
+    return headroomBytesWith(0);
+  }
+
+  /** Returns the headroom once it has taken an update. A tenth of a small quota may hold none. */
+  long headroomBytesWith(long updateBytes) {
+    return Math.max(maxBytes / 10, UPDATES_IN_HEADROOM * Math.max(largestUpdate, updateBytes));
   }
 
   /** Returns whether the usage includes what the prefix held when it got its quota. */
@@ -87,7 +99,7 @@ public record PrefixQuota(
    * along without updating it.
    */
   public PrefixQuota restored() {
-    return new PrefixQuota(prefix, maxBytes, maxKeys, usage, 0, UNCOUNTED, 0);
+    return new PrefixQuota(prefix, maxBytes, maxKeys, usage, 0, UNCOUNTED, 0, largestUpdate);
   }
 
   boolean isValid() {
@@ -95,7 +107,9 @@ public record PrefixQuota(
         && prefix.size() <= MAX_PREFIX_BYTES
         && Math.min(maxBytes, maxKeys) >= 0
         && Math.max(maxBytes, maxKeys) > 0
-        && Math.max(maxBytes, maxKeys) <= MAX_LIMIT;
+        && Math.max(maxBytes, maxKeys) <= MAX_LIMIT
+        && largestUpdate >= 0
+        && largestUpdate <= Integer.MAX_VALUE;
   }
 
   boolean hasRoomFor(long bytes) {
@@ -103,18 +117,33 @@ public record PrefixQuota(
   }
 
   PrefixQuota withLimits(long bytes, long keys) {
-    return new PrefixQuota(prefix, bytes, keys, usage, generation, countedAt, admittedAt);
+    return new PrefixQuota(
+        prefix, bytes, keys, usage, generation, countedAt, admittedAt, largestUpdate);
   }
 
   /** Returns the quota after a put or a deletion in a revision. */
   PrefixQuota changedBy(QuotaUsage change, long revision) {
-    long admitted = change.bytes() > 0 && hasRoomFor(change.bytes()) ? revision : admittedAt;
+    boolean hadRoom = change.bytes() > 0 && hasRoomFor(change.bytes());
     return new PrefixQuota(
-        prefix, maxBytes, maxKeys, usage.plus(change), generation, countedAt, admitted);
+        prefix,
+        maxBytes,
+        maxKeys,
+        usage.plus(change),
+        generation,
+        countedAt,
+        hadRoom ? revision : admittedAt,
+        hadRoom ? 0 : Math.max(largestUpdate, change.bytes()));
   }
 
   PrefixQuota correctedBy(QuotaUsage correction, long index, long compactRevision) {
     return new PrefixQuota(
-        prefix, maxBytes, maxKeys, usage.plus(correction), index, compactRevision, admittedAt);
+        prefix,
+        maxBytes,
+        maxKeys,
+        usage.plus(correction),
+        index,
+        compactRevision,
+        admittedAt,
+        largestUpdate);
   }
 }

@@ -96,7 +96,8 @@ public final class QuotaCheck {
   }
 
   private boolean fitsHeadroom(PrefixQuota quota, List<Put> updates) {
-    long share = (quota.maxBytes() + quota.headroomBytes() - quota.usage().bytes()) / 2;
+    long largest = updates.stream().mapToLong(update -> update.change().bytes()).max().orElse(0);
+    long share = (quota.maxBytes() + quota.headroomBytesWith(largest) - quota.usage().bytes()) / 2;
     long since = Math.max(quota.admittedAt(), txn.compactRevision());
     for (Put update : updates) {
       share -= update.change().bytes() * (1 + txn.putsAfter(update.key(), since));

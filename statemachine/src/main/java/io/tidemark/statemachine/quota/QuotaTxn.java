@@ -95,7 +95,7 @@ public final class QuotaTxn {
         slot != null
             ? current(slot)
             : new PrefixQuota(
-                prefix, 0, 0, QuotaUsage.NONE, index, PrefixQuota.UNCOUNTED, txn.revision());
+                prefix, 0, 0, QuotaUsage.NONE, index, PrefixQuota.UNCOUNTED, txn.revision(), 0);
     PrefixQuota after =
         before.withLimits(
             request.hasMaxBytes() ? request.getMaxBytes() : before.maxBytes(),
