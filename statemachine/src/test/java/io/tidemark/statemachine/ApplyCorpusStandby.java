@@ -49,9 +49,13 @@ final class ApplyCorpusStandby {
                 .addStale(put("c", 5, 1).getKv())
                 .addEvents(put("d", 9, 1))));
     log.accept("finish", load(5, Load.newBuilder().setRevision(9).setCompactRevision(8)));
+    log.accept("hide the store again", load(6, Load.newBuilder()));
+    log.reject("a load that may go on", STANDBY_CHANGED, promote(0, 100));
     log.accept("halt", step(StandbyCommand.newBuilder().setHalt("why")));
     log.reject("a halted standby needs force", STANDBY_CHANGED, promote(9, 0));
-    log.accept("force", promote(0, 100), PUT);
+    log.accept("undo", load(8, Load.newBuilder().addEvents(put("c", 11, 2))));
+    log.accept(
+        "force", step(promote(0, 100).toMessage().getStandby().toBuilder().setSequence(9)), PUT);
   }
 
   private static Command users(long revision, String name) {

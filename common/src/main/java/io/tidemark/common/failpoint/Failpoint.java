@@ -101,6 +101,9 @@ public enum Failpoint {
    */
   DEFRAG_FAIL("defragdbFail"),
 
+  /** Before a standby proposes a part of a snapshot of its source. */
+  BEFORE_LOAD_PART("standbyBeforeLoadPart"),
+
   /** In the promotion of a standby, after the writes of the source have been stopped. */
   AFTER_FENCE_SOURCE("standbyAfterFence"),
 

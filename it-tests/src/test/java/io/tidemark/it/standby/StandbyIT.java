@@ -17,11 +17,15 @@ import io.tidemark.api.etcdserverpb.LeaseTimeToLiveRequest;
 import io.tidemark.api.etcdserverpb.LeaseTimeToLiveResponse;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.api.etcdserverpb.MoveLeaderRequest;
+import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.etcdserverpb.TxnRequest;
+import io.tidemark.api.mvccpb.KeyValue;
+import io.tidemark.api.tidemarkpb.ConsoleGrpc;
 import io.tidemark.api.tidemarkpb.ListQuotasRequest;
 import io.tidemark.api.tidemarkpb.PromoteStandbyRequest;
 import io.tidemark.api.tidemarkpb.PromoteStandbyResponse;
 import io.tidemark.api.tidemarkpb.SetQuotaRequest;
+import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.it.browser.Browser;
 import io.tidemark.it.browser.BrowserPage;
 import io.tidemark.it.support.ClustersExtension;
@@ -40,7 +44,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -247,6 +253,73 @@ final class StandbyIT {
         "the expiry", Standbys.TIMEOUT, () -> standby.get("held").orThrow().getCount() == 0);
   }
 
+  /**
+   * The load has put, replaced and deleted keys, and the first attempt to undo it is killed too.
+   */
+  @Tag("long")
+  @Test
+  void aStandbyThatLosesItsSourceInTheMiddleOfALoadIsPromotedWithItsEarlierKeys() {
+    ProcessCluster etcd = startEtcd();
+    MemberClient source = etcd.client(0);
+    Standbys.fill(source, "old/");
+    source.put("changed", "before").orThrow();
+    RangeResponse before = source.range(Standbys.everything().build()).orThrow();
+    ProcessCluster cluster = clusters.startEmbedded(Standbys.of(etcd, 1));
+    cluster.kill(0);
+    source.put("changed", "after").orThrow();
+    source.delete(Standbys.deletePrefix("old/")).orThrow();
+    Standbys.fill(source, "new/");
+    source.compact(source.put("last", "").orThrow().getHeader().getRevision()).orThrow();
+
+    killAtPart(8, cluster, () -> cluster.member(0).start());
+    etcd.kill(0);
+    PromoteStandbyRequest force = PromoteStandbyRequest.newBuilder().setForce(true).build();
+    MemberClient standby = restartWithoutReading(cluster);
+    killAtPart(
+        3,
+        cluster,
+        () -> {
+          var unused = ConsoleGrpc.newFutureStub(standby.channel()).promoteStandby(force);
+        });
+    assertEquals(
+        before.getHeader().getRevision(),
+        Standbys.console(restartWithoutReading(cluster)).promoteStandby(force).getRevision());
+
+    RangeResponse after = standby.range(Standbys.everything().build()).orThrow();
+    assertEquals(withoutModRevisions(before), withoutModRevisions(after));
+    assertEquals(before.getCount(), after.getCount());
+  }
+
+  private static void killAtPart(int part, ProcessCluster cluster, Runnable start) {
+    AtomicInteger parts = new AtomicInteger();
+    CompletableFuture<Void> killed = new CompletableFuture<>();
+    Failpoint.BEFORE_LOAD_PART.enable(() -> {
+      if (parts.incrementAndGet() == part) {
+        killed.join();
+        throw new IllegalStateException("killed");
+      }
+    });
+    try {
+      start.run();
+      Await.until("part " + part, Standbys.TIMEOUT, () -> parts.get() == part);
+      cluster.kill(0);
+    } finally {
+      killed.complete(null);
+      Failpoint.BEFORE_LOAD_PART.disable();
+    }
+  }
+
+  private static List<KeyValue> withoutModRevisions(RangeResponse read) {
+    return read.getKvsList().stream().map(kv -> kv.toBuilder().clearModRevision().build()).toList();
+  }
+
+  private static MemberClient restartWithoutReading(ProcessCluster cluster) {
+    cluster.member(0).start();
+    cluster.member(0).awaitReadyLine(Standbys.TIMEOUT);
+    cluster.client(0).resetConnectBackoff();
+    return cluster.client(0);
+  }
+
   /** The source is wiped, and then has fewer revisions than the standby, as many, or more. */
   @ParameterizedTest
   @ValueSource(ints = {1, 3, 40})
@@ -298,10 +371,7 @@ final class StandbyIT {
   }
 
   private static MemberClient restartUntilHalted(ProcessCluster cluster) {
-    cluster.member(0).start();
-    cluster.member(0).awaitReadyLine(Standbys.TIMEOUT);
-    MemberClient standby = cluster.client(0);
-    standby.resetConnectBackoff();
+    MemberClient standby = restartWithoutReading(cluster);
     Await.until(
         "the halt", Standbys.TIMEOUT, () -> Standbys.status(standby).getState().equals("halted"));
     return standby;

@@ -41,19 +41,28 @@ record LocalCluster(
 
   /** Returns why the standby does not follow its source, unless that is the source's fault. */
   Optional<String> obstacle() {
-    if (store.alarms().isActive(AlarmType.CORRUPT)) {
-      return Optional.of(
-          "the standby itself has a CORRUPT alarm; if that is the fence of a rehearsal, run `alarm disarm` on the standby");
-    }
-    return Optional.of(standby().row().getHaltReason()).filter(reason -> !reason.isEmpty());
+    return alarm()
+        .or(() -> Optional.of(standby().row().getHaltReason()).filter(text -> !text.isEmpty()));
+  }
+
+  private Optional<String> alarm() {
+    return store.alarms().isActive(AlarmType.CORRUPT)
+        ? Optional.of(
+            "the standby itself has a CORRUPT alarm; if that is the fence of a rehearsal, run `alarm disarm` on the standby")
+        : Optional.empty();
   }
 
   /** Throws the {@link #obstacle}, if there is one. */
   void requireNoObstacle() {
-    Optional<String> obstacle = obstacle();
-    if (obstacle.isPresent()) {
-      throw new StandbyException(obstacle.get());
-    }
+    obstacle().ifPresent(LocalCluster::refuse);
+  }
+
+  void requireNoAlarm() {
+    alarm().ifPresent(LocalCluster::refuse);
+  }
+
+  private static void refuse(String reason) {
+    throw new StandbyException(reason);
   }
 
   /** Proposes a command. The future fails unless the command has succeeded. */
@@ -86,7 +95,11 @@ record LocalCluster(
    * or has been promoted.
    */
   CompletableFuture<Boolean> whenReached(long revision, Duration timeout) {
-    return when(() -> completeRevision() >= revision || !standby().isActive(), timeout);
+    return when(() -> hasReached(revision), timeout);
+  }
+
+  private boolean hasReached(long revision) {
+    return completeRevision() >= revision || !standby().isActive();
   }
 
   /** Blocks for a time, or until an applied entry has made a condition true. */
@@ -125,16 +138,28 @@ record LocalCluster(
 
   /** Blocks until this member has reached a revision of the source, as long as it advances. */
   void awaitRevision(long revision) {
+    if (!awaitWhileAdvancing(() -> hasReached(revision))) {
+      throw new StandbyException(
+          "the standby stays at revision %d, and the source is at %d; see `standby status`"
+              .formatted(store.revision(), revision));
+    }
+  }
+
+  /** Blocks while a load advances, and returns whether the store is complete. */
+  boolean awaitEndOfLoad() {
+    return awaitWhileAdvancing(() -> !standby().isLoading() || standby().isHalted())
+        && !standby().isLoading();
+  }
+
+  private boolean awaitWhileAdvancing(BooleanSupplier condition) {
     long sequence;
     do {
       sequence = standby().row().getSequence();
-      if (await(whenReached(revision, PROGRESS_TIMEOUT))) {
-        return;
+      if (await(when(condition, PROGRESS_TIMEOUT))) {
+        return true;
       }
     } while (standby().row().getSequence() > sequence);
-    throw new StandbyException(
-        "the standby stays at revision %d, and the source is at %d; see `standby status`"
-            .formatted(store.revision(), revision));
+    return false;
   }
 
   /** Blocks for a result. An interrupt cancels the wait, and stays set. */

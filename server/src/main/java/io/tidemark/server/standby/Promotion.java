@@ -1,7 +1,6 @@
 package io.tidemark.server.standby;
 
 import io.grpc.StatusRuntimeException;
-import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.api.logpb.StandbyCommand;
 import io.tidemark.api.tidemarkpb.PromoteStandbyResponse;
 import io.tidemark.api.tidemarkpb.VerifyStandbyResponse;
@@ -102,7 +101,9 @@ record Promotion(LocalCluster local, Source source, SourceSnapshots snapshots, l
       throw new StandbyException("the alarm of the source was disarmed during the promotion");
     }
     Failpoint.BEFORE_PROMOTE_STANDBY.hit();
-    propose(StandbyCommand.Promote.newBuilder().setRevision(revision));
+    propose(
+        StandbyCommand.newBuilder()
+            .setPromote(StandbyCommand.Promote.newBuilder().setRevision(revision)));
     return PromoteStandbyResponse.newBuilder()
         .setRevision(revision)
         .setFenced(true)
@@ -116,23 +117,36 @@ record Promotion(LocalCluster local, Source source, SourceSnapshots snapshots, l
    * @param bump the amount of the bump, or 0 to take the revision from the clock
    */
   PromoteStandbyResponse.Builder force(long sourceRevision, long bump) throws IOException {
-    if (local.standby().isLoading()) {
+    if (local.standby().row().getLoadedIndex() == 0) {
       throw new StandbyException(
-          "the standby is loading a snapshot of its source, so its keys are incomplete; wait if `standby status` shows no error, or else restore a backup");
+          "the standby has not finished its first load, so it has no state of the source; wait if `standby status` shows no error, or else restore a backup");
     }
-    if (local.store().alarms().isActive(AlarmType.CORRUPT)) {
-      local.requireNoObstacle();
-    }
+    local.requireNoAlarm();
     long now = System.currentTimeMillis();
     long highest = Math.max(sourceRevision, local.store().revision());
     if (bump == 0) {
       ClockBump.requireClock(highest, now, "give --bump-revision " + ClockBump.MARGIN);
     }
     boolean fenced = !local.standby().isHalted() && tryToFence();
-    long revision = local.store().revision();
+    StandbyCommand.Builder command = StandbyCommand.newBuilder();
+    long revision;
+    if (local.awaitEndOfLoad()) {
+      revision = local.store().revision();
+    } else {
+      revision = local.standby().row().getCompleteRevision();
+      if (!local.standby().isHalted()) {
+        local.propose(
+            StandbyCommand.newBuilder()
+                .setHalt(
+                    "a forced promotion has abandoned a load; repeat `standby promote --force`"));
+      }
+      command.setSequence(LoadUndo.run(local));
+    }
     long target =
-        bump == 0 ? ClockBump.revisionAt(now) : Math.addExact(Math.max(highest, revision), bump);
-    propose(StandbyCommand.Promote.newBuilder().setBumpTo(target));
+        bump == 0
+            ? ClockBump.revisionAt(now)
+            : Math.addExact(Math.max(highest, local.store().revision()), bump);
+    propose(command.setPromote(StandbyCommand.Promote.newBuilder().setBumpTo(target)));
     return PromoteStandbyResponse.newBuilder().setRevision(revision).setFenced(fenced);
   }
 
@@ -164,8 +178,8 @@ record Promotion(LocalCluster local, Source source, SourceSnapshots snapshots, l
     return false;
   }
 
-  private void propose(StandbyCommand.Promote.Builder promote) {
-    local.propose(StandbyCommand.newBuilder().setPromote(promote));
+  private void propose(StandbyCommand.Builder promote) {
+    local.propose(promote);
     LOG.atInfo().addKeyValue("revision", local.store().revision()).log("promoted the standby");
   }
 }

@@ -1,16 +1,12 @@
 package io.tidemark.server.standby;
 
-import com.google.protobuf.MessageLite;
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.api.logpb.StandbyCommand;
 import io.tidemark.api.mvccpb.Event;
-import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.backup.SnapshotContents;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.rpc.RpcStatus;
 import io.tidemark.statemachine.standby.Standby;
 import java.io.IOException;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,11 +19,8 @@ final class SnapshotLoader {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotLoader.class);
 
   private final LocalCluster local;
-  private final Runnable checkpoint;
-  private StandbyCommand.Load.Builder part = StandbyCommand.Load.newBuilder();
-  private long partBytes;
-  private long sequence;
-  private CompletableFuture<?> inFlight = CompletableFuture.completedFuture(true);
+  private final long sequence;
+  private final LoadWriter writer;
 
   /** Obtains a snapshot that is at least as new as the store. */
   interface Download {
@@ -41,11 +34,11 @@ final class SnapshotLoader {
    */
   SnapshotLoader(LocalCluster local, Runnable checkpoint) {
     this.local = local;
-    this.checkpoint = checkpoint;
+    this.sequence = local.standby().row().getSequence();
+    this.writer = new LoadWriter(local, sequence, checkpoint);
   }
 
   void load(Download download) throws IOException {
-    sequence = local.standby().row().getSequence();
     try (SnapshotContents snapshot = download.run()) {
       long next;
       try (ReadView view = local.store().view()) {
@@ -57,10 +50,7 @@ final class SnapshotLoader {
         begin(snapshot, view, standby, next);
       }
       snapshot.forEachEvent(next + 1, Long.MAX_VALUE, this::add);
-      flush();
-      part.setRevision(snapshot.revision()).setCompactRevision(snapshot.compactRevision());
-      send();
-      LocalCluster.await(inFlight);
+      writer.finish(snapshot.revision(), snapshot.compactRevision());
       LOG.atInfo()
           .addKeyValue("revision", snapshot.revision())
           .log("loaded a snapshot of the source");
@@ -84,7 +74,7 @@ final class SnapshotLoader {
     reconciler.copyUsers(snapshot);
     reconciler.copyLeases(snapshot);
     if (!standby.isLoading()) {
-      send();
+      writer.begin();
     }
     snapshot.forEachEvent(
         next,
@@ -94,9 +84,9 @@ final class SnapshotLoader {
             add(event, sub);
           }
         });
-    flush(); // a key that this revision changes is not stale
+    var unused = writer.flush(); // a key that this revision changes is not stale
     if (hasStaleKeys.get()) {
-      HistoryComparison.forEachStaleKey(view, next, snapshot, this::addStale);
+      HistoryComparison.forEachStaleKey(view, next, snapshot, writer::addStale);
     }
   }
 
@@ -113,35 +103,6 @@ final class SnapshotLoader {
 
   private void add(Event event, int sub) {
     requireFits(event);
-    part.addEvents(event).setNextSourceSub(sub + 1);
-    onAdded(event);
-  }
-
-  private void addStale(KeyValue key) {
-    part.addStale(key);
-    onAdded(key);
-  }
-
-  private void onAdded(MessageLite change) {
-    partBytes += change.getSerializedSize();
-    if (partBytes >= RevisionBatcher.BATCH_BYTES
-        || part.getEventsCount() + part.getStaleCount() >= RevisionBatcher.BATCH_EVENTS) {
-      send();
-    }
-  }
-
-  private void flush() {
-    if (partBytes > 0) {
-      send();
-    }
-  }
-
-  /** The next part is read while this one is in flight. */
-  private void send() {
-    LocalCluster.await(inFlight);
-    checkpoint.run();
-    inFlight = local.submit(StandbyCommand.newBuilder().setLoad(part).setSequence(sequence++));
-    part = StandbyCommand.Load.newBuilder();
-    partBytes = 0;
+    writer.add(event, sub);
   }
 }

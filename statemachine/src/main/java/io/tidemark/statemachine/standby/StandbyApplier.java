@@ -52,8 +52,11 @@ public final class StandbyApplier {
     if (!state.isActive()) {
       return Optional.of(EtcdError.NOT_STANDBY);
     }
-    boolean copiesRevisions = command.hasFollow() || command.hasLoad();
-    if ((state.isHalted() && !command.hasPromote())
+    boolean endsLoad = state.isLoading() && command.hasPromote();
+    boolean copiesRevisions = command.hasFollow() || command.hasLoad() || endsLoad;
+    boolean undoesLoad =
+        state.isLoading() && command.hasLoad() && command.getLoad().getRevision() == 0;
+    if ((state.isHalted() && !command.hasPromote() && !undoesLoad)
         || (copiesRevisions && command.getSequence() != state.row().getSequence())) {
       return CHANGED;
     }
@@ -64,7 +67,7 @@ public final class StandbyApplier {
       case LEASES -> copyLeases(command.getLeases());
       case AUTH -> auth.replace(command.getAuth()) ? Optional.empty() : CHANGED;
       case COMPACT -> compact(command.getCompact());
-      case HALT -> store(state.row().toBuilder().setHaltReason(command.getHalt()));
+      case HALT -> store(next().setHaltReason(command.getHalt()));
       case PROMOTE -> promote(command.getPromote());
       case STEP_NOT_SET -> CHANGED;
     };
@@ -123,7 +126,10 @@ public final class StandbyApplier {
   private Optional<EtcdError> load(StandbyCommand.Load load) {
     StandbyState.Builder next = next();
     if (!state.isLoading()) {
-      return store(next.setPhase(Phase.LOADING).setNextRevision(txn.revision() + 1));
+      return store(
+          next.setPhase(Phase.LOADING)
+              .setCompleteRevision(txn.revision())
+              .setNextRevision(txn.revision() + 1));
     }
     if (load.getRevision() != 0) {
       return finishLoad(load, next);
@@ -165,8 +171,17 @@ public final class StandbyApplier {
     if (load.getCompactRevision() > txn.compactRevision()) {
       txn.compact(load.getCompactRevision());
     }
-    next.clearNextRevision().clearNextSub().clearNextSourceSub();
-    return store(next.setPhase(Phase.FOLLOWING).setLoadedIndex(index));
+    return store(endLoad(next).setPhase(Phase.FOLLOWING));
+  }
+
+  private StandbyState.Builder endLoad(StandbyState.Builder next) {
+    return state.isLoading()
+        ? next.clearNextRevision()
+            .clearNextSub()
+            .clearNextSourceSub()
+            .clearCompleteRevision()
+            .setLoadedIndex(index)
+        : next;
   }
 
   private Optional<EtcdError> copyLeases(StandbyCommand.Leases changes) {
@@ -193,16 +208,16 @@ public final class StandbyApplier {
     boolean forced = promote.getBumpTo() != 0;
     boolean possible =
         forced
-            ? promote.getBumpTo() > txn.revision()
-            : promote.getRevision() == txn.revision() && !state.isHalted();
-    if (state.isLoading() || !possible) {
+            ? promote.getBumpTo() > txn.revision() && (state.isHalted() || !state.isLoading())
+            : promote.getRevision() == txn.revision() && !state.isHalted() && !state.isLoading();
+    if (!possible) {
       return CHANGED;
     }
     if (forced) {
       txn.skipTo(promote.getBumpTo());
       txn.compact(promote.getBumpTo());
     }
-    return store(next().setPhase(Phase.PROMOTED).clearHaltReason());
+    return store(endLoad(next()).setPhase(Phase.PROMOTED).clearHaltReason());
   }
 
   private static boolean isDeletion(Event event) {

@@ -80,6 +80,7 @@ class FailpointServerTest {
         raftBeforeSendAppend=
         raftBeforeSyncHardState=
         standbyAfterFence=
+        standbyBeforeLoadPart=
         standbyBeforePromote=
         walAfterSync=
         walBeforeSync=
