@@ -101,13 +101,14 @@ nav:
       - reference/compatibility.md
       - Security model: SECURITY.md
       - Changelog: CHANGELOG.md
-  - Performance: performance/index.md
+  - Performance:
+      - performance/index.md
+      - performance/method.md
   - Internals:
       - internals/index.md
       - Architecture: ARCHITECTURE.md
       - internals/format.md
       - internals/ratis.md
-      - internals/ratis-bug-reports.md
       - internals/library-internals.md
       - Contributing: CONTRIBUTING.md
       - Testing:

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Checks that every test referenced by {@code docs/internals/known-bugs-tests.md}, {@code
  * docs/internals/library-internals.md}, {@code docs/internals/promises.md}, {@code
- * docs/internals/ratis.md}, {@code docs/internals/ratis-bug-reports.md}, {@code
+ * docs/internals/ratis.md}, {@code raft-core/ratis/bug-reports.md}, {@code
  * docs/reference/compatibility.md} or a mutant patch exists.
  */
 final class TestReferencesTest {
@@ -66,7 +66,7 @@ final class TestReferencesTest {
         "docs/internals/library-internals.md",
         "docs/internals/promises.md",
         "docs/internals/ratis.md",
-        "docs/internals/ratis-bug-reports.md",
+        "raft-core/ratis/bug-reports.md",
         "docs/reference/compatibility.md"
       })
   void testsReferencedByPageExist(String page) throws IOException {

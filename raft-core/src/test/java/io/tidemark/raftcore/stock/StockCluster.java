@@ -94,7 +94,7 @@ final class StockCluster implements AutoCloseable {
   /** The message of a test whose defect has not occurred. */
   static String fixed(String defect, String workaround) {
     return "Ratis seems to have fixed this defect: %s. Check whether %s can go, and update %s"
-        .formatted(defect, workaround, "docs/internals/ratis-bug-reports.md");
+        .formatted(defect, workaround, "raft-core/ratis/bug-reports.md");
   }
 
   ToyNetwork network() {
