@@ -30,9 +30,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Writes the data directory and the continuous backup of the highest feature level for {@link
- * DataDirArchiveTest}. It runs only when it is named, and never overwrites an archive. RocksDB
- * records the host name in each SST file, so the command sets a neutral one:
+ * Writes the files of this release for {@link DataDirArchiveTest}: a snapshot file and, if no
+ * earlier release had its feature level, a data directory with its continuous backup. It runs only
+ * when it is named, and never overwrites a file. RocksDB records the host name in each SST file, so
+ * the command sets a neutral one:
  *
  * <pre>{@code
  * unshare -cu --keep-caps sh -c 'hostname localhost &&
@@ -43,13 +44,22 @@ final class DataDirArchiveGenerator {
   private static final int LEVEL = SupportedLevels.IMPLEMENTED.max().number();
 
   @Test
-  void generate(@TempDir Path dataDir) throws Exception {
-    Path archive =
-        Product.repositoryRoot()
-            .resolve("it-tests/src/test/resources/io/tidemark/it/upgrade")
-            .resolve(DataDirArchiveTest.archiveName(LEVEL));
-    assertFalse(Files.exists(archive), archive + " exists; a released level's data never changes");
+  void generate(@TempDir Path recorded, @TempDir Path unpacked) throws Exception {
+    Path resources =
+        Product.repositoryRoot().resolve("it-tests/src/test/resources/io/tidemark/it/upgrade");
+    Path snapshot = resources.resolve(DataDirArchiveTest.snapshotName(Build.current().version()));
+    assertFalse(Files.exists(snapshot), snapshot + " exists; a release's data never changes");
+    Path archive = resources.resolve(DataDirArchiveTest.archiveName(LEVEL));
+    if (Files.notExists(archive)) {
+      writeArchive(recorded, archive);
+    }
+    DataDirArchiveTest.unzip(Files.readAllBytes(archive), unpacked);
+    try (Member member = DataDirArchiveTest.start(unpacked)) {
+      run(member, "snapshot save " + snapshot + " --user=root:root");
+    }
+  }
 
+  private static void writeArchive(Path dataDir, Path archive) throws Exception {
     byte[] zip = record(dataDir);
     try (ZipInputStream entries = new ZipInputStream(new ByteArrayInputStream(zip))) {
       for (ZipEntry entry = entries.getNextEntry(); entry != null; entry = entries.getNextEntry()) {
@@ -59,7 +69,6 @@ final class DataDirArchiveGenerator {
             entry + " contains the host name; use the command in this class's Javadoc");
       }
     }
-    Files.createDirectories(archive.getParent());
     Files.write(archive, zip, StandardOpenOption.CREATE_NEW);
   }
 
@@ -75,13 +84,14 @@ final class DataDirArchiveGenerator {
       run(member, "put leased/1 x --lease=1", "user add root:root", "user grant-role root root");
       run(member, "role add reader", "role grant-permission reader read a");
       run(member, "user add alice:alice", "user grant-role alice reader");
+      run(member, "quota set leased/ --keys=2");
       backup.awaitRevision(7);
       Await.until("a snapshot", Duration.ofSeconds(60), () -> hasSnapshot(dataDir));
     }
     // The following changes are only in the Raft log.
     try (Member member = DataDirArchiveTest.start(dataDir, backup.memberFlags())) {
       grantLease(member, 2, 7200);
-      run(member, "put leased/2 y --lease=2");
+      run(member, "put leased/2 y --lease=2", "quota set b --bytes=1MiB");
       run(member, "role add writer", "role grant-permission writer readwrite b");
       run(member, "user add bob:bob", "user grant-role bob writer", "auth enable");
       run(member, "put a 4 --user=root:root");

@@ -40,13 +40,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Starts a member on the data directory that was checked in for each released feature level, and on
  * one that this build writes. Each is that of a killed single member: revisions up to 7 are in the
  * store, and later changes only in the Raft log. It comes with an encrypted continuous backup of
- * the same changes. {@link DataDirArchiveGenerator} writes the archive of a new level.
+ * the same changes. Each release has also saved a snapshot file of them. {@link
+ * DataDirArchiveGenerator} writes the files of a new release.
  */
 @Tag("slow")
 final class DataDirArchiveTest {
@@ -56,7 +58,9 @@ final class DataDirArchiveTest {
   @Test
   void readsTheDataOfThisBuild(@TempDir Path directory) throws Exception {
     Path written = Files.createDirectory(directory.resolve("written"));
-    assertReads(DataDirArchiveGenerator.record(written), directory.resolve("unpacked"));
+    byte[] archive = DataDirArchiveGenerator.record(written);
+    int level = SupportedLevels.IMPLEMENTED.max().number();
+    assertReads(archive, level, directory.resolve("unpacked"));
   }
 
   static IntStream releasedLevels() throws IOException {
@@ -66,24 +70,47 @@ final class DataDirArchiveTest {
   @ParameterizedTest(name = "level {0}", allowZeroInvocations = true)
   @MethodSource("releasedLevels")
   void readsTheDataOfARelease(int level, @TempDir Path directory) throws Exception {
-    try (InputStream archive = DataDirArchiveTest.class.getResourceAsStream(archiveName(level))) {
-      assertNotNull(archive, archiveName(level) + " is missing; see DataDirArchiveGenerator");
-      assertReads(archive.readAllBytes(), directory);
+    assertReads(resource(archiveName(level)), level, directory);
+  }
+
+  /** The data directories of 0.4.0 have an older format, so its snapshot file is the way up. */
+  static Stream<Arguments> releases() throws IOException {
+    return Stream.concat(
+        Stream.of(Arguments.of("0.4.0", 1)),
+        Build.releases().stream().map(r -> Arguments.of(r.version(), r.maxLevel())));
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @MethodSource("releases")
+  void restoresTheSnapshotOfARelease(String version, int level, @TempDir Path directory)
+      throws Exception {
+    Path file = Files.write(directory.resolve("snapshot.db"), resource(snapshotName(version)));
+    Path dataDir = directory.resolve("restored");
+    Result restored =
+        TidemarkctlRunner.of("snapshot", "restore", file.toString(), "--data-dir=" + dataDir).run();
+    assertEquals(0, restored.exitCode(), restored::describe);
+    assertServesTheRecordedState(dataDir, level);
+  }
+
+  private static byte[] resource(String name) throws IOException {
+    try (InputStream content = DataDirArchiveTest.class.getResourceAsStream(name)) {
+      assertNotNull(content, name + " is missing; see DataDirArchiveGenerator");
+      return content.readAllBytes();
     }
   }
 
-  private static void assertReads(byte[] archive, Path directory) throws Exception {
+  private static void assertReads(byte[] archive, int level, Path directory) throws Exception {
     unzip(archive, directory);
     Path dataDir = directory.resolve("restored");
     Result restored =
         backupIn(directory)
             .run("restore", "--latest", "--bump-revision=0", "--data-dir=" + dataDir);
     assertEquals(0, restored.exitCode(), restored::describe);
-    assertServesTheRecordedState(dataDir);
-    assertServesTheRecordedState(directory);
+    assertServesTheRecordedState(dataDir, level);
+    assertServesTheRecordedState(directory, level);
   }
 
-  private static void assertServesTheRecordedState(Path dataDir) throws Exception {
+  private static void assertServesTheRecordedState(Path dataDir, int level) throws Exception {
     try (Member member = start(dataDir);
         MemberClient anonymous = MemberClient.connect(member.clientPorts().get(0))) {
       MemberClient root = anonymous.login("root", "root");
@@ -95,6 +122,9 @@ final class DataDirArchiveTest {
       assertLease(root, 1, 3600);
       assertLease(root, 2, 7200);
       assertAuthors(member);
+      if (level >= 2) {
+        assertQuotas(member);
+      }
 
       assertEquals(
           List.of("alice", "bob", "root"),
@@ -145,6 +175,18 @@ final class DataDirArchiveTest {
         List.of(
             "REVISION +TIME +USER .*", "9 +\\S+Z +\"root\" .*", "5 +\\S+Z +- .*", "3 +\\S+Z +- .*"),
         root.with("history", "a", "--keys-only").run().out().lines().toList());
+  }
+
+  private static void assertQuotas(Member member) {
+    TidemarkctlRunner list = tidemarkctl(member).with("--user=root:root", "quota", "list");
+    // A restored member counts the usage in the background.
+    Await.until("the usage", Duration.ofSeconds(60), () -> !list.run().out().contains("counting"));
+    assertEquals(
+        List.of(
+            "PREFIX USED LIMIT HISTORY KEYS KEY LIMIT",
+            "\"b\" 8.1 KiB 1 MiB 8.1 KiB 0 -",
+            "\"leased/\" 258 B - 0 B 2 2"),
+        list.run().out().lines().map(line -> line.replaceAll(" +", " ")).toList());
   }
 
   private static void assertLease(MemberClient client, long id, long ttlSeconds) {
@@ -203,6 +245,10 @@ final class DataDirArchiveTest {
     return "level-" + level + ".zip";
   }
 
+  static String snapshotName(String version) {
+    return "snapshot-" + version + ".db";
+  }
+
   /**
    * Starts a single member on free ports, and waits until it is at the highest feature level. It
    * advertises the default URLs, which nothing dials.
@@ -230,7 +276,7 @@ final class DataDirArchiveTest {
     return member;
   }
 
-  private static void unzip(byte[] archive, Path directory) throws IOException {
+  static void unzip(byte[] archive, Path directory) throws IOException {
     Files.createDirectories(directory);
     try (ZipInputStream zip = new ZipInputStream(new ByteArrayInputStream(archive))) {
       for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
