@@ -28,10 +28,17 @@
       <directory>..</directory>
       <outputDirectory>.</outputDirectory>
       <includes>
-        <include>CHANGELOG.md</include>
         <include>LICENSE</include>
         <include>NOTICE</include>
+        <!-- The alerts name their runbooks by paths in the manual. -->
+        <include>*.md</include>
+        <include>docs/**/*.md</include>
+        <include>docs/**/*.png</include>
+        <include>docs/**/*.svg</include>
       </includes>
+      <excludes>
+        <exclude>README.md</exclude>
+      </excludes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>

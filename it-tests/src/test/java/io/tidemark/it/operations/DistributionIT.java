@@ -16,6 +16,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -131,6 +133,19 @@ class DistributionIT {
       assertEquals(
           Files.readString(Product.repositoryRoot().resolve("deploy").resolve(file)),
           Files.readString(home.resolve(file)));
+    }
+  }
+
+  @Test
+  void theArchiveHasTheRunbookOfEachAlert() throws IOException {
+    String alerts = Files.readString(home.resolve("monitoring/alerts.yaml"));
+    List<MatchResult> links =
+        Pattern.compile("runbook: (\\S+)#(\\w+)").matcher(alerts).results().toList();
+    assertEquals(alerts.lines().filter(line -> line.contains("- alert:")).count(), links.size());
+    for (MatchResult link : links) {
+      String heading = "### " + link.group(2);
+      List<String> page = Files.readAllLines(home.resolve(link.group(1)));
+      assertTrue(page.stream().anyMatch(heading::equalsIgnoreCase), link.group());
     }
   }
 
