@@ -59,7 +59,7 @@
 
   <properties>
     <!-- The version of Tidemark. Every module, the launchers and the servers' responses take it from here. -->
-    <revision>0.6.0-SNAPSHOT</revision>
+    <revision>0.6.0</revision>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>25</maven.compiler.release>

@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("operations")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 final class KubeadmIT {
-  private static final String TAG = "3.7.0-tidemark.0.5.0";
+  private static final String TAG = "3.7.0-tidemark.0.6.0";
   private static final String NEXT_TAG = "3.7.0-tidemark.0.10.0";
   private static final String TOKEN = "abcdef.0123456789abcdef";
   private static final String CERTIFICATE_KEY = "ab".repeat(32);

@@ -38,7 +38,7 @@ final class StandInKubelet {
       List.of("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler");
 
   /** A pod with this image tag never starts, as if the registry did not have it. */
-  static final String MISSING_TAG = "3.7.0-tidemark.0.6.0";
+  static final String MISSING_TAG = "3.7.0-tidemark.0.7.0";
 
   private static final String PODS = "namespaces/kube-system/pods";
 
