@@ -1,7 +1,5 @@
 package io.tidemark.tools.compare;
 
-import static java.util.Map.entry;
-
 import io.tidemark.tools.process.Directories;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -13,7 +11,6 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -39,22 +36,6 @@ final class CompareCommand implements Callable<Integer> {
   private static final int MIN_MILLICORES = 10; // The kernel takes no smaller quota.
   private static final int MILLION = 1_000_000;
   private static final long QUOTA_BYTES = 8L << 30;
-
-  private static final List<Map.Entry<String, Measure>> README_ROWS =
-      List.of(
-          entry("Peak memory with a million objects of 2 KiB", ScaleRunner.peakMemory(MILLION)),
-          entry("Reading a page of 500 of them", ScaleRunner.page(MILLION)),
-          entry("Restarting with them", ScaleRunner.restart(MILLION)),
-          perSecond(ThroughputRunner.MANY_PUTS),
-          perSecond(ThroughputRunner.KUBERNETES),
-          perSecond(ThroughputRunner.FIRST_PUTS),
-          entry(
-              "A put between regions, 60 ms apart", Site.REGIONS.measure(Site.Puts.STEADY.title())),
-          entry("A put under light load (p99)", RecoveryRunner.LIGHT_P99),
-          entry("An event reaches 10,000 watchers in (p99)", WatchRunner.MULTIPLEXED_LATENCY),
-          entry(RecoveryRunner.FAILOVER.title(), RecoveryRunner.FAILOVER),
-          entry(RecoveryRunner.REJOIN.title(), RecoveryRunner.REJOIN),
-          entry("Memory of a member under light load", RecoveryRunner.LIGHT_MEMORY));
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -183,10 +164,6 @@ final class CompareCommand implements Callable<Integer> {
               + " --election-timeout=3000.")
   private List<String> memberFlags = List.of();
 
-  private static Map.Entry<String, Measure> perSecond(String title) {
-    return entry(title + ", per second", ThroughputRunner.rate(3, title));
-  }
-
   @Override
   public Integer call() throws IOException, InterruptedException {
     checkFlags();
@@ -214,7 +191,7 @@ final class CompareCommand implements Callable<Integer> {
         Directories.deleteRecursively(directory);
       }
       // A comparison that has failed still reports its earlier parts.
-      report(conditions, results, everything);
+      report(conditions, results);
     }
     return 0;
   }
@@ -337,12 +314,9 @@ final class CompareCommand implements Callable<Integer> {
         memberFlags.isEmpty() ? "" : " Flags: " + String.join(" ", memberFlags));
   }
 
-  private void report(String conditions, Results results, boolean everything) throws IOException {
+  private void report(String conditions, Results results) throws IOException {
     PrintWriter stdout = spec.commandLine().getOut();
     stdout.println(conditions + "\n");
-    if (everything) {
-      stdout.println(results.toSummary("Measure", README_ROWS));
-    }
     stdout.print(results.toMarkdown());
     stdout.flush();
     if (out != null) {

@@ -14,10 +14,6 @@ import java.util.concurrent.locks.LockSupport;
  * return and a rolling restart. Blocks.
  */
 record RecoveryRunner(Comparison comparison, PrintWriter warnings) {
-  static final Measure LIGHT_P99 = light("Latency of a put, p99", "ms");
-  static final Measure LIGHT_MEMORY = light("Memory of a member", "MiB");
-  static final Measure FAILOVER = crash("Writes pause when the leader crashes", "ms");
-  static final Measure REJOIN = crash("A crashed member serves again after", "s");
 
   private static final Duration WARMUP = Duration.ofSeconds(50);
   private static final Duration STEADY_WINDOW = Duration.ofSeconds(10);
@@ -76,10 +72,10 @@ record RecoveryRunner(Comparison comparison, PrintWriter warnings) {
         (cluster.usage().cpuSeconds() - cpuSecondsBefore) * 1e9 / (System.nanoTime() - startNanos);
     Window window = load.endWindow("steady");
     add(light("Latency of a put, p50", "ms"), cluster, window.p50Millis());
-    add(LIGHT_P99, cluster, window.p99Millis());
+    add(light("Latency of a put, p99", "ms"), cluster, window.p99Millis());
     add(light("Failed requests", ""), cluster, window.failures());
     add(light("CPU usage of a member", "millicores"), cluster, 1000 * cores / cluster.size());
-    add(LIGHT_MEMORY, cluster, cluster.memberRssBytes() >> 20);
+    add(light("Memory of a member", "MiB"), cluster, cluster.memberRssBytes() >> 20);
   }
 
   private void measureCrash(BenchCluster cluster, LightLoad load)
@@ -88,12 +84,15 @@ record RecoveryRunner(Comparison comparison, PrintWriter warnings) {
     cluster.kill(leader);
     LockSupport.parkNanos(PAUSE.toNanos());
     Window window = load.endWindow("failover");
-    add(FAILOVER, cluster, window.longestPauseMillis());
+    add(crash("Writes pause when the leader crashes", "ms"), cluster, window.longestPauseMillis());
     add(crash("Requests that fail when the leader crashes", ""), cluster, window.failures());
 
     long startNanos = System.nanoTime();
     cluster.startMember(leader);
-    add(REJOIN, cluster, (System.nanoTime() - startNanos) / 1e9);
+    add(
+        crash("A crashed member serves again after", "s"),
+        cluster,
+        (System.nanoTime() - startNanos) / 1e9);
     var unused = load.endWindow("rejoin");
   }
 

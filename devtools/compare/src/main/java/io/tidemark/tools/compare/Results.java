@@ -14,8 +14,9 @@ import java.util.stream.IntStream;
 final class Results {
   /** The i-th values of the two systems form a pair. Either list may be empty. */
   private record Row(Measure measure, List<Double> etcd, List<Double> tidemark) {
-    String medians(String title) {
-      return "| %s | %s | %s |".formatted(title, median(etcd, tidemark), median(tidemark, etcd));
+    String medians() {
+      return "| %s | %s | %s |"
+          .formatted(measure.title(), median(etcd, tidemark), median(tidemark, etcd));
     }
 
     /** Formats the median of one system, in bold if it is also the better one in most pairs. */
@@ -72,7 +73,7 @@ final class Results {
     rows.forEach((measure, row) ->
         tables
             .computeIfAbsent(measure.table(), Results::newTable)
-            .append(row.medians(measure.title()))
+            .append(row.medians())
             .append(row.ratios())
             .append('\n'));
     return String.join("\n", tables.values());
@@ -81,17 +82,6 @@ final class Results {
   private static StringBuilder newTable(String heading) {
     return new StringBuilder(
         "| " + heading + " | etcd | Tidemark | Tidemark ÷ etcd | Range |\n|---|---|---|---|---|\n");
-  }
-
-  /** Returns one table with the medians of some measures, each under another title. */
-  String toSummary(String heading, List<Map.Entry<String, Measure>> measures) {
-    StringBuilder table =
-        new StringBuilder("| " + heading + " | etcd | Tidemark |\n|---|---|---|\n");
-    for (Map.Entry<String, Measure> each : measures) {
-      Row empty = new Row(each.getValue(), List.of(), List.of());
-      table.append(rows.getOrDefault(each.getValue(), empty).medians(each.getKey())).append('\n');
-    }
-    return table.toString();
   }
 
   String toJson(String conditions) {

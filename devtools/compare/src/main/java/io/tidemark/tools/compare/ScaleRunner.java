@@ -9,18 +9,6 @@ import java.util.Locale;
  * number of keys. Each run fills a new member with objects of 2 KiB. Blocks.
  */
 record ScaleRunner(Comparison comparison) {
-  static Measure peakMemory(int objects) {
-    return measure("Peak memory", objects, "MiB");
-  }
-
-  static Measure page(int objects) {
-    return measure("Time to read a page of 500", objects, "ms");
-  }
-
-  static Measure restart(int objects) {
-    return measure("Time from a start to the first read", objects, "s");
-  }
-
   private static Measure measure(String table, int objects, String unit) {
     return Measure.cost(table, String.format(Locale.ROOT, "%,d objects", objects), unit);
   }
@@ -49,13 +37,16 @@ record ScaleRunner(Comparison comparison) {
         measure("Memory without mapped files, before the restart", objects, "MiB"),
         system,
         ProcessUsage.anonymousBytes(member.pid(0)) >> 20);
-    results.add(page(objects), system, pageMillis);
+    results.add(measure("Time to read a page of 500", objects, "ms"), system, pageMillis);
 
     member.stop(0);
     long startNanos = System.nanoTime();
     member.startMember(0);
-    results.add(restart(objects), system, (System.nanoTime() - startNanos) / 1e9);
+    results.add(
+        measure("Time from a start to the first read", objects, "s"),
+        system,
+        (System.nanoTime() - startNanos) / 1e9);
     peakBytes = Math.max(peakBytes, ProcessUsage.peakRssBytes(member.pid(0)));
-    results.add(peakMemory(objects), system, peakBytes >> 20);
+    results.add(measure("Peak memory", objects, "MiB"), system, peakBytes >> 20);
   }
 }

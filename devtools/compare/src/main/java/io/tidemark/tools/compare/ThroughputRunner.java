@@ -33,7 +33,7 @@ record ThroughputRunner(Comparison comparison, BenchClusterConfig config) {
     Run run(BenchCluster cluster);
   }
 
-  static Measure rate(int members, String title) {
+  private static Measure rate(int members, String title) {
     return Measure.rate("Operations per second, " + describe(members), title);
   }
 

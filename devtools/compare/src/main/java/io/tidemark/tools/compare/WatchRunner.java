@@ -34,8 +34,6 @@ record WatchRunner(Comparison comparison) {
           new Row("200 watchers catch up on 5,000 revisions", "-conns=200 -puts=5000"),
           new Row("50 streams create and cancel watchers", "-conns=50 -churn=4s"));
 
-  static final Measure MULTIPLEXED_LATENCY = latency(MULTIPLEXED);
-
   static final Measure STORM =
       Measure.cost("Reconnect storm", "100,000 watchers resume on a new cluster", "s");
 

@@ -4,8 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 final class ResultsTest {
@@ -37,17 +35,12 @@ final class ResultsTest {
   }
 
   @Test
-  void aSummaryRenamesRowsAndMarksThoseThatWereNotMeasured() {
+  void marksASystemThatWasNotMeasured() {
     results.add(TIME, ETCD, 12.6);
 
     assertEquals(
-        """
-        | All | etcd | Tidemark |
-        |---|---|---|
-        | First | - | - |
-        | Second | 12.6 ms | - |
-        """,
-        results.toSummary("All", List.of(Map.entry("First", RATE), Map.entry("Second", TIME))));
+        "| " + TIME.title() + " | 12.6 ms | - | - | - |",
+        results.toMarkdown().lines().toList().getLast());
   }
 
   private void addPairs(Measure measure, double... values) {
