@@ -31,14 +31,15 @@
         <include>LICENSE</include>
         <include>NOTICE</include>
         <!-- The alerts name their runbooks by paths in the manual. -->
-        <include>*.md</include>
+        <include>ARCHITECTURE.md</include>
+        <include>CHANGELOG.md</include>
+        <include>CONTRIBUTING.md</include>
+        <include>SECURITY.md</include>
+        <include>TESTING.md</include>
         <include>docs/**/*.md</include>
         <include>docs/**/*.png</include>
         <include>docs/**/*.svg</include>
       </includes>
-      <excludes>
-        <exclude>README.md</exclude>
-      </excludes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>

@@ -12,16 +12,13 @@ import java.util.List;
 record WatchRunner(Comparison comparison) {
   private record Row(String title, String flags) {}
 
-  private static final Row MULTIPLEXED =
-      new Row(
-          "10,000 watchers on 20 streams, 10 puts per second",
-          "-conns=20 -watchers=500 -puts=50 -rate=10");
-
   private static final String LARGE_PUTS = "-value-bytes=32768 -puts=500 -rate=100";
 
   private static final List<Row> ROWS =
       List.of(
-          MULTIPLEXED,
+          new Row(
+              "10,000 watchers on 20 streams, 10 puts per second",
+              "-conns=20 -watchers=500 -puts=50 -rate=10"),
           new Row("1,000 connections, 10 puts per second", "-conns=1000 -puts=50 -rate=10"),
           new Row("1,000 connections, 100 puts per second", "-conns=1000 -puts=300 -rate=100"),
           new Row(
