@@ -80,11 +80,24 @@ public final class KeyCountDeltas {
   public static long sumAfter(RowIterator rows, long revision, byte[] from, byte @Nullable [] end) {
     long sum = 0;
     for (; rows.isValid(); rows.next()) {
-      if (mayOverlap(rows.key(), from, end)) {
-        sum += sumRow(rows.smallValue(), revision, from, end);
+      byte[] rowKey = rows.key();
+      if (mayOverlap(rowKey, from, end)) {
+        // Only a bound that begins with the row's prefix can divide its keys.
+        sum += sumRow(rows.smallValue(), revision, ifUnder(rowKey, from), ifUnder(rowKey, end));
       }
     }
     return sum;
+  }
+
+  /** Returns a bound if it begins with the prefix of a row, and otherwise null. */
+  private static byte @Nullable [] ifUnder(byte[] rowKey, byte @Nullable [] bound) {
+    int start = CountKeyCodec.DELTAS_PREFIX_OFFSET;
+    int length = rowKey.length - start;
+    return bound != null
+            && bound.length > length
+            && Arrays.equals(rowKey, start, rowKey.length, bound, 0, length)
+        ? bound
+        : null;
   }
 
   private static boolean mayOverlap(byte[] rowKey, byte[] from, byte @Nullable [] end) {
@@ -94,7 +107,8 @@ public final class KeyCountDeltas {
         && (end == null || isBelow(rowKey, start, rowKey.length, end));
   }
 
-  private static long sumRow(byte[] row, long revision, byte[] from, byte @Nullable [] end) {
+  private static long sumRow(
+      byte[] row, long revision, byte @Nullable [] from, byte @Nullable [] end) {
     long sum = 0;
     for (int at = 0; at < row.length; at = endOf(row, at)) {
       sum += matches(row, at, revision, from, end) ? row[at + VALUE_OFFSET] : 0;
@@ -131,10 +145,10 @@ public final class KeyCountDeltas {
   }
 
   private static boolean matches(
-      byte[] row, int delta, long revision, byte[] from, byte @Nullable [] end) {
+      byte[] row, int delta, long revision, byte @Nullable [] from, byte @Nullable [] end) {
     int key = delta + HEADER_BYTES;
     return BigEndian.getLong(row, delta) > revision
-        && !isBelow(row, key, endOf(row, delta), from)
+        && (from == null || !isBelow(row, key, endOf(row, delta), from))
         && (end == null || isBelow(row, key, endOf(row, delta), end));
   }
 

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The operations that precede a read in the same transaction. Its instances share one index, so a
  * read costs the writes in its range, and not all of them. The first read builds that index,
- * because writes are added on an event loop, and most are never read. Used by one thread at a time.
+ * because writes are added on an event loop, and most are never read. All writes of the transaction
+ * must be added before that read. Used by one thread at a time.
  */
 public final class EarlierWrites {
   /** For a read that follows no write. Nothing may be added to it. */
@@ -62,6 +63,11 @@ public final class EarlierWrites {
         }
         changed.add(range);
       }
+    }
+
+    @Nullable Segment segmentOf(ByteString key) {
+      Map.Entry<ByteString, Segment> floor = segments.floorEntry(key);
+      return floor != null && floor.getValue().range.contains(key) ? floor.getValue() : null;
     }
 
     /** Reads come in the order of their transaction, so each write is replayed about twice. */
@@ -116,23 +122,20 @@ public final class EarlierWrites {
 
   /** Returns the segment of a key, or null if these writes have not changed it. */
   @Nullable Segment segmentOf(ByteString key) {
-    Map.Entry<ByteString, Segment> floor = updatedIndex().segments.floorEntry(key);
-    Segment segment = floor == null ? null : floor.getValue();
-    return segment != null && segment.position < count && segment.range.contains(key)
-        ? segment
-        : null;
+    Segment segment = updatedIndex().segmentOf(key);
+    return segment != null && segment.position < count ? segment : null;
   }
 
   /**
-   * Returns by how much these writes have changed the number of keys below a bound.
+   * Returns by how much the rest of the transaction changes the number of keys below a bound.
    *
    * @param bound null for none
    * @param before reads the state before the transaction
    */
-  long countChangeBelow(@Nullable ByteString bound, RevisionReader before) {
+  long laterCountChangeBelow(@Nullable ByteString bound, RevisionReader before) {
     long change = updatedIndex().counts.sumBelow(count, bound, before);
-    Segment cut = bound == null ? null : segmentOf(bound);
-    return bound == null || cut == null || cut.range.key().equals(bound)
+    Segment cut = bound == null ? null : index.segmentOf(bound);
+    return bound == null || cut == null || cut.position < count || cut.range.key().equals(bound)
         ? change
         : change + before.count(new KeyRange(bound, cut.range.rangeEnd()));
   }

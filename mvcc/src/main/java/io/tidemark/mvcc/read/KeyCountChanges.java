@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sums the changes that the writes of a transaction make to the number of keys. A Fenwick tree over
- * their keys holds the changes up to the position of the last sum, so a sum costs a logarithm, plus
- * the writes between the two. Used by one thread at a time.
+ * their keys holds the changes from the position of the last sum on, so a sum costs a logarithm,
+ * plus the writes between the two. Used by one thread at a time.
  */
 final class KeyCountChanges {
   private record Change(int position, ByteString key, ToLongFunction<RevisionReader> delta) {}
@@ -19,7 +19,9 @@ final class KeyCountChanges {
   private final List<Change> changes = new ArrayList<>();
   private List<ByteString> keys = List.of();
   private long[] tree = {};
-  private int summed;
+
+  /** The first change that is in the tree. */
+  private int first;
 
   /**
    * Adds a change, whose position is not below that of an earlier one.
@@ -31,25 +33,31 @@ final class KeyCountChanges {
     tree = new long[0];
   }
 
-  /** Sums the changes before a position whose keys are below a bound, which is null for none. */
+  /** Sums the changes from a position on whose keys are below a bound, which is null for none. */
   long sumBelow(int position, @Nullable ByteString bound, RevisionReader before) {
-    if (tree.length == 0 || (summed > 0 && changes.get(summed - 1).position >= position)) {
+    if (tree.length == 0) {
       keys = changes.stream().map(Change::key).sorted(KeyComparator::compare).distinct().toList();
       tree = new long[keys.size() + 1];
-      summed = 0;
+      first = changes.size();
     }
-    for (; summed < changes.size() && changes.get(summed).position < position; summed++) {
-      Change change = changes.get(summed);
-      long delta = change.delta.applyAsLong(before);
-      for (int i = rank(change.key) + 1; i < tree.length; i += Integer.lowestOneBit(i)) {
-        tree[i] += delta;
-      }
+    for (; first > 0 && changes.get(first - 1).position >= position; first--) {
+      addToTree(changes.get(first - 1), 1, before);
+    }
+    for (; first < changes.size() && changes.get(first).position < position; first++) {
+      addToTree(changes.get(first), -1, before);
     }
     long sum = 0;
     for (int i = bound == null ? keys.size() : rank(bound); i > 0; i -= Integer.lowestOneBit(i)) {
       sum += tree[i];
     }
     return sum;
+  }
+
+  private void addToTree(Change change, int sign, RevisionReader before) {
+    long delta = sign * change.delta.applyAsLong(before);
+    for (int i = rank(change.key) + 1; i < tree.length; i += Integer.lowestOneBit(i)) {
+      tree[i] += delta;
+    }
   }
 
   private int rank(ByteString key) {

@@ -41,10 +41,11 @@ public final class PartialRevisionReader implements RevisionReader {
     if (range.isEmpty()) {
       return 0;
     }
+    // A count of the revision before would pass every key that the transaction creates or deletes.
     RevisionReader before = store.at(revisionBefore);
-    return before.count(range)
-        + writes.countChangeBelow(range.isUnbounded() ? null : range.exclusiveEnd(), before)
-        - writes.countChangeBelow(range.key(), before);
+    return store.count(range, revisionBefore + 1)
+        - writes.laterCountChangeBelow(range.isUnbounded() ? null : range.exclusiveEnd(), before)
+        + writes.laterCountChangeBelow(range.key(), before);
   }
 
   @Override
