@@ -139,6 +139,8 @@ public final class RatisNode {
   private final ExecutorService snapshotFsyncExecutor;
   private final Supplier<Boolean> closeOnce = Suppliers.memoize(this::closeServer);
 
+  private volatile Runnable closeSnapshotReceiver = () -> {};
+
   /** The last term that this process has made durable. Guarded by Ratis's server lock. */
   private long durableTerm = -1;
 
@@ -262,6 +264,8 @@ public final class RatisNode {
             timeline,
             peerMetrics);
     LogWorkerDrain drain = new LogWorkerDrain(division);
+    SnapshotReceiver snapshotReceiver = newSnapshotReceiver(flushIndexGuard, events);
+    closeSnapshotReceiver = snapshotReceiver::close;
     AppendEntriesHandler appendEntries =
         new AppendEntriesHandler(
             validator,
@@ -278,12 +282,7 @@ public final class RatisNode {
             leadership::onLeaderContact);
     VoteHandler votes = new VoteHandler(validator, fence, elections);
     SnapshotHandler snapshotChunks =
-        new SnapshotHandler(
-            validator,
-            fence,
-            drain,
-            newSnapshotReceiver(flushIndexGuard, events),
-            elections::onLeaderContact);
+        new SnapshotHandler(validator, fence, drain, snapshotReceiver, elections::onLeaderContact);
     List<ServerServiceDefinition> others = new ArrayList<>(services.publicServices());
     groupServices.forEach(service -> others.add(ServerInterceptors.intercept(service, timeline)));
     RaftService service =
@@ -533,7 +532,8 @@ public final class RatisNode {
   private boolean closeServer() {
     expectClose();
     elections.stop();
-    boolean logClosed = new RatisServerCloser(division, server, peerServer::close).run();
+    boolean logClosed =
+        new RatisServerCloser(division, server, closeSnapshotReceiver, peerServer::close).run();
 
     snapshotFsyncExecutor.shutdown();
     durableIndexFile.close();

@@ -1,6 +1,7 @@
 package io.tidemark.raftcore.snapshot;
 
 import com.google.common.base.Throwables;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.common.io.DurableFiles;
 import java.io.IOException;
@@ -62,6 +63,9 @@ public final class SnapshotReceiver {
   private final Duration fsyncWaitTimeout;
   private final Executor fsyncExecutor;
 
+  @GuardedBy("this")
+  private boolean closed;
+
   /**
    * Creates the receiver of one Raft group.
    *
@@ -104,6 +108,14 @@ public final class SnapshotReceiver {
             .anyMatch(origin -> "java.base".equals(origin.getModuleName()))) {
       onFatalError.accept(cause);
     }
+  }
+
+  /**
+   * Waits for the chunk that Ratis is storing, and rejects all later ones. Ratis closes without
+   * waiting for its calls, which would go on writing in a directory that the next member may own.
+   */
+  public synchronized void close() {
+    closed = true;
   }
 
   /** The chunks of one call, which arrive one at a time. */
@@ -198,6 +210,9 @@ public final class SnapshotReceiver {
   private synchronized boolean handleChunk(
       SnapshotChunkProto snapshotChunk, Path tempDir, boolean started, Runnable delegate)
       throws IOException {
+    if (closed) {
+      throw new IOException("the member is stopping");
+    }
     // Ratis checks only the number of a chunk. It would take the last one of an abandoned transfer
     // for that of the newer one, and install a snapshot that lacks all other files.
     if (started && snapshotChunk.getRequestIndex() > 0 && !Files.exists(tempDir)) {

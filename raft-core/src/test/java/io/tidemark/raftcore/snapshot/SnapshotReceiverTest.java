@@ -135,16 +135,53 @@ class SnapshotReceiverTest {
     assertEquals(1, fatalErrors.size());
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void storesNoChunkAfterItIsClosed(boolean isLast) {
+    SnapshotReceiver receiver = newReceiver();
+    Consumer<InstallSnapshotRequestProto> call = call(receiver);
+    receiver.close();
+
+    InstallSnapshotRequestProto.Builder late = chunkOf("a").toBuilder();
+    late.getSnapshotChunkBuilder().setDone(isLast);
+    assertThrows(UncheckedIOException.class, () -> call.accept(late.build()));
+    assertEquals(List.of(), forwarded);
+    assertEquals(List.of(), fatalErrors);
+  }
+
+  @Test
+  void closeWaitsForTheChunkThatIsBeingStored() throws InterruptedException {
+    SnapshotReceiver receiver = newReceiver();
+    Thread closer = new Thread(receiver::close);
+    ratis =
+        () -> {
+          closer.start();
+          while (closer.getState() != Thread.State.BLOCKED) {
+            assertTrue(closer.isAlive());
+            Thread.onSpinWait();
+          }
+        };
+    call(receiver).accept(chunkOf("a"));
+    closer.join();
+    assertEquals(List.of(chunkOf("a")), forwarded);
+  }
+
+  private SnapshotReceiver newReceiver() {
+    return new SnapshotReceiver(
+        groupDir,
+        snapshot -> {},
+        () -> pauses,
+        fatalErrors::add,
+        TIMEOUT,
+        task -> fsyncExecutor.execute(task));
+  }
+
   private Consumer<InstallSnapshotRequestProto> call() {
-    SnapshotReceiver.Transfer transfer =
-        new SnapshotReceiver(
-                groupDir,
-                snapshot -> {},
-                () -> pauses,
-                fatalErrors::add,
-                TIMEOUT,
-                task -> fsyncExecutor.execute(task))
-            .newTransfer();
+    return call(newReceiver());
+  }
+
+  private Consumer<InstallSnapshotRequestProto> call(SnapshotReceiver receiver) {
+    SnapshotReceiver.Transfer transfer = receiver.newTransfer();
     return request ->
         transfer.receive(
             request,

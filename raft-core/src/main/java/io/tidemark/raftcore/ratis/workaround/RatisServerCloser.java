@@ -22,12 +22,16 @@ public final class RatisServerCloser {
 
   private final RaftServer.Division division;
   private final RaftServer server;
+  private final Runnable beforeClose;
   private final Runnable afterClose;
   private final CountDownLatch logClosed = new CountDownLatch(1);
 
-  public RatisServerCloser(RaftServer.Division division, RaftServer server, Runnable afterClose) {
+  /** Creates a closer that runs both actions on its own thread, where they may block. */
+  public RatisServerCloser(
+      RaftServer.Division division, RaftServer server, Runnable beforeClose, Runnable afterClose) {
     this.division = division;
     this.server = server;
+    this.beforeClose = beforeClose;
     this.afterClose = afterClose;
   }
 
@@ -65,6 +69,7 @@ public final class RatisServerCloser {
 
   private void close() {
     try {
+      beforeClose.run();
       synchronized (division) {
         // Ratis closes without this lock, under which a last vote may still be written.
       }
