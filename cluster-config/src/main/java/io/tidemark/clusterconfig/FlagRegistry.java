@@ -410,7 +410,8 @@ final class FlagRegistry {
     textFlag(
         "client-cert-allowed-cn",
         "",
-        "Comma-separated common names (CN) allowed in client certificates (default: any).");
+        "Comma-separated common names (CN) allowed in client certificates (default: any)."
+            + " Not an etcd flag.");
     ignored("client-skip-client-san-verification", Kind.BOOL, "false");
     textFlag(
         "cipher-suites",
@@ -505,7 +506,9 @@ final class FlagRegistry {
         true,
         "Enable the gRPC gateway, which serves the v3 API as JSON over HTTP.");
     boolFlag(
-        "enable-console", true, "Serve the web console at /console. It needs the gRPC gateway.");
+        "enable-console",
+        true,
+        "Serve the web console at /console. It needs the gRPC gateway. Not an etcd flag.");
     ignored("enable-pprof", Kind.BOOL, "false");
     textFlag(
         "metrics",
@@ -572,12 +575,12 @@ final class FlagRegistry {
         "initial-corrupt-check",
         false,
         "Compare this member's KV hash with its peers' at startup, before serving clients,"
-            + " to detect corruption.");
+            + " to detect corruption. Not an etcd flag.");
     boolFlag(
         "compact-hash-check-enabled",
         true,
         "Have the leader compare the members' KV hashes after each compaction to detect"
-            + " corruption.");
+            + " corruption. Not an etcd flag.");
     durationFlag(
         "compact-hash-check-time",
         "1m",

@@ -62,8 +62,8 @@ final class InitialClusterOptions {
   @Option(
       names = "--bump-revision",
       description =
-          "Amount by which to increase the revision; requires --mark-compacted. With auto, the cluster"
-              + " starts above the revisions of earlier restores too, and without history.")
+          "Amount by which to increase the revision; a number requires --mark-compacted. With auto,"
+              + " the cluster starts above the revisions of earlier restores too, and without history.")
   @Nullable String bumpRevision;
 
   @Option(
