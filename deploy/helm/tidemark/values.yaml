@@ -31,7 +31,8 @@ resources:
     memory: 1Gi
 
 persistence:
-  # Kubernetes cannot change these two after the installation.
+  # Kubernetes cannot change these two after the installation. 10Gi holds a database of 1.9 GiB, or of
+  # 3.2 GiB if most values have 4 KiB or more.
   size: 10Gi
   storageClass: ""
   # Retain or Delete. With Delete, scaling to 0 deletes all data.
