@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -143,6 +144,7 @@ class PinnedViewTest {
 
   @ParameterizedTest
   @ValueSource(ints = {500, 100_000})
+  @Tag("slow")
   void laterRowsNeitherCountNorStayOnDisk(int valueBytes) throws Exception {
     store.setPinLimits(LONG, MB);
     overwrite(1, 100_000);
@@ -188,6 +190,7 @@ class PinnedViewTest {
   /** A lagging watcher has a pin for each compaction, none of which reaches the limit. */
   @ParameterizedTest
   @ValueSource(ints = {0, 1_000})
+  @Tag("slow")
   void aChainOfPinsIsBoundedAndSparesAPinThatKeepsLittle(int growthBytes) {
     store.setPinLimits(LONG, MB);
     List<PinnedView> chain = new ArrayList<>();
@@ -222,6 +225,7 @@ class PinnedViewTest {
 
   @ParameterizedTest
   @ValueSource(ints = {500, 100_000})
+  @Tag("slow")
   void anIdleStoreReclaimsTheSpaceOfAnExpiredPin(int valueBytes) throws Exception {
     overwrite(4 * MB / valueBytes, valueBytes);
     PinnedView pin = pin();

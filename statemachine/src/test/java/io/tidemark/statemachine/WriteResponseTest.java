@@ -33,6 +33,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -120,6 +121,7 @@ final class WriteResponseTest {
   /** Each range would otherwise count every write before it, or pass every write after it. */
   @Test
   @Timeout(30)
+  @Tag("slow")
   void countsBetweenThousandsOfWrites() throws InvalidProtocolBufferException {
     int keys = 40_000;
     int keysPerRange = 10;

@@ -15,6 +15,7 @@ import java.util.concurrent.CancellationException;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -51,6 +52,7 @@ final class ValuesCostTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
   void workAndAllocationGrowNoFasterThanTheValues(Shape shape) {
     new Values(Meter.NONE, false).diff(value(shape, 1), value(shape, 1), 1); // loads the schema
     for (int scale : new int[] {2, 20, 200}) {

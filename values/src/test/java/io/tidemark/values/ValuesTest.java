@@ -17,6 +17,7 @@ import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class ValuesTest {
@@ -266,6 +267,7 @@ final class ValuesTest {
   }
 
   @Test
+  @Tag("slow")
   void hostileValuesGiveBoundedLines() throws IOException {
     ByteString deep = field(2, 1);
     for (int i = 0; i < 5_000; i++) {
