@@ -183,7 +183,8 @@ final class RestoreChecker {
   /** Returns null if the restore fails. With a null {@code succeeds}, it may fail or succeed. */
   private @Nullable ModelState restore(String point, @Nullable Boolean succeeds) {
     Path file = archive.scratch().resolve("restored.db");
-    Result result = archive.run("restore", "--timeline=" + timeline, point, "--output=" + file);
+    Result result =
+        archive.run("restore", "--timeline=" + timeline, point, "--output=" + file, "--force");
     // The time of a wrong clock can be ambiguous, even if it is the bound of a range.
     boolean isAmbiguous =
         result.err().contains(" is ambiguous")
