@@ -80,7 +80,7 @@ final class StandbyChaosIT {
     Random requests = new Random(random.nextLong());
     CompletableFuture<Void> load =
         CompletableFuture.runAsync(() -> write(source, requests), Thread.ofVirtual()::start);
-    ProcessCluster standby = clusters.startEmbedded(Standbys.of(source, 3));
+    ProcessCluster standby = clusters.startWithFailpoints(Standbys.of(source, 3));
     Standbys.awaitRevision(standby.client(0));
 
     for (int round = 0; round < rounds; round++) {

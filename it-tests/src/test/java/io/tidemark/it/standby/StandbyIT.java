@@ -264,7 +264,7 @@ final class StandbyIT {
     Standbys.fill(source, "old/");
     source.put("changed", "before").orThrow();
     RangeResponse before = source.range(Standbys.everything().build()).orThrow();
-    ProcessCluster cluster = clusters.startEmbedded(Standbys.of(etcd, 1));
+    ProcessCluster cluster = clusters.startWithFailpoints(Standbys.of(etcd, 1));
     cluster.kill(0);
     source.put("changed", "after").orThrow();
     source.delete(Standbys.deletePrefix("old/")).orThrow();

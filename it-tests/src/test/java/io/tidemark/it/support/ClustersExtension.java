@@ -47,6 +47,14 @@ public final class ClustersExtension
   }
 
   /**
+   * Starts a cluster whose members run in this JVM whatever {@code it.embedded} says, so that they
+   * reach the failpoints that a test enables. Registers it for closing.
+   */
+  public ProcessCluster startWithFailpoints(ClusterSpec spec) {
+    return start(spec.launchedBy(EmbeddedProcess::new));
+  }
+
+  /**
    * Returns a spec whose Tidemark members run in this JVM, unless {@code -Dit.embedded=false} is
    * set. That suits a test that needs no signal, log, environment variable, memory limit or real
    * crash; see {@link EmbeddedProcess}.
