@@ -1,6 +1,7 @@
 package io.tidemark.it.operations;
 
 import static io.tidemark.tools.process.MemberProcess.READY_LINE;
+import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -67,8 +68,9 @@ class DistributionIT {
             .run(Duration.ofMinutes(5));
     assertEquals(0, trained.exitCode(), trained::describe);
     try (Stream<Path> cache = Files.list(home.resolve("cache"))) {
-      assertEquals(
-          List.of(true), cache.map(file -> file.toString().matches(".*\\.(aot|jsa)")).toList());
+      // A cache with method profiles may come with options for the JVM.
+      String names = cache.map(file -> file.getFileName() + " ").sorted().collect(joining());
+      assertTrue(names.matches("\\d+-without-profiles.aot |(\\d+).aot (\\1.options )?"), names);
     }
     assertServes(ExternalCommand.of(home.resolve("bin/tidemark").toString()));
   }
