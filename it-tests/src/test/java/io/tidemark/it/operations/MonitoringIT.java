@@ -7,10 +7,14 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
+import io.tidemark.api.tidemarkpb.ConsoleGrpc;
+import io.tidemark.api.tidemarkpb.SetQuotaRequest;
 import io.tidemark.it.support.ClustersExtension;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.client.WatchProbe;
 import io.tidemark.tools.harness.ClusterSpec;
+import io.tidemark.tools.harness.DistantReadReplica;
 import io.tidemark.tools.harness.ProcessCluster;
 import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.ExternalCommand.Result;
@@ -106,7 +110,11 @@ class MonitoringIT {
   void queriesReturnDataAndAlertsFollowTheClustersHealth() throws IOException {
     assumeTrue(Product.underTest() == Product.TIDEMARK, "applies only to Tidemark");
     ProcessCluster cluster =
-        clusters.start(ClusterSpec.of(3).flags("--metrics=extensive", "--peer-auto-tls"));
+        clusters.register(
+            ClusterSpec.of(4)
+                .flags("--metrics=extensive", "--peer-auto-tls")
+                .start(DistantReadReplica::adjust));
+    setQuota(cluster.client(0));
     try (var prometheus = new PrometheusServer(directory, configuration(cluster));
         WatchProbe watches = cluster.client(0).watch()) {
       prometheus.awaitReady();
@@ -117,7 +125,7 @@ class MonitoringIT {
       awaitUnderLoad(
           cluster,
           () ->
-              prometheus.query("tidemark_build_info").size() == 3 ? List.of() : List.of("scrape"));
+              prometheus.query("tidemark_build_info").size() == 4 ? List.of() : List.of("scrape"));
 
       List<ExpectedSeries> missing = expectedSeries(prometheus);
       awaitUnderLoad(
@@ -132,7 +140,7 @@ class MonitoringIT {
       // TidemarkMemberLagging looks further back than this test runs, and relies on this equality.
       String caughtUp = "tidemark_applied_index == scalar(max(tidemark_leader_commit_index))";
       Await.until(
-          "an idle cluster without lag", TIMEOUT, () -> prometheus.query(caughtUp).size() == 3);
+          "an idle cluster without lag", TIMEOUT, () -> prometheus.query(caughtUp).size() == 4);
 
       cluster.kill(cluster.otherThan(cluster.awaitLeader()));
       List<String> expected = List.of("TidemarkMemberDown", "TidemarkPeerUnreachable");
@@ -143,18 +151,33 @@ class MonitoringIT {
     }
   }
 
+  /** Retries until the new cluster has risen to the feature level of quotas. */
+  private static void setQuota(MemberClient client) {
+    SetQuotaRequest quota =
+        SetQuotaRequest.newBuilder()
+            .setPrefix(ByteString.copyFromUtf8("key"))
+            .setMaxBytes(1 << 20)
+            .setMaxKeys(100)
+            .build();
+    Await.untilTransient(
+        "the quota",
+        TIMEOUT,
+        () -> ConsoleGrpc.newBlockingStub(client.channel()).setQuota(quota).hasHeader());
+  }
+
   private static String configuration(ProcessCluster cluster) {
     return """
     global: {scrape_interval: 1s, evaluation_interval: 1s}
     rule_files: ['%s']
-    scrape_configs: [{job_name: %s, static_configs: [{targets: ['%s', '%s', '%s']}]}]
+    scrape_configs: [{job_name: %s, static_configs: [{targets: ['%s', '%s', '%s', '%s']}]}]
     """
         .formatted(
             FILES.resolve("alerts.yaml"),
             JOB,
             target(cluster, 0),
             target(cluster, 1),
-            target(cluster, 2));
+            target(cluster, 2),
+            target(cluster, 3));
   }
 
   private static String target(ProcessCluster cluster, int member) {
