@@ -114,7 +114,7 @@ class MonitoringIT {
             ClusterSpec.of(4)
                 .flags("--metrics=extensive", "--peer-auto-tls")
                 .start(DistantReadReplica::adjust));
-    setQuota(cluster.client(0));
+    setQuota(cluster);
     try (var prometheus = new PrometheusServer(directory, configuration(cluster));
         WatchProbe watches = cluster.client(0).watch()) {
       prometheus.awaitReady();
@@ -151,18 +151,18 @@ class MonitoringIT {
     }
   }
 
-  /** Retries until the new cluster has risen to the feature level of quotas. */
-  private static void setQuota(MemberClient client) {
+  private static void setQuota(ProcessCluster cluster) {
+    Await.until(
+        "the feature level of quotas",
+        TIMEOUT,
+        () -> cluster.metrics(0).get("tidemark_feature_level") >= 2);
     SetQuotaRequest quota =
         SetQuotaRequest.newBuilder()
             .setPrefix(ByteString.copyFromUtf8("key"))
             .setMaxBytes(1 << 20)
             .setMaxKeys(100)
             .build();
-    Await.untilTransient(
-        "the quota",
-        TIMEOUT,
-        () -> ConsoleGrpc.newBlockingStub(client.channel()).setQuota(quota).hasHeader());
+    var unused = ConsoleGrpc.newBlockingStub(cluster.client(0).channel()).setQuota(quota);
   }
 
   private static String configuration(ProcessCluster cluster) {
