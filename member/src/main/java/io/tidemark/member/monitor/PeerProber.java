@@ -102,6 +102,8 @@ public final class PeerProber {
                 && response.getMemberId() == peer.id()
                 && response.getDirectory().getTimeline().equals(timeline())) {
               onNewUrlResponded(peer);
+            } else {
+              onNewUrlFailed(peer, url, failure);
             }
           },
           executor);
@@ -114,6 +116,26 @@ public final class PeerProber {
     } catch (IOException e) {
       LOG.atWarn().setCause(e).log("failed to record the new URL of a peer; will retry");
     }
+  }
+
+  /** The probes still succeed at the previous URLs, so nothing else would name the cause. */
+  private void onNewUrlFailed(PeerInfo peer, URI url, @Nullable Throwable failure) {
+    Probe probe = probes.get(peer.id());
+    long now = System.nanoTime();
+    if (probe == null || now - probe.newUrlWarnAtNanos < 0) {
+      return;
+    }
+    probe.newUrlWarnAtNanos = now + TIMEOUT_NANOS;
+    LOG.atWarn()
+        .addKeyValue("remote-peer-id", probe.peerId)
+        .addKeyValue("remote-peer-name", log.addressBook().name(probe.peerId))
+        .addKeyValue("remote-peer-url", url)
+        .addKeyValue(
+            "error",
+            failure == null
+                ? "the URL leads to another member or cluster"
+                : RecoveryAdvice.rootCauseMessage(failure))
+        .log("cannot reach a peer at its new URL; dialing its previous URLs meanwhile");
   }
 
   private DescribeClusterRequest request(PeerInfo recipient, List<PeerInfo> all) {
@@ -252,6 +274,7 @@ public final class PeerProber {
     private boolean completed;
     private boolean inFlight;
     private long warnAtNanos = System.nanoTime() + TIMEOUT_NANOS;
+    private long newUrlWarnAtNanos = System.nanoTime();
 
     Probe(long id) {
       this.id = id;
