@@ -42,7 +42,7 @@ public final class RestoredDataDir {
    * member that was not restored receives a snapshot instead of replaying the log on an empty
    * store.
    */
-  private static final LogPosition RESTORED_POSITION = new LogPosition(1, 1);
+  static final LogPosition RESTORED_POSITION = new LogPosition(1, 1);
 
   private RestoredDataDir() {}
 

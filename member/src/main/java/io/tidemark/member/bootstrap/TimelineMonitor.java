@@ -79,7 +79,10 @@ public final class TimelineMonitor {
 
   /** Returns whether the timeline can still change, so that the peers should be probed often. */
   public boolean isBootstrapping() {
-    return config.isInitialMember() && (timeline().isEmpty() || member.term().getAsLong() == 0);
+    // A restored member starts in the term of its store, and its first election is in the next.
+    long startTerm = directory().origin() == 0 ? 0 : RestoredDataDir.RESTORED_POSITION.term();
+    return config.isInitialMember()
+        && (timeline().isEmpty() || member.term().getAsLong() <= startTerm);
   }
 
   /** Returns a probe, which asks for admission while the timeline can still change. */

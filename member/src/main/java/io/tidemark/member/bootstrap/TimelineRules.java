@@ -41,7 +41,8 @@ record TimelineRules(long clusterId, long memberId, DirectoryIdentity directory)
    *
    * @param views the other voters that respond; each was asked about the local member
    * @param size the number of voters
-   * @param bootstrapping whether the member is an initial one, and has no timeline or is at term 0
+   * @param bootstrapping whether the member is an initial one, and has no timeline or has seen no
+   *     election
    */
   StartupDecision evaluate(
       List<PeerView> views,
@@ -113,9 +114,9 @@ record TimelineRules(long clusterId, long memberId, DirectoryIdentity directory)
   }
 
   /**
-   * Returns whether an initial member at term 0 may call {@link #agree} again. Two members that do
-   * not see each other can each begin a timeline. One that cannot get a majority has elected no
-   * leader.
+   * Returns whether an initial member that has seen no election may call {@link #agree} again. Two
+   * members that do not see each other can each begin a timeline. One that cannot get a majority
+   * has elected no leader.
    */
   private boolean isOutvoted(List<PeerView> views, int size) {
     long elsewhere =

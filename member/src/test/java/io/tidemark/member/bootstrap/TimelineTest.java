@@ -10,16 +10,21 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.member.RaftMember;
+import io.tidemark.member.config.RaftMemberConfig;
 import io.tidemark.member.testing.TestCluster;
+import io.tidemark.mvcc.BulkLoader;
+import io.tidemark.mvcc.model.MvccLimits;
 import io.tidemark.raftcore.config.PeerInfo;
 import io.tidemark.raftcore.config.RaftLimits;
 import io.tidemark.raftcore.fixtures.FakeRaftPeer;
+import io.tidemark.statemachine.feature.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
@@ -29,6 +34,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that real members of two clusters with the same flags never exchange entries. */
 @Timeout(120)
@@ -107,6 +113,70 @@ final class TimelineTest {
       }
     }
     assertTrue(cluster.member(0).statusReporter().term() < 100);
+  }
+
+  /** Members that start together may each begin a timeline, depending on whom they see first. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void memberLeavesATimelineThatGotNoMajority(boolean restored) throws Exception {
+    try (TestCluster cluster = newCluster(3)) {
+      for (int i = 0; restored && i < 3; i++) {
+        restoreEmptyStore(cluster.initialMemberConfig(i));
+      }
+      cluster.start(0);
+      cluster.stop(0);
+      cluster
+          .metadata(0)
+          .update(stored -> {
+            Map<Long, Long> directories =
+                Map.of(stored.fields().getMemberId(), stored.directory().id());
+            return stored.withDirectory(stored.directory().onNewTimeline("lonely", directories));
+          });
+      cluster.start(1);
+      assertTrue(cluster.start(2).awaitReady(READY));
+      cluster.putSync(2, "k", "1");
+
+      boolean ready = cluster.start(0).awaitReady(READY);
+      assertEquals(List.of(), List.copyOf(cluster.fatalErrors));
+      assertTrue(ready);
+      assertEquals("1", cluster.read(0, "k"));
+    }
+  }
+
+  /** The term that follows a restore's own is already that of a cluster which has run. */
+  @Test
+  void volumeOfAnEarlierRestoreOfTheSameBackupStops() throws Exception {
+    try (TestCluster cluster = newCluster(3)) {
+      for (int i = 0; i < 3; i++) {
+        restoreEmptyStore(cluster.initialMemberConfig(i));
+      }
+      cluster.startAll();
+      cluster.awaitRevision(0, cluster.putSync(0, "k", "old"));
+      cluster.stop(0);
+      for (int i = 1; i < 3; i++) {
+        detach(cluster, i, "old");
+        restoreEmptyStore(cluster.initialMemberConfig(i));
+      }
+      cluster.start(1);
+      assertTrue(cluster.start(2).awaitReady(READY));
+
+      cluster.start(0);
+      String error = awaitFatalError(cluster);
+      assertTrue(error.contains("; nothing was changed"), error);
+      assertEquals("old", cluster.readSerializable(0, "k"));
+    }
+  }
+
+  private static void restoreEmptyStore(RaftMemberConfig config) throws IOException {
+    RestoredDataDir.create(
+        config,
+        FeatureLevel.BASELINE,
+        (store, initialCluster, contents) -> {
+          try (BulkLoader loader = BulkLoader.create(store, MvccLimits.defaults(), -1)) {
+            RestoredDataDir.finishStore(loader, initialCluster, 1);
+          }
+          return store;
+        });
   }
 
   @Test
