@@ -58,7 +58,8 @@ record StartupPolicy(
    *
    * @param voters the voting members, which may include the local one
    * @param isRemoved tests whether a member ID has been removed from the member table
-   * @param bootstrapping whether the member is an initial one, and has no timeline or is at term 0
+   * @param bootstrapping whether the member is an initial one, and has no timeline or has seen no
+   *     election
    * @param stranded whether it has no leader, and every peer has responded or failed once
    * @param upToDate whether its member table is known to be current
    */
