@@ -79,10 +79,8 @@ public final class TimelineMonitor {
 
   /** Returns whether the timeline can still change, so that the peers should be probed often. */
   public boolean isBootstrapping() {
-    // A restored member starts in the term of its store, and its first election is in the next.
-    long startTerm = directory().origin() == 0 ? 0 : RestoredDataDir.RESTORED_POSITION.term();
     return config.isInitialMember()
-        && (timeline().isEmpty() || member.term().getAsLong() <= startTerm);
+        && TimelineRules.of(metadata.get()).isBootstrapping(member.term());
   }
 
   /** Returns a probe, which asks for admission while the timeline can still change. */

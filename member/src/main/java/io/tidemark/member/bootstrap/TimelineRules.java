@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -34,6 +35,13 @@ record TimelineRules(long clusterId, long memberId, DirectoryIdentity directory)
   static TimelineRules of(MemberMetadata metadata) {
     return new TimelineRules(
         metadata.fields().getClusterId(), metadata.fields().getMemberId(), metadata.directory());
+  }
+
+  /** Returns whether the timeline of an initial member can still change. */
+  boolean isBootstrapping(LongSupplier term) {
+    // A restored member starts in the term of its store, and its first election is in the next.
+    long startTerm = directory.origin() == 0 ? 0 : RestoredDataDir.RESTORED_POSITION.term();
+    return !directory.hasTimeline() || term.getAsLong() <= startTerm;
   }
 
   /**

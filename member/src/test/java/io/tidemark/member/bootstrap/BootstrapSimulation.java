@@ -298,7 +298,7 @@ final class BootstrapSimulation {
   private void onCall(SimulatedProcess caller, PeerInfo recipient, SimulatedProcess reached) {
     SimulatedVolume volume = caller.volume;
     DescribeClusterRequest.Builder request =
-        TimelineLogic.rules(volume).newProbe(volume.isInitialMember() && volume.term == 0);
+        TimelineLogic.rules(volume).newProbe(TimelineLogic.isBootstrapping(volume));
     if (logic.accepts(volume, volume)) {
       request.setCaller(
           DescribeClusterRequest.Caller.newBuilder()

@@ -58,7 +58,7 @@ final class TimelineLogic implements BootstrapLogic {
         new StartupPolicy.RaftState(
             volume.voters(),
             volume::knowsRemoved,
-            volume.isInitialMember() && volume.term == 0,
+            isBootstrapping(volume),
             complete && !member.hasLeader,
             member.isLeader));
   }
@@ -164,6 +164,10 @@ final class TimelineLogic implements BootstrapLogic {
           .checkCallerOfSoleVoter(request.getCaller(), member.self.urlStrings())
           .ifPresent(error -> simulation.reject(member, error));
     }
+  }
+
+  static boolean isBootstrapping(SimulatedVolume volume) {
+    return volume.isInitialMember() && rules(volume).isBootstrapping(() -> volume.term);
   }
 
   static TimelineRules rules(SimulatedVolume volume) {
