@@ -37,8 +37,8 @@ def on_page_markdown(markdown, page, **_):
         target = posixpath.normpath(path if in_root else f"docs/{directory}/{path}")
         if target.startswith("docs/") or target in ROOT_PAGES:
             return f"[{text}]({posixpath.relpath(target.removeprefix('docs/'), directory)}{anchor})"
-        # The site has no source files. scripts/check-docs checks such a link in a root page; elsewhere, MkDocs rejects it.
-        return text if in_root else link[0]
+        # Neither the site nor an installation has source files, so MkDocs must reject such a link.
+        return link[0]
 
     return RELATIVE_LINK.sub(translate, markdown)
 
